@@ -1,5 +1,5 @@
 /**
- * The issuer organization of the placeholder API certificate. A node serves the placeholder while it has no trusted
- * certificate. The placeholder's issuer common name explains why the trusted certificate is missing.
+ * The organization name in the issuer field of the placeholder API certificate. A node serves this placeholder until it
+ * has a trusted certificate. The common name in the issuer field explains why the trusted certificate is missing.
  */
 export const noticeOrganization = "skein-notice";

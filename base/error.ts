@@ -1,8 +1,9 @@
 /**
- * Defines all errors that a caller can handle, with their HTTP status and gRPC status name. `rpc: true` marks errors
- * that Docker clients expect with swarmkit's prefix ("rpc error: code = X desc = …"). Codes are public, so never reuse
- * a retired code. A node that receives an error over gRPC rebuilds it by matching the message against `text` (see
- * proto/grpc-error.ts), so each `text` is part of the wire format.
+ * Defines every error that a caller can handle, with its HTTP status and gRPC status name. `rpc: true` means that
+ * Docker clients expect the message to have SwarmKit's prefix ("rpc error: code = X desc = …").
+ *
+ * Error codes are public, so never reuse a retired code. Each `text` is part of the wire format, because a node
+ * identifies an error received over gRPC by matching its message against `text` (see proto/grpc-error.ts).
  */
 export const errorDefinitions = {
   INVALID: { http: 400, grpc: "InvalidArgument", rpc: true, text: "{reason}" },

@@ -1,15 +1,18 @@
 /** All resource limits. They prevent unbounded growth. When a limit is exceeded, the error names that limit. */
 export const limits = {
-  /** Maximum number of commands and reports queued for the leader's next planning cycle. */
+  /** Maximum number of commands and status reports that can be queued for the leader to process. */
   inboxMax: 10_000,
   /** Maximum number of inputs (commands, reports, events) per planning cycle. */
   cycleInputsMax: 2_000,
   /**
-   * Maximum number of task status reports per planning cycle. Each report adds a task record of about 600 bytes to the
-   * Raft entry that the cycle writes.
+   * Maximum number of task status reports that the leader processes per planning cycle. Each cycle writes one Raft
+   * entry, and each report adds about 600 bytes to that entry.
    */
   cycleReportsMax: 2_000,
-  /** Target size in bytes of the Raft entry of one planning cycle. A single change may exceed this. */
+  /**
+   * Target size in bytes of the Raft entry that the leader writes per planning cycle. A single large change may exceed
+   * this size.
+   */
   entryBytesMax: 1_500_000,
   /** Maximum size in bytes of a proposed Raft entry. */
   proposalBytesMax: 8 * 1024 * 1024,
@@ -31,14 +34,11 @@ export const limits = {
    */
   serviceSecretBytesMax: 128 * 1024 * 1024,
   /**
-   * Maximum total stored size of the networks that a service uses. The Raft entry that creates a task also rewrites
-   * these networks.
+   * Maximum total stored size of the networks that a service uses. The limit is needed because the Raft entry that
+   * creates a task also contains the updated networks.
    */
   serviceNetworkBytesMax: 2 * 1024 * 1024,
-  /**
-   * Upper limit for this product: (JSON size of a service's ports and network attachments) × (number of tasks in the
-   * service).
-   */
+  /** Maximum JSON size of a service's ports and network attachments, multiplied by the service's number of tasks. */
   serviceEndpointBytesMax: 32 * 1024 * 1024,
   /** Maximum number of finished tasks that one planning cycle deletes per service. */
   taskDeletionsPerCycleMax: 20_000,
@@ -46,8 +46,8 @@ export const limits = {
   placementsPerCycleMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
   /**
-   * A list response is serialized in batches, with one batch per event loop iteration. These two values limit the
-   * objects and the JSON characters in a batch, to about 5 ms of work.
+   * A list response is serialized in batches, one per event loop iteration. These two values limit the number of
+   * objects and JSON characters per batch, so that a batch takes about 5 ms.
    */
   listBatchRowsMax: 1_000,
   listBatchLengthMax: 1024 * 1024,
@@ -166,8 +166,8 @@ export const limits = {
   /** Maximum number of changes in the audit log. */
   auditedChangesMax: 1_000,
   /**
-   * Maximum number of denied requests in the audit log. They do not count toward the limit for successful changes.
-   * Similar denials share one record.
+   * Maximum number of denied requests in the audit log. This limit is separate from the limit for successful changes.
+   * Similar denied requests are merged into one record.
    */
   auditedDenialsMax: 200,
   /** Maximum length of each string in an audit record. */
@@ -213,8 +213,8 @@ export const times = {
    */
   heartbeatMsPerNode: 1,
   /**
-   * After a leader failure, workers spread their reconnects over a time window. Window length = this value × number of
-   * nodes. This value is roughly the time that a manager needs to accept one worker.
+   * After a leader failure, workers reconnect at different times, spread over a window of (this value × number of
+   * nodes). This value is roughly the time that a manager needs to accept one worker.
    */
   spreadMsPerNode: 3,
   /**
@@ -232,13 +232,13 @@ export const times = {
   /** If there is no leader for longer than this, nodes start to back off between connection attempts. */
   leaderlessBackoffAfterMs: 5_000,
   /**
-   * When the cluster has had no leader for a long time, the new leader multiplies the reconnect grace period by this
-   * factor. The longer period gives a node time for one failed connection attempt and the backoff that follows.
+   * A new leader gives nodes a grace period to reconnect. If the cluster had no leader for a long time, that period is
+   * multiplied by this factor, because a node may first fail one connection attempt and then back off.
    */
   lateLeaderGraceFactor: 4,
   /**
-   * A new leader extends the reconnect grace period as long as nodes keep reconnecting. The period can grow to at most
-   * its original length multiplied by this factor.
+   * A new leader extends the reconnect grace period while nodes are still reconnecting. This is the maximum factor by
+   * which the period can grow.
    */
   reconnectGraceFactorMax: 10,
   restartDelayMs: 5_000,
@@ -253,7 +253,7 @@ export const times = {
   requestMs: 20_000,
   /** How long the result of an idempotent request is kept for retries. */
   idempotencyKeyTtlMs: 10 * 60_000,
-  /** A stopping task is removed from all load balancers this long before it receives its stop signal. */
+  /** The delay between removing a stopping task from all load balancers and sending its stop signal. */
   drainMs: 500,
   /**
    * A container that is still running this long after SIGKILL is considered unkillable, and Skein stops waiting for it

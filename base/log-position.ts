@@ -1,11 +1,12 @@
 /*
- * The position of a reader in a task's log. Docker Engine can restart a log only at a timestamp, and several lines may share a timestamp.
- * So a reader resumes slightly early, and drops the bytes that it has already received.
+ * Tracks how much of a task's log a client has received, so that the log can be resumed. Docker Engine can resume a log
+ * only from a timestamp, and several lines may share a timestamp. The log is therefore resumed slightly early, and the
+ * bytes that were already received are dropped.
  */
 
 export interface TimedLine {
   readonly stream: "stdout" | "stderr";
-  /** RFC 3339, according to the clock of the task's node. */
+  /** An RFC 3339 timestamp from the clock of the node that runs the task. */
   readonly timestamp: string;
   readonly text: Uint8Array;
 }
@@ -13,7 +14,7 @@ export interface TimedLine {
 export interface StreamPosition {
   /** The timestamp of the last line. */
   readonly timestamp: string;
-  /** The number of bytes received with this timestamp. */
+  /** The number of bytes that were received in lines with this timestamp. */
   readonly bytes: number;
 }
 
@@ -75,7 +76,10 @@ export function formatSince(nanos: bigint): string {
 
 /** Drops the part of a resumed log that the reader has already received. */
 export class ReplayFilter {
-  /** The reader's last position in each stream (stdout, stderr) that is still replaying old lines. */
+  /**
+   * The last received position in each stream (stdout or stderr). A stream is removed from this map once the resumed
+   * log has passed that position.
+   */
   readonly #pendingPositions = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
 
   constructor(position: LogPosition) {

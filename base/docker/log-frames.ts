@@ -11,7 +11,9 @@ export interface LogFrame {
 }
 
 export interface LogFrameOptions {
-  /** The largest accepted payload, in bytes. Defaults to 16 MiB, far more than the 16 KiB at which Docker splits lines. */
+  /**
+   * The maximum payload size in bytes. The default is 16 MiB, which is ample because Docker splits log lines at 16 KiB.
+   */
   readonly maxLength?: number;
   /** Creates the error for a header with an unknown stream or an oversized payload. */
   readonly createError: (length: number) => Error;

@@ -6,7 +6,10 @@ import type { Duplex, Writable } from "node:stream";
  */
 
 export interface PutBlobRequest {
-  /** Set for a layer. The node then decompresses the blob to compute the digest of the tar archive. */
+  /**
+   * Set if the blob is an image layer. The node then decompresses the blob to compute its diff ID, which is the digest
+   * of the uncompressed tar archive.
+   */
   readonly computeDiffId?: true;
 }
 
@@ -14,7 +17,7 @@ export interface PutBlobRequest {
 export interface BlobReceipt {
   readonly digest: string;
   readonly size: number;
-  /** Set, like `compression`, if the request had `computeDiffId`. */
+  /** `diffId` and `compression` are set only if the request had `computeDiffId`. */
   readonly diffId?: string;
   readonly compression?: "none" | "gzip" | "zstd";
 }
@@ -34,7 +37,8 @@ export async function sendBlob(stream: Duplex, source: AsyncIterable<Uint8Array>
     const [receipt] = await Promise.all([readReceipt(stream), send()]);
     return receipt;
   } catch (error) {
-    // A write to a failed stream throws a generic error, but the stream has the cause.
+    // Writing to a failed stream throws a generic error, so prefer the original error that is stored in
+    // `stream.errored`.
     const cause = stream.errored ?? error;
     stream.destroy();
     throw cause;

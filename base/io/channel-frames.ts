@@ -4,9 +4,10 @@ import { limits } from "../limit.ts";
 import { toPrintable } from "../printable.ts";
 
 /*
- * The wire format of node channels. Each frame has a type (1 byte), a length (4 bytes) and a payload. Frames are needed
- * because a closed TCP connection alone does not show whether the peer finished or crashed. The leader exchanges
- * `header` and `ready` with each end, and relays all later frames without parsing them.
+ * The wire format of node channels, which are byte streams between nodes that the leader relays. Each frame has a type
+ * (1 byte), a length (4 bytes) and a payload. Frames are needed because a closed TCP connection alone does not show
+ * whether the peer finished or crashed. The leader exchanges `header` and `ready` frames with each end, and relays all
+ * later frames without parsing them.
  */
 export const frameTypes = { header: 1, ready: 2, data: 3, end: 4, error: 5 } as const;
 export const frameHeadBytes = 5;
@@ -26,7 +27,9 @@ export function encodeControlFrame(type: number, value: unknown = null): Buffer 
   return Buffer.concat([encodeFrameHead(type, payload.length), payload]);
 }
 
-/** The error codes that a channel preserves, in addition to NOT_FOUND and NO_LEADER. */
+/**
+ * The error codes that are passed unchanged to the other end of a channel. NOT_FOUND and NO_LEADER are also passed on.
+ */
 const reasonCodes = [
   "INVALID",
   "BAD_REQUEST",
@@ -56,8 +59,8 @@ export function decodeError(payload: Buffer): SkeinError {
 }
 
 /**
- * Reads one frame of the handshake, and leaves all later bytes in the socket. Returns its JSON object, if it has one.
- * Throws the peer's error if the frame is an `error` frame.
+ * Reads one handshake frame, and leaves all later bytes in the socket. Returns the JSON object in the frame's payload,
+ * if there is one. Throws the peer's error if the frame is an `error` frame.
  */
 export async function readControlFrame(socket: Socket, type: number, signal: AbortSignal): Promise<object | undefined> {
   const head = await readExactly(socket, frameHeadBytes, signal);

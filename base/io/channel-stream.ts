@@ -27,7 +27,7 @@ type Callback = (error?: Error | null) => void;
 export async function sendChannelHeader(socket: Socket, header: object, signal: AbortSignal): Promise<void> {
   try {
     socket.write(encodeControlFrame(frameTypes.header, header));
-    // The timeout is longer than the leader's, so that the leader's more specific error arrives first.
+    // This timeout is longer than the leader's timeout, so that the leader's more specific error arrives first.
     await withTimeout(times.requestMs * 1.5, signal, (timeout) => readControlFrame(socket, frameTypes.ready, timeout));
   } catch (error) {
     const cause: NodeJS.ErrnoException | null = socket.errored;
@@ -46,20 +46,24 @@ export async function sendChannelHeader(socket: Socket, header: object, signal: 
  */
 export class ChannelStream extends Duplex {
   readonly #socket: Socket;
-  /** The bytes received so far of a frame's head, or of a whole frame other than `data`. */
+  /** The buffered bytes of an incomplete frame header or an incomplete control frame (any frame other than `data`). */
   #partial: Buffer = Buffer.alloc(0);
   /** The number of bytes that remain in the current `data` frame. */
   #remaining = 0;
   #hasPeerEnded = false;
-  /** True while a handler runs. The socket then outlives the stream, so that the handler's error can be sent. */
+  /**
+   * True while a handler is running. During that time, destroying the stream leaves the socket open, so that the
+   * handler's error can still be sent to the peer.
+   */
   #isServing = false;
 
-  /** The signal destroys the stream. */
+  /** Aborting the signal destroys the stream. */
   constructor(socket: Socket, signal: AbortSignal) {
     // With autoDestroy, reading the stream to its end with `for await` would also close the writable side.
     super({ allowHalfOpen: true, autoDestroy: false, highWaterMark: 256 * 1024 });
     this.#socket = socket;
-    // The stream can fail before its user has attached a listener. The user then finds the error in `errored`.
+    // Prevent an unhandled "error" event if the stream fails before the caller has attached a listener. The caller can
+    // still read the error from `errored`.
     this.on("error", () => undefined);
     const closeIfDone = (): void => {
       if (this.readableEnded && this.writableFinished) this.destroy();
@@ -118,7 +122,8 @@ export class ChannelStream extends Duplex {
   }
 
   override _final(done: Callback): void {
-    // A write error is ignored. Either the peer has finished and needs no more data, or the "close" listener reports it.
+    // Ignore write errors. Either the peer has finished and needs no more data, or the "close" listener reports the
+    // failure.
     this.#socket.write(encodeControlFrame(frameTypes.end), () => done());
   }
 

@@ -1,6 +1,6 @@
 /**
- * Runs a job without overlap. All requests that arrive during a run are coalesced into one more run. Suitable for jobs
- * that read the latest state when they start.
+ * Runs a job so that two runs never overlap. All requests that arrive during a run are combined into a single follow-up
+ * run. Suitable for jobs that read the latest state when they start.
  */
 export class CoalescedJob {
   readonly #job: () => Promise<void>;

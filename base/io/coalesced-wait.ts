@@ -1,14 +1,15 @@
 /**
- * How early or late a wait may finish. This is half the default heartbeat period, so a heartbeat always falls within
- * the allowed range. The wait can then finish during that heartbeat's wakeup.
+ * How early or late a wait may finish. This is half the default heartbeat period, so at least one heartbeat occurs
+ * within the allowed range. The wait then finishes when the process wakes up for that heartbeat, and needs no wakeup of
+ * its own.
  */
 const slackMs = 500;
 
 const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();
 
 /**
- * Like `wait`, but may finish up to half a second early or late. This lets periodic work share a wakeup with other
- * work. Fewer wakeups matter because an idle node spends most of its CPU time on waking up with cold caches.
+ * Like `wait`, but may finish up to half a second early or late, so that several periodic jobs can run in one wakeup of
+ * the process. This saves CPU time on an idle node, where waking up with cold caches is the main cost.
  */
 export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {

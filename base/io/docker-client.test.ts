@@ -9,7 +9,7 @@ import { DockerEngine } from "../../worker/engine/docker/client.ts";
 import { taskWith } from "../../worker/test/sample.ts";
 import { retryableDriverError } from "../docker/retryable-error.ts";
 
-/* A fake engine on a Unix socket. It offers the API version `offered`, and records all requests. */
+/* A fake Docker Engine on a Unix socket. It reports `offered` as its API version, and records all requests. */
 
 let directory: string;
 let socketPath: string;

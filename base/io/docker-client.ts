@@ -33,8 +33,8 @@ export interface HttpRequest {
   /** The timeout that applies to this request. Defaults to `callMs`. */
   readonly timeout?: keyof IdleTimeouts;
   /**
-   * If set, the request does not time out as long as the engine responds to pings. Aborting this signal cancels the
-   * request.
+   * If set, the request does not time out as long as the engine still responds to pings. Abort this signal to cancel
+   * the request.
    */
   readonly keepWaiting?: AbortSignal | undefined;
 }

@@ -1,15 +1,16 @@
 import type { Readable, Writable } from "node:stream";
 
 /**
- * The source is paused while the destination has this many unwritten bytes. With megabytes, the buffers would survive
- * the minor collections in streamed-bytes.ts, and the full collections would cost more than the larger writes save.
+ * The source is paused while the destination has this many unwritten bytes. A limit of several megabytes would allow
+ * larger writes, but would be slower overall: the buffers would survive the minor garbage collections (see
+ * streamed-bytes.ts), and freeing them would take expensive full collections.
  */
 const maxPendingBytes = 256 * 1024;
 
 /**
- * Like `pipe` without ending the destination, but combines the chunks that arrive in one iteration of the event loop into
- * one write. TLS delivers at most 16 KiB per chunk, and the system calls for such small writes cost more CPU time than
- * the encryption. Returns a function that stops forwarding.
+ * Pipes `from` into `to` without ending `to`, and returns a function that stops forwarding. Chunks that arrive in the
+ * same event loop iteration are combined into one write. TLS delivers at most 16 KiB per chunk, and the system calls
+ * for such small writes would cost more CPU time than the encryption.
  */
 export function forward(from: Readable, to: Writable): () => void {
   let isCorked = false;

@@ -17,13 +17,13 @@ export function enableWindowScaling(): void {
 
 const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
 /**
- * The receive window size is the measured throughput multiplied by this duration. The window size also limits how long
- * data can wait in the link's queues.
+ * The receive window size is the measured throughput multiplied by this duration. This also limits how long data can
+ * wait in the queues of the network link.
  */
 const windowMs = 500;
 /**
- * If the round-trip time is below `rttMs`, the default window is large enough, and the next measurement is delayed by
- * `pauseMs`.
+ * If the round-trip time is below `rttMs`, the default window is already large enough. The next measurement is then
+ * delayed by `pauseMs`.
  */
 const lowLatency = { rttMs: 10, pauseMs: 2_000 } as const;
 

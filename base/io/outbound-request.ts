@@ -8,7 +8,7 @@ import { selectProxy } from "./proxy.ts";
 export interface OutboundPost {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
-  /** Covers the whole exchange, including the response body. */
+  /** The timeout for the whole request, including reading the response body. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** The client certificate and its key, in PEM format. */
@@ -16,7 +16,7 @@ export interface OutboundPost {
   readonly key?: string | undefined;
   /** A CA certificate to trust in addition to the host's CA store. */
   readonly extraCa?: string | undefined;
-  /** The result of `createTrustContext`. It replaces the three options above. */
+  /** A TLS context from `createTrustContext`. If it is set, `certificate`, `key` and `extraCa` are ignored. */
   readonly trust?: tls.SecureContext;
 }
 
@@ -28,7 +28,7 @@ export function postOutbound(url: string, post: OutboundPost): Promise<http.Inco
   return requestOutbound("POST", url, post);
 }
 
-/** Like `postOutbound`, for any method. */
+/** Like `postOutbound`, but with any HTTP method. */
 export async function requestOutbound(method: string, url: string, post: OutboundPost): Promise<http.IncomingMessage> {
   const { body, timeoutMs, certificate: cert, key, extraCa, trust } = post;
   const target = new URL(url);
@@ -37,7 +37,8 @@ export async function requestOutbound(method: string, url: string, post: Outboun
   const signal = post.signal === undefined ? deadline : AbortSignal.any([post.signal, deadline]);
   const length = method === "POST" || body !== "" ? { "content-length": Buffer.byteLength(body) } : {};
   const headers = { "user-agent": `Skein/${version}`, ...post.headers, ...length };
-  // Node ignores the signal while it waits for a proxy's response to CONNECT; `timeout` closes that socket.
+  // Node.js ignores the signal while it waits for a proxy to respond to CONNECT, so also set `timeout`, which closes
+  // the socket in that case.
   const options = { method, headers, signal, timeout: timeoutMs };
   const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
   const security = (): tls.ConnectionOptions =>
@@ -60,12 +61,18 @@ export async function requestOutbound(method: string, url: string, post: Outboun
   }
 }
 
-/** Parsing the host's CA store blocks the event loop, so a client that sends many requests does it only once. */
+/**
+ * Creates a reusable TLS context. Parsing the host's CA store blocks the event loop, so a client that sends many
+ * requests should create the context once.
+ */
 export function createTrustContext(extraCa: string | undefined): tls.SecureContext {
   return tls.createSecureContext({ ca: listTrustedCas(extraCa) });
 }
 
-/** Node's bundled roots, `NODE_EXTRA_CA_CERTS` and the host's store. Node reads each once per process. */
+/**
+ * Returns Node's bundled root CAs, the CAs in `NODE_EXTRA_CA_CERTS`, the host's CA store and `extraCa`. Node.js reads
+ * each store only once per process.
+ */
 function listTrustedCas(extraCa: string | undefined): string[] {
   const trusted = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
   return extraCa === undefined ? [...trusted] : [...trusted, extraCa];

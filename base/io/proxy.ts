@@ -31,7 +31,7 @@ const loopbackHosts: readonly string[] = ["localhost", "127.0.0.0/8", "::1"];
 function matchesExclusion(target: URL, entry: string): boolean {
   if (entry === "*") return true;
   const port = target.port || (target.protocol === "https:" ? "443" : "80");
-  // The last group of a bare IPv6 address is not a port.
+  // Strip the port, unless the entry is a bare IPv6 address, whose last group would look like a port.
   const pattern = withoutBrackets(isIP(entry) === 6 ? entry : entry.replace(new RegExp(`:${port}$`), ""));
   const host = withoutBrackets(target.hostname).replace(/\.$/, "");
   if (isIP(host) !== 0) return containsAddress(pattern, host);
@@ -39,7 +39,9 @@ function matchesExclusion(target: URL, entry: string): boolean {
   return domain !== "" && (host === domain || host.endsWith(`.${domain}`));
 }
 
-/** `range` is an IP address or a CIDR range. Any other string matches nothing. */
+/**
+ * Returns true if `range` (an IP address or a CIDR block) contains the address. An invalid range contains no address.
+ */
 function containsAddress(range: string, address: string): boolean {
   const [, network = "", prefix] = /^([^/]+)(?:\/(\d+))?$/.exec(range) ?? [];
   const [family, bitsMax] = isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);

@@ -6,8 +6,8 @@ export const realClock: Clock = { now: () => Date.now(), monotonic: () => perfor
 export const realRandom: Random = { bytes: takeBytes, fraction: () => Math.random() };
 
 /**
- * Random bytes are fetched in bulk. Fetching thousands of bytes costs the same as fetching the 25 bytes of one ID, and
- * one planning cycle may need IDs for ten thousand tasks.
+ * Random bytes are generated in bulk, because generating thousands of bytes takes as long as generating the 25 bytes of
+ * one ID. The leader may need IDs for ten thousand new tasks at once.
  */
 const poolBytes = 4096;
 let pool = randomBytes(poolBytes);

@@ -3,13 +3,14 @@ import type { SecureContext } from "node:tls";
 import { getErrorMessage } from "../error.ts";
 import { createTrustContext, requestOutbound } from "./outbound-request.ts";
 
-/** A response from a registry or its token server that is not a success. */
+/** An error response from a registry or its token server. */
 export class RegistryError extends Error {
   override readonly name = "RegistryError";
   readonly status: number;
 
   constructor(status: number, host: string) {
-    // The body is left out, because users choose the server and must not be able to read its responses.
+    // Omit the response body from the message. Users can specify any server as a registry, so the body would let them
+    // read responses from arbitrary servers.
     super(`${host} responded with status ${status}${statusTexts[status] ?? ""}`);
     this.status = status;
   }
@@ -23,9 +24,9 @@ const statusTexts: Readonly<Record<number, string>> = {
 };
 
 export interface Repository {
-  /** The origins of the registry. The client uses the first origin that responds. */
+  /** The base URLs (origins) at which the registry may be reached. The client uses the first origin that responds. */
   readonly origins: readonly string[];
-  /** Such as "library/nginx". */
+  /** The repository path, such as "library/nginx". */
   readonly path: string;
   /** The value of X-Registry-Auth. */
   readonly auth: string | undefined;
@@ -37,14 +38,20 @@ const manifestTypes = [
   "application/vnd.docker.distribution.manifest.list.v2+json",
   "application/vnd.docker.distribution.manifest.v2+json",
 ];
-/** The size that the OCI distribution specification requires clients to support. */
+/**
+ * The maximum size of a manifest or another JSON response. The OCI distribution specification requires clients to
+ * support this size.
+ */
 const documentBytesMax = 4 * 1024 * 1024;
 const redirectsMax = 5;
-/** Callers limit a request with their signal. A large layer on a slow link can take hours. */
+/**
+ * This timeout is very long, because a large layer on a slow link can take hours. Callers use their abort signal to set
+ * a shorter limit.
+ */
 const requestTimeoutMs = 24 * 3_600_000;
 let trust: SecureContext | undefined;
 
-/** Whether skeind has a proxy for its own HTTPS requests. */
+/** Returns true if skeind is configured to send its own HTTPS requests through a proxy. */
 export function hasOwnProxy(): boolean {
   return Boolean(process.env["https_proxy"] || process.env["HTTPS_PROXY"]);
 }
@@ -78,7 +85,10 @@ export class RegistryClient {
     return await readDocument(await this.#request("GET", `manifests/${digest}`, signal));
   }
 
-  /** The caller must consume the stream and verify its digest. The signal covers the whole download. */
+  /**
+   * Opens a blob for download. The caller must consume the stream and verify its digest. The signal can abort the
+   * download at any point.
+   */
   openBlob(digest: string, signal: AbortSignal): Promise<IncomingMessage> {
     return this.#request("GET", `blobs/${digest}`, signal);
   }
@@ -87,7 +97,7 @@ export class RegistryClient {
     let { response, url } = await this.#sendToRegistry(method, resource, signal);
     if (response.statusCode === 401) {
       response.destroy();
-      // A token can expire between two requests, so every request may authenticate once.
+      // Authenticate and retry once after any 401 response, because the token from an earlier request may have expired.
       const authorization = await this.#authenticate(response.headers["www-authenticate"] ?? "", url, signal);
       if (authorization === undefined) throw new RegistryError(401, url.host);
       this.#authorization = authorization;
@@ -128,7 +138,10 @@ export class RegistryClient {
     return { accept: manifestTypes.join(", "), ...(authorization !== undefined && { authorization }) };
   }
 
-  /** Returns the Authorization header that answers the challenge, or undefined if the credentials cannot answer it. */
+  /**
+   * Returns the Authorization header for a WWW-Authenticate challenge, or undefined if the credentials are not suitable
+   * for that challenge.
+   */
   async #authenticate(challenge: string, registry: URL, signal: AbortSignal): Promise<string | undefined> {
     const { basic, identityToken, registryToken } = this.#credentials;
     if (!/^bearer\s/i.test(challenge)) return basic;
@@ -173,7 +186,10 @@ function isRedirect({ statusCode = 0, headers }: IncomingMessage): boolean {
   return [301, 302, 303, 307, 308].includes(statusCode) && headers.location !== undefined;
 }
 
-/** Resolves a URL from a response header. A server that uses TLS must not refer the client to an unencrypted URL. */
+/**
+ * Resolves a URL from a response header. A server that uses TLS is not allowed to redirect the client to an unencrypted
+ * URL.
+ */
 function resolveUrl(reference: string, base: URL): URL {
   const url = reference === "" ? null : URL.parse(reference, base.href);
   if (url !== null && (url.protocol === "https:" || url.protocol === base.protocol)) return url;
@@ -216,7 +232,10 @@ function decodeCredentials(header = ""): Credentials {
   };
 }
 
-/** Returns the string fields of a JSON object. Go ignores the case of field names, so they are converted to lower case. */
+/**
+ * Returns the string fields of a JSON object. Field names are converted to lower case, because Docker's Go JSON decoder
+ * ignores their case.
+ */
 function parseStrings(json: Buffer): Readonly<Record<string, string>> {
   try {
     const entries = Object.entries(JSON.parse(json.toString("utf8")));
@@ -224,6 +243,6 @@ function parseStrings(json: Buffer): Readonly<Record<string, string>> {
       entries.flatMap(([name, value]) => (typeof value === "string" ? [[name.toLowerCase(), value]] : [])),
     );
   } catch {
-    return {}; // The parser's error would quote the input, which holds a password or a token.
+    return {}; // Discard the parse error, because its message would quote the input, which contains a password or a token.
   }
 }

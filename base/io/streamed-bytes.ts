@@ -3,22 +3,27 @@ import { runInNewContext } from "node:vm";
 
 /*
  * Node.js allocates a buffer for every read from a socket, and V8 frees these buffers only after tens of megabytes have
- * accumulated. A stream of gigabytes would therefore add about 100 MB to the process. A collection of the young
- * generation frees the buffers in about a millisecond, regardless of the size of the cluster state.
+ * accumulated. Streaming gigabytes would therefore increase memory usage by about 100 MB. To prevent that, a minor
+ * (young generation) garbage collection runs after this many bytes. It takes about a millisecond, regardless of the
+ * size of the cluster state.
  */
 
 const collectionBytes = 4 * 1024 * 1024;
 /**
- * A buffer that waits for a slow receiver survives, and only a full collection frees it. A full collection runs when
- * memory usage has grown by `growthBytes`, unless the heap is so large that the pause could delay a heartbeat.
+ * Buffers that are queued for a slow receiver survive minor garbage collections, so only a full collection can free
+ * them. A full collection runs when memory usage has grown by `growthBytes`. It is skipped if the heap exceeds
+ * `maxHeapBytes`, because the pause could then delay a heartbeat.
  */
 const fullCollection = { growthBytes: 12 * 1024 * 1024, maxHeapBytes: 128 * 1024 * 1024 } as const;
 let uncollectedBytes = 0;
-/** The lowest memory usage since the last full collection. */
+/** The lowest memory usage since the last full garbage collection. */
 let lowestBytes = Number.POSITIVE_INFINITY;
 let collect: NodeJS.GCFunction | undefined;
 
-/** Call this for every chunk of a bulk transfer. It frees the buffers of earlier chunks at regular intervals. */
+/**
+ * Call this for every chunk of a bulk transfer. It periodically runs the garbage collector to free the buffers of
+ * earlier chunks.
+ */
 export function countStreamedBytes(bytes: number): void {
   uncollectedBytes += bytes;
   if (uncollectedBytes < collectionBytes) return;
@@ -33,7 +38,10 @@ export function countStreamedBytes(bytes: number): void {
   collect();
 }
 
-/** The flag affects only the contexts that are created after it has been set. */
+/**
+ * Returns V8's `gc` function. It is read from a new context, because `--expose-gc` affects only contexts that are
+ * created after the flag is set.
+ */
 function getCollectFunction(): NodeJS.GCFunction {
   setFlagsFromString("--expose-gc");
   return runInNewContext("gc");

@@ -29,8 +29,8 @@ interface TunnelOptions {
 const chunkBytes = 256 * 1024;
 
 /**
- * A connection tunneled through a gRPC call. Like a socket, it emits "connect" when the peer has responded and supports
- * half-close. The tunnel is destroyed if the call fails.
+ * A connection tunneled through a gRPC call. Like a socket, it supports half-close, and emits "connect" once the peer
+ * has responded. The tunnel is destroyed if the call fails.
  */
 export class Tunnel extends Duplex {
   readonly #call: Call;

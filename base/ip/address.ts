@@ -1,7 +1,8 @@
 import ipaddr from "ipaddr.js";
 import { limits } from "../limit.ts";
 
-// ipaddr.js also accepts octal, hexadecimal and shortened IPv4 addresses. Docker and nftables do not.
+// A strict decimal octet. ipaddr.js also accepts octal, hexadecimal and shortened IPv4 addresses, which Docker and
+// nftables reject.
 const octet = "(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
 const dottedQuad = new RegExp(`^${octet}\\.${octet}\\.${octet}\\.${octet}$`);
 

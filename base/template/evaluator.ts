@@ -2,8 +2,8 @@ import type { Part, Pipe, Term } from "./parse.ts";
 import { TemplateError } from "./problem.ts";
 
 /**
- * The values, functions and limits of one kind of template. Templates in service specs follow SwarmKit, where a missing
- * field is an error. `--format` templates follow the docker CLI, which works on arbitrary JSON.
+ * Defines the values, functions and limits for one kind of template. Templates in service specs behave as in SwarmKit,
+ * where a missing field is an error. `--format` templates behave as in the docker CLI, and operate on arbitrary JSON.
  */
 export interface Dialect<Value> {
   isTrue(value: Value): boolean;
@@ -25,7 +25,7 @@ export interface Dialect<Value> {
 
 interface Argument<Value> {
   readonly value: Value;
-  /** True if the value is written in the template instead of read from the data. */
+  /** True if the value is a literal in the template, and false if it was read from the data. */
   readonly isLiteral: boolean;
 }
 
