@@ -1,8 +1,8 @@
 import type { Backend, Layout } from "./layout.ts";
 
 /*
- * Every backend has an allow list in a file of its own, even if it admits everyone. A list can then be added, changed or
- * removed through the runtime API, without a reload.
+ * Every HAProxy backend has its own allow list file, even if the backend allows all clients. This makes it possible to
+ * add, change or remove an allow list through the runtime API, without a reload.
  */
 
 const everyone: readonly string[] = ["0.0.0.0/0", "::/0"];
@@ -16,8 +16,8 @@ export function formatAllowList(backend: Backend): string {
 }
 
 /**
- * Returns the runtime API commands that update the allow lists of a layout. Blocks are added before any are deleted, so
- * a client that both lists admit is never denied.
+ * Returns the runtime API commands that update the backends' allow lists. New CIDR blocks are added before old blocks
+ * are deleted, so that a client that is on both the old and the new list is never denied.
  */
 export function diffAllowLists(directory: string, before: Layout, after: Layout): readonly string[] {
   return after.flatMap((backend, index) => {

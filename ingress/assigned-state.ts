@@ -8,8 +8,9 @@ import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts"
 type ReadFile = (id: string) => string | undefined;
 
 /**
- * Converts a node's assignments into the state of its proxy. Files are missing after a reboot, until a leader sends them
- * again. Routes that need them admit no client, and are returned as rejections. `unresponsive` holds mesh addresses.
+ * Converts a node's assignments into the desired state of its proxy. After a reboot, the files that routes depend on
+ * are missing until the leader sends them again. A route with a missing file denies all clients, and is reported in
+ * `rejections`. `unresponsive` contains the mesh addresses of unresponsive tasks.
  */
 export function buildProxyState(
   assignments: Assignments,
@@ -60,7 +61,10 @@ function byAge(left: RoutesItem, right: RoutesItem): number {
   return left.createdAt - right.createdAt || (left.serviceId < right.serviceId ? -1 : 1);
 }
 
-/** Returns the route's hosts that no earlier route serves with the same path, and adds them to `claimed`. */
+/**
+ * Returns the route's hosts, except for hosts on which an earlier route already serves the same path. Records the
+ * returned hosts in `claimed`.
+ */
 function claimHosts({ hosts, path }: ProxyRoute, claimed: Set<string>): readonly string[] {
   const free = hosts.filter((host) => !claimed.has(host + path.toLowerCase()));
   for (const host of free) claimed.add(host + path.toLowerCase());
@@ -91,7 +95,7 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
   const { hosts, path, stripPath, isHttp2, isSticky, allow, authSecretName, maintenance, redirectFrom, backends } =
     route;
   const isHttps = route.tls.kind !== "off";
-  // If no other task is left, the fault may be on this node.
+  // Skip unresponsive tasks. If all tasks are unresponsive, use them anyway, because the fault may be on this node.
   const responsive = backends.filter(({ address }) => !unresponsive.has(address));
   const endpoints = (responsive.length > 0 ? responsive : backends).map(({ address, port }) => ({ address, port }));
   const page =
@@ -107,7 +111,7 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
     isHttp2,
     isSticky,
     ...(allow !== undefined && { allow }),
-    // Without its secret, the route has no users, which denies everyone.
+    // If the basic authentication secret is missing, the user list is empty, so all requests are denied.
     ...(authSecretName !== undefined && { users: listUserLines(read(getProxyFileId("secret", authSecretName)) ?? "") }),
     ...(maintenance !== undefined && { maintenancePage: page ?? "" }),
   };

@@ -12,7 +12,10 @@ const defaultMaintenancePage =
   '<body style="font-family:system-ui,sans-serif;text-align:center;padding:4em 1em"><h1>Down for maintenance</h1>' +
   "<p>Please try again in a few minutes.</p></body></html>\n";
 
-/** Returns no rules for a route without options, so that such a route fits into any spare backend. */
+/**
+ * Returns the backend rules for a route. A route without options needs no rules, so it can use any spare backend
+ * without a reload.
+ */
 export function getBackendRules(route: ProxyRoute): BackendRules {
   const { users, redirectTo, maintenancePage, stripPath, path, isSticky, isHttp2 } = route;
   const lines: string[] = [];
@@ -21,14 +24,16 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
   }
   if (stripPath === true && path !== "/") {
     const segments = path.split("/").length - 1;
-    // Routes match on the decoded path. With "/api%2fx/admin", stripping one segment would remove more than "/api".
+    // Reject requests whose prefix contains an encoded separator. Routes are matched against the decoded path, but
+    // segments are stripped from the raw path. For "/api%2fx/admin", stripping one segment would remove more than
+    // "/api".
     const plainPrefix = `^(?:/+(?:[^/%;\\x5c]|%(?!2f|3b|5c))+){${segments}}(?:/|$)`;
     lines.push(`http-request return status 400 unless { path_reg -i '${plainPrefix}' }`);
     lines.push(`http-request set-header X-Forwarded-Prefix ${path}`);
     lines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
   }
   if (isSticky === true) {
-    // A dynamic cookie is a hash of the task's address, so it is valid on every node.
+    // With `dynamic`, HAProxy derives the cookie value from the task's address, so the cookie is valid on every node.
     lines.push(`cookie skein${path.replace(/\W/g, "_")}affinity insert indirect nocache httponly dynamic`);
     lines.push("dynamic-cookie-key skein");
   }

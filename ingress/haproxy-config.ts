@@ -21,13 +21,16 @@ export const routeMapFile = "routes.map";
 export const certificateListFile = "certificates.list";
 export const accessLogRing = "access";
 
-/** The limit on connections that a node accepts. A lower file descriptor limit only causes a warning. */
+/**
+ * The maximum number of connections per node. If the file descriptor limit is too low for this number, HAProxy only
+ * logs a warning.
+ */
 const maxConnections = 30_000;
 
 /** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
   const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
-  // Addresses share one line, because HAProxy creates a TLS context for each certificate on each line.
+  // Put all addresses on one `bind` line, because HAProxy creates a separate TLS context per certificate for each line.
   const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
   const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
   return [
@@ -35,10 +38,12 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
       `maxconn ${maxConnections}`,
       "no strict-limits",
-      // Otherwise, the kernel would silently split connections between this proxy and another HAProxy of the same user.
+      // Disable SO_REUSEPORT. Otherwise, the kernel would silently split connections between this proxy and any other
+      // HAProxy that runs as the same user.
       "noreuseport",
       ...(threads === undefined ? [] : [`nbthread ${threads}`]),
-      // After a reload, the old worker keeps running for its open connections, such as WebSockets.
+      // After a reload, the old HAProxy worker keeps serving its open connections, such as WebSockets, for up to this
+      // long.
       "hard-stop-after 24h",
       "mworker-max-reloads 50",
       "ssl-default-bind-options ssl-min-ver TLSv1.2",
@@ -65,7 +70,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "srvtcpka-idle 2s",
       "srvtcpka-intvl 1s",
       "srvtcpka-cnt 3",
-      // Idle connections are closed before the application closes them, which Node.js does after 5 seconds.
+      // Close idle connections to a task before the application does. Node.js servers close them after 5 seconds.
       "default-server tcp-ut 4s pool-purge-delay 1s",
     ]),
     section("frontend ingress", [
@@ -104,7 +109,8 @@ function renderClientRules(trustedProxies: readonly string[]): readonly string[]
     "http-request set-var(txn.client) src",
     "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
     ...(hasProxies ? fromProxy : []),
-    // CGI and WSGI applications cannot distinguish an underscore in a header name from a hyphen.
+    // Also delete these headers if they are spelled with underscores, because CGI and WSGI applications treat "_" and
+    // "-" in header names as equal.
     "http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg",
     "http-request add-header X-Forwarded-For %[var(txn.client)]",
     "http-request add-header X-Real-IP %[var(txn.client)]",
@@ -120,20 +126,22 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
   return [
     "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
     "http-request set-var(txn.url) base",
-    // Applications decode and normalize paths, and many ignore their case. Routes match on the same form, or
-    // "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of "/admin".
-    // Every rule costs CPU time on every request, so a plain path is recognized with a single test.
+    // Match routes against the decoded, normalized and lowercased path, because that is how many applications interpret
+    // it. Otherwise, "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of
+    // "/admin". Every rule costs CPU time per request, so one test detects the common case of a path that needs no
+    // normalization.
     "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
     "acl has_path var(txn.path) -m found",
     `acl is_ambiguous '${normalizedPath}' -m reg /[.][.]?(/|$)`,
-    // Applications disagree about where such a path, or its segment parameter, ends.
+    // Treat these paths as ambiguous, because applications disagree about where the path or a ";" parameter ends.
     "acl is_ambiguous path_reg -i '#|%00|;[^/]*(%2f|%5c|\\x5c)'",
-    // The variable also stays unset if the path cannot be decoded.
+    // If the path is ambiguous or cannot be decoded, `txn.path` stays unset, and the next rule denies the request.
     `http-request set-var(txn.path) '${normalizedPath}' if !has_path !is_ambiguous`,
     "http-request deny deny_status 400 if !has_path || { var(txn.host) -m sub / }",
-    // After an upgrade to HTTP/2, the connection would be a tunnel to every path of the task.
+    // Block upgrades to HTTP/2. An upgraded connection is an opaque tunnel, through which the client could request any
+    // path from the task.
     "http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }",
-    // A request that may have changed something is only retried if it was never sent.
+    // A non-idempotent request, such as a POST, is retried only if it was never sent to a task.
     "http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }",
     ...(acmeThumbprint === undefined
       ? []

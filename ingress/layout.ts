@@ -2,18 +2,22 @@ import { type BackendRules, getBackendRules } from "./backend-rules.ts";
 import type { ProxyRoute } from "./proxy-state.ts";
 
 /*
- * HAProxy 2.4 cannot add backends or servers while it runs. The configuration therefore declares spare backends and
- * spare server slots, and most changes only assign those through the runtime API, without a reload.
+ * HAProxy 2.4 cannot add backends or servers at run time. The configuration therefore declares spare backends and spare
+ * server slots. Most changes can then be applied without a reload, by assigning a spare backend or slot through the
+ * runtime API.
  */
 
 export interface Backend {
   readonly name: string;
-  /** Undefined for a spare backend. */
+  /** The route that this backend serves. Undefined for a spare backend. */
   readonly routeId?: string;
-  /** The route has been removed. The backend is not reused, because it may still have connections and statistics. */
+  /**
+   * Set if the backend's route has been removed. Such a backend is not reused, because it may still have connections
+   * and statistics.
+   */
   readonly isRetired?: true;
   readonly rules: BackendRules;
-  /** CIDR blocks of the only clients that the backend admits. Undefined if it admits everyone. */
+  /** The CIDR blocks of the allowed clients. If undefined, all clients are allowed. */
   readonly allow?: readonly string[] | undefined;
   readonly slots: readonly Slot[];
 }
@@ -35,11 +39,12 @@ export interface LayoutChange {
 }
 
 /**
- * Nothing listens here. While a route has no task, HAProxy retries this endpoint once a second, and so holds each
- * request until a task appears or the retries run out.
+ * A placeholder endpoint on which nothing listens. While a route has no tasks, HAProxy retries this endpoint once a
+ * second. That keeps each request waiting until a task is available or the retries run out.
  *
- * It is always a backend's first slot, and a backup server. HAProxy skips the delay between retries when it has two
- * active servers, so an active waiting room next to a crashed task would use up all retries at once.
+ * The placeholder is always the first slot of a backend, and is configured as a backup server. HAProxy skips the retry
+ * delay if a backend has two active servers, so an active placeholder plus a crashed task would use up all retries at
+ * once.
  */
 const waitingRoom = "127.0.0.1:1";
 const freeSlot: Slot = { endpoint: waitingRoom, isEnabled: false };
@@ -50,7 +55,7 @@ const minSpareBackends = 16;
 export function createLayout(routes: readonly ProxyRoute[]): Layout {
   const used = routes.map((route, index): Backend => {
     const endpoints = getTaskEndpoints(route);
-    // A start-first update can double the number of tasks.
+    // Reserve two slots per task, because a start-first update can double the number of tasks.
     const size = Math.max(minSlots, 1 + 2 * Math.max(endpoints.length, Math.min(route.replicas, 1_000)));
     const slots = Array.from({ length: size }, (_, slot) => {
       if (slot === 0) return { endpoint: waitingRoom, isEnabled: route.replicas > 0 };
@@ -68,8 +73,9 @@ export function createLayout(routes: readonly ProxyRoute[]): Layout {
 }
 
 /**
- * Fits the routes into the running layout. Returns undefined if they do not fit, so that a reload is required.
- * `busySlots` lists the slots ("backend/server") that still have connections in use.
+ * Assigns the routes to the backends and server slots that HAProxy already has. Returns undefined if the routes do not
+ * fit, in which case a reload is required. `busySlots` lists the slots ("backend/server") that still have active
+ * connections.
  */
 export function updateLayout(
   layout: Layout,
@@ -119,10 +125,12 @@ function assignSlots(
   busySlots: ReadonlySet<string>,
 ): readonly Slot[] | undefined {
   const missing = new Set(endpoints);
-  // Enabled slots take precedence, so that an endpoint never moves to a disabled slot that has the same address.
+  // Match endpoints to enabled slots first, so that an endpoint is never moved to a disabled slot that has the same
+  // address.
   const slots = backend.slots.map((slot) => ({ ...slot, isEnabled: slot.isEnabled && missing.delete(slot.endpoint) }));
   for (const slot of slots) slot.isEnabled ||= missing.delete(slot.endpoint);
-  // A connection that is in use returns to its slot's pool later, and would then carry requests meant for the new task.
+  // Do not reuse a slot that has active connections. HAProxy would later return those connections to the slot's pool,
+  // and would then send requests for the new task to the old task.
   const free = slots.filter(
     (slot, index) =>
       index > 0 &&

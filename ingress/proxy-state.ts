@@ -26,13 +26,16 @@ export interface ProxyRoute {
   readonly isHttp2?: boolean;
   /** Send all requests of a browser to the same task, by means of a cookie. */
   readonly isSticky?: boolean;
-  /** CIDR blocks of the only clients that may use the route. */
+  /** The CIDR blocks of the clients that are allowed to use the route. */
   readonly allow?: readonly string[];
   /** "user:hash" lines for basic authentication. An empty list denies everyone. */
   readonly users?: readonly string[];
   /** Redirect to this host instead of forwarding to a task. */
   readonly redirectTo?: string;
-  /** Respond with status 503 and this HTML instead of forwarding to a task. "" selects the default page. */
+  /**
+   * If set, the proxy responds with status 503 and this HTML instead of forwarding to a task. An empty string selects
+   * the default page.
+   */
   readonly maintenancePage?: string;
 }
 
@@ -43,7 +46,7 @@ export interface Endpoint {
 }
 
 export interface ProxyCertificate {
-  /** The certificate is only offered for this host name or wildcard, whatever other names it contains. */
+  /** The host name or wildcard for which the certificate is served. Any other names in the certificate are ignored. */
   readonly host: string;
   /** The certificate chain and the private key, in PEM format. */
   readonly pem: string;

@@ -3,23 +3,26 @@ import type { Rejection } from "../model/http/node-status.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts";
 
 /*
- * Managers validate routes when they are created. These checks repeat that on the node, so that no character with a
- * meaning in HAProxy's configuration, maps or runtime API can reach them, whatever a manager sends.
+ * Managers validate routes when they are created, and the node validates them again here. This guarantees that a
+ * manager cannot inject special characters into HAProxy's configuration, maps or runtime API.
  */
 
 const hostPattern = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$/;
 const pathPattern = /^(?=.{1,256}$)(\/|(\/[\w.~@+=-]+)+)$/;
 const userPattern = /^[\w.@+-]{1,64}:\$[\w$./=]{1,255}$/;
 /**
- * The hashes that crypt(3) supports, at a bounded cost. HAProxy hashes the password of every request in its event loop,
- * and aborts if that takes seconds, which would interrupt all routes.
+ * Matches the password hash formats that crypt(3) supports, with a limit on their cost factor. HAProxy hashes each
+ * request's password in its event loop, and aborts if that takes several seconds, which would interrupt all routes.
  */
 const hashPattern = /:\$(2[aby]\$(0[4-9]|1[0-2])\$|[56]\$(rounds=\d{1,5}\$|(?!rounds=))|1\$|y\$j9T\$)/;
 const pemBlock = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;
 /** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
 const maxPageBytes = 14_000;
 
-/** Closes invalid routes, removes invalid certificates, and returns the reason for each. */
+/**
+ * Replaces invalid routes with routes that respond with status 503, removes invalid certificates, and returns the
+ * reason for each rejection.
+ */
 export function validateState(state: ProxyState): {
   readonly state: ProxyState;
   readonly rejections: readonly Rejection[];
@@ -46,8 +49,9 @@ export function validateState(state: ProxyState): {
 }
 
 /**
- * Returns a route that responds with status 503, unless the hosts or the path are invalid. If a rejected route were
- * removed, its requests would match a shorter prefix or a wildcard, and bypass its allow list and authentication.
+ * Returns a replacement for an invalid route, which responds with status 503. Returns no route if the hosts or the path
+ * are themselves invalid. Simply removing the route would be unsafe: its requests would match a shorter prefix or a
+ * wildcard, and bypass its allow list and authentication.
  */
 export function closeRoute({ id, hosts, path, isHttps }: ProxyRoute): readonly ProxyRoute[] {
   const closed = { id, hosts, path, isHttps, endpoints: [], replicas: 0 };

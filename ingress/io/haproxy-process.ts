@@ -17,7 +17,7 @@ export interface HaproxyProcessOptions {
 
 const pollMs = 10;
 const transitionTimeoutMs = 30_000;
-/** The environment of skeind is not passed on, because it can contain credentials. */
+/** HAProxy does not inherit skeind's environment variables, because they can contain credentials. */
 const spawnOptions = {
   env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
   cwd: "/",
@@ -26,7 +26,7 @@ const spawnOptions = {
 
 /**
  * Controls an HAProxy daemon in master-worker mode. The daemon is not a child process, so it keeps serving while
- * `skeind` restarts, and the next `skeind` finds it by its PID file.
+ * `skeind` restarts. After the restart, `skeind` finds the daemon through its PID file.
  */
 export class HaproxyProcess {
   readonly runtimeSocket: string;
@@ -44,7 +44,8 @@ export class HaproxyProcess {
   /** Returns the PID of the master process, or undefined if HAProxy is not running. */
   async findMaster(): Promise<number | undefined> {
     const pid = Number.parseInt(await readFile(this.#pidFile, "utf8").catch(() => ""), 10);
-    // The PID may have been reused, and the unprivileged process can write any number to the file.
+    // Verify the command line of the process. The PID may have been reused, and HAProxy's unprivileged user could have
+    // written any PID to the file.
     const commandLine = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
     return commandLine.split("\0").includes(this.#options.configFile) ? pid : undefined;
   }
@@ -65,8 +66,8 @@ export class HaproxyProcess {
   }
 
   /**
-   * Waits for a reload or an exit that is in progress, and returns the master's PID if HAProxy is still running. The
-   * master ignores signals until it has finished a reload, which is when its socket responds.
+   * Waits for any reload or shutdown in progress, and returns the PID of the master process if HAProxy is still
+   * running. The master ignores signals during a reload. The reload is complete once the master's socket responds.
    */
   async waitUntilSettled(): Promise<number | undefined> {
     await waitUntil(
@@ -79,7 +80,7 @@ export class HaproxyProcess {
   /** Starts HAProxy, or reloads it without closing connections. Returns the new worker's PID once it accepts requests. */
   async startOrReload(): Promise<number> {
     const master = await this.waitUntilSettled();
-    // The runtime socket may still lead to any of these workers.
+    // Record the workers from before the reload, because they may still respond on the runtime socket for a while.
     const previous = master === undefined ? [] : await this.#listWorkers();
     if (master === undefined) {
       const failure = await this.#run(["-W", "-D", "-p", this.#pidFile, "-S", `${this.#masterSocket},mode,600`]);
@@ -111,7 +112,7 @@ export class HaproxyProcess {
     if (master === undefined) return;
     await waitUntil("stop", async () => {
       if ((await this.findMaster()) === undefined) return true;
-      signal(master, "SIGTERM"); // Repeated, because the master ignores signals during a reload.
+      signal(master, "SIGTERM"); // Resend the signal on every poll, because the master ignores signals during a reload.
       return false;
     });
   }
@@ -138,7 +139,7 @@ export class HaproxyProcess {
     const [command = binary, ...args] = [...(dropPrivileges ?? []), binary, "-f", configFile, ...flags];
     return new Promise((resolve) => {
       execFile(command, args, spawnOptions, (error, _stdout, stderr) => {
-        // An alert continues on indented lines.
+        // HAProxy continues a long [ALERT] message on indented lines, so join those lines first.
         const alerts = [...stderr.replace(/\s*\n[ \t]+/g, " ").matchAll(/^\[ALERT\][^:]*: (.*)$/gm)].map(
           ([, alert]) => alert,
         );

@@ -26,14 +26,15 @@ export interface Snapshot {
   readonly certificates: Readonly<Record<string, string>>;
 }
 
-/** The snapshot that a worker process is running with. */
+/** The configuration that a running HAProxy worker is using. */
 export interface AppliedSnapshot extends Snapshot {
   readonly workerPid: number;
 }
 
 /**
- * The proxy's files. They always describe the current state, also after changes through the runtime API, so that a
- * reload never brings back old routes. The directory should be in memory, because it contains private keys.
+ * Manages HAProxy's configuration files. They are updated even for changes that are made through the runtime API, so
+ * that a reload never restores old routes. The directory should be on a memory-backed file system, because it contains
+ * private keys.
  */
 export class ProxyFiles {
   readonly configDirectory: string;
@@ -55,7 +56,7 @@ export class ProxyFiles {
   }
 
   getCertificateFile(host: string): string {
-    // A host name can be longer than a file name may be.
+    // Use a hash, because a host name can exceed the maximum length of a file name.
     return `${this.configDirectory}/${hash("sha256", host).slice(0, 32)}.pem`;
   }
 
@@ -107,7 +108,10 @@ export class ProxyFiles {
     this.#contents.clear();
   }
 
-  /** HAProxy can read its configuration, but can only write to the run directory. */
+  /**
+   * Creates the directories. HAProxy's user can read the configuration directory, but can write only to the run
+   * directory.
+   */
   #createDirectories(): void {
     this.#contents.clear();
     for (const path of [this.#directory, this.configDirectory, this.runDirectory]) {
@@ -120,7 +124,7 @@ export class ProxyFiles {
   #replace(path: string, content: string): void {
     const temporary = `${path}.new`;
     writeFileSync(temporary, content);
-    chmodSync(temporary, 0o644); // Independent of the umask. The directory restricts access.
+    chmodSync(temporary, 0o644); // Set the mode regardless of the umask. The directory's permissions restrict access.
     renameSync(temporary, path);
     this.#contents.set(path, content);
   }

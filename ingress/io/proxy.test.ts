@@ -174,7 +174,8 @@ test("serves the new state when skeind was killed during a reload", async () => 
   const { apply, get, options, proxy } = createProxy();
   const [a, b] = [createRoute("a.test", [await startTask("a")]), createRoute("b.test", [await startTask("b")])];
   await apply([a, b]);
-  await expect.poll(() => proxy.listBusyAddresses()).toEqual(new Set()); // Succeeds once the master handles signals.
+  // This call succeeds only once the HAProxy master is ready to handle signals.
+  await expect.poll(() => proxy.listBusyAddresses()).toEqual(new Set());
   rmSync(`${options.directory}/applied.json`);
   process.kill(Number(readFileSync(`${options.directory}/run/haproxy.pid`, "utf8")), "SIGUSR2");
   const restarted = new IngressProxy(options);

@@ -34,11 +34,17 @@ export class IngressProxy {
   readonly #files: ProxyFiles;
   readonly #process: HaproxyProcess;
   #applied: AppliedSnapshot | undefined;
-  /** HAProxy's error for each item that it has refused, by fingerprint. The item is tried again when it changes. */
+  /**
+   * The error for each route or certificate that HAProxy has rejected, keyed by its fingerprint. A rejected route or
+   * certificate is retried when it changes.
+   */
   #refused = new Map<string, string>();
-  /** The counters of workers that a reload has replaced, by route. */
+  /** The accumulated counters, by route, of the HAProxy workers that earlier reloads have replaced. */
   #earlierCounters: ReadonlyMap<string, RouteCounters> = new Map();
-  /** The counters as last read. They become the earlier counters, also if the worker has died. */
+  /**
+   * The most recently read counters. A reload copies them to `#earlierCounters`, so they are preserved even if the
+   * worker has died.
+   */
   #latestCounters: ReadonlyMap<string, RouteCounters> = new Map();
 
   constructor(options: ProxyOptions) {
@@ -50,8 +56,9 @@ export class IngressProxy {
   }
 
   /**
-   * Makes HAProxy serve the state, and starts it if it is not running. Stops HAProxy if there are no routes. Returns the
-   * items that are not served. Throws if HAProxy cannot run at all, for example because its port is in use.
+   * Configures HAProxy to serve the desired state, and starts it if necessary. Stops HAProxy if there are no routes.
+   * Returns the routes and certificates that were rejected. Throws if HAProxy cannot run at all, for example because
+   * its port is in use.
    */
   async apply(desired: ProxyState): Promise<readonly Rejection[]> {
     if (desired.routes.length === 0) {
@@ -91,7 +98,8 @@ export class IngressProxy {
     const [info = "", csv = ""] = (await sendCommand(this.#process.runtimeSocket, "show info;show stat -1 2 -1")).split(
       /^(?=# pxname)/m,
     );
-    // After a reload, the same backend names belong to other routes.
+    // Check that the response came from the expected worker, because a reload can assign the same backend names to
+    // different routes.
     if (!info.includes(`\nPid: ${applied.workerPid}\n`) || this.#applied?.workerPid !== applied.workerPid)
       throw new Error("HAProxy is reloading");
     const backends = parseBackendStatistics(csv);
@@ -134,7 +142,7 @@ export class IngressProxy {
     this.#latestCounters = new Map();
   }
 
-  /** Returns false if the change requires a reload. */
+  /** Tries to apply the state through the runtime API. Returns false if the change requires a reload. */
   async #tryRuntimeUpdate(state: ProxyState): Promise<boolean> {
     const applied = this.#applied;
     if (applied === undefined || !(await this.isHealthy())) return false;
@@ -196,14 +204,18 @@ export class IngressProxy {
     );
     this.#refused = new Map([...this.#refused].filter(([fingerprint]) => current.has(fingerprint)));
     this.#files.saveApplied(undefined);
-    await this.getStatistics().catch(() => undefined); // Fails if the worker has died.
-    // Until the reload succeeds, the running worker may have only part of an update, so no PID counts as healthy.
+    // Save the counters before the reload. This fails if the worker has died.
+    await this.getStatistics().catch(() => undefined);
+    // The running worker may have received only part of an update. Set an invalid PID, so that health checks fail until
+    // the reload succeeds.
     if (this.#applied !== undefined) this.#applied = { ...this.#applied, workerPid: -1 };
     this.#earlierCounters = this.#latestCounters;
-    // A reload that a killed skeind has started must not read a mixture of old and new files.
+    // A previous skeind may have been killed while HAProxy was reloading. Wait for that reload to finish, so that it
+    // does not read a mix of old and new files.
     await this.#process.waitUntilSettled();
     let accepted = this.#withoutRefused(state);
-    // Parsing certificates takes most of the time of a check, so those that HAProxy has already loaded are skipped.
+    // Skip the certificates that HAProxy has already loaded, because parsing certificates is the slowest part of a
+    // configuration check.
     const loaded = this.#applied?.certificates ?? {};
     const certificates = accepted.certificates.filter(({ host, pem }) => loaded[host] !== hash("sha256", pem));
     if ((await this.#check({ ...accepted, certificates })) !== undefined) {
@@ -219,7 +231,7 @@ export class IngressProxy {
     this.#setApplied({ ...snapshot, workerPid: await this.#process.startOrReload() });
   }
 
-  /** Bisects the items until each one that HAProxy refuses is isolated. */
+  /** Finds the routes and certificates that HAProxy rejects, by repeatedly splitting the list in half. */
   async #findRefusedItems(state: ProxyState, items: readonly Item[]): Promise<void> {
     const routes = items.filter((item) => "id" in item);
     const failure = await this.#check({ ...state, routes, certificates: items.filter((item) => "pem" in item) });
@@ -263,7 +275,10 @@ export class IngressProxy {
   }
 }
 
-/** Ignores a route's tasks, so that a refused route is not checked again whenever they change. */
+/**
+ * Returns the fingerprint of a route or certificate. It excludes the route's tasks, so that a rejected route is not
+ * rechecked every time its tasks change.
+ */
 function getFingerprint(item: Item): string {
   return hash("sha256", JSON.stringify({ ...item, endpoints: undefined, replicas: undefined }));
 }

@@ -2,7 +2,7 @@ import { createConnection } from "node:net";
 import { text } from "node:stream/consumers";
 
 const timeoutMs = 10_000;
-/** A line of commands has to fit into HAProxy's 16 KiB buffer. */
+/** The maximum length of one line of commands, which must fit into HAProxy's 16 KiB buffer. */
 const maxLineLength = 8_000;
 
 /** Sends one line to a socket of HAProxy's runtime API, and returns the complete response. */
@@ -11,7 +11,7 @@ export async function sendCommand(socketPath: string, command: string): Promise<
   socket.setTimeout(timeoutMs, () =>
     socket.destroy(new Error(`HAProxy did not respond within ${timeoutMs / 1_000} seconds`)),
   );
-  // The master's socket only closes the connection after the client has.
+  // Use end(), because the HAProxy master keeps the connection open until the client has closed its side.
   socket.end(`${command}\n`);
   return await text(socket);
 }

@@ -5,7 +5,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { createCertificate, createProxy, createRoute, startTask } from "./test/harness.ts";
 
-/** Serves the task over TLS. `disturb` renews the certificate, and then forces a reload through another route. */
+/**
+ * Serves the task over TLS. The returned `disturb` function renews the certificate, and then forces a reload by
+ * changing another route.
+ */
 async function serveOverTls(task) {
   const { apply, address, options, getWorkerPid } = createProxy();
   const route = createRoute("live.test", [task], { isHttps: true });
