@@ -65,7 +65,7 @@ async function measureOutages(bench: BenchContext, failure: LeaderFailure, times
     bench.progress(`failover: ${failure.label}, ${outagesMs.length + 1} of ${times}`);
     const leader = await system.waitForLeader();
     await client.call("firstWrite", { path, targets });
-    // Fail the leader at a random point between two heartbeats.
+    // Wait for a random time, so that the leader fails at a random point between two heartbeats.
     await sleep(300 + Math.random() * 200);
     const failedAt = process.hrtime.bigint();
     failure.inject(leader, proxies);

@@ -6,7 +6,7 @@ export interface System {
   readonly path: string;
   /** Waits until the members agree on a leader, and returns the leader's client address. */
   leader(): Promise<string>;
-  /** Suspends all processes (SIGSTOP), so that they do not disturb the measurement of another system. */
+  /** Suspends all processes with SIGSTOP, so that they do not affect the measurements of another system. */
   sleep(): void;
   resume(): void;
   close(): Promise<void>;

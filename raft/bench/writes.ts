@@ -42,7 +42,7 @@ export async function measureWrites(bench: BenchContext): Promise<BenchResults> 
     const found = new Map<string, Measurement[]>(compared.map(({ name }) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
       bench.progress(`writes: ${shape.clients} clients, ${shape.valueBytes} bytes, round ${round + 1} of ${rounds}`);
-      // Reverse the order in every second round, so that no system always has the same predecessor.
+      // Reverse the order in alternate rounds, so that a system does not always run after the same other system.
       const order = round % 2 === 0 ? compared : compared.toReversed();
       for (const system of order) found.get(system.name)?.push(await measure(bench, system, shape, seconds));
     }

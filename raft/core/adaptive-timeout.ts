@@ -1,6 +1,6 @@
 import { DelayTracker } from "./delay-tracker.ts";
 
-/** The safety margin. An extended timeout tolerates the recently observed delay multiplied by this number. */
+/** The safety margin. Timeouts are extended enough to tolerate this multiple of the recently observed delay. */
 const margin = 5;
 
 export interface AdaptiveTimeoutOptions {

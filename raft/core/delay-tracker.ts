@@ -1,6 +1,6 @@
 /**
- * A recorded delay decays to zero over time. The decay takes the delay multiplied by this factor, so a delay of 1 tick
- * is forgotten after 300 ticks.
+ * A recorded delay decays to zero over a period of (delay × this factor). For example, a delay of 1 tick has no effect
+ * after 300 ticks.
  */
 const decayFactor = 300;
 

@@ -54,9 +54,10 @@ export function rejectVote(state: RaftState, request: VoteRequest): void {
 }
 
 /**
- * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term. Without this
- * step, a candidate might never learn that a member's removal is committed, and would keep waiting for that member's
- * vote. For example, a leader removes itself and crashes before announcing that the removal is committed. After a
+ * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term.
+ *
+ * Without this step, a candidate might never learn that a member's removal is committed, and would keep waiting for
+ * that member's vote. This can happen if a leader removes itself and crashes before announcing the commit. After a
  * restart, the old leader rejects all candidates because its log is longer, but it cannot be elected itself.
  */
 export function adoptCommitIndex(state: RaftState, { commit, commitTerm }: VoteReply): void {

@@ -70,9 +70,9 @@ export function requestLeaseRead(state: RaftState, id: number): void {
 }
 
 /**
- * Returns a read index for `member` without a heartbeat round, if `member` and this leader together form a quorum. This
- * is safe because a newer leader would need a vote from one of these two members. Both were still in this term when
- * `member` sent the request. So no newer leader existed at that time, and this leader has every committed entry.
+ * Returns a read index for `member` without a round of heartbeats, if `member` and this leader together form a quorum.
+ * This is safe because a newer leader would have needed a vote from one of the two, but both were still in this term
+ * when `member` sent the request. No newer leader existed at that time, so this leader has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
@@ -221,7 +221,7 @@ function hasLease(state: RaftState): boolean {
 export function releaseReads(state: RaftState): void {
   const { reads, tracker } = state;
   if (!reads.waiting) return;
-  // The leader implicitly confirms its own leadership.
+  // The leader always counts itself as having confirmed the reads.
   const confirmed = tracker.getQuorumValue((id) => (id === state.id ? reads.newest : reads.acknowledgedBy(id)));
   state.readPoints.push(...reads.takeUpTo(confirmed));
 }

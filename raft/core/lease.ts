@@ -1,4 +1,4 @@
-/** A time that is later than any real time, but still safe to use in arithmetic. */
+/** A timestamp that is later than any real time, but is still safe to use in arithmetic. */
 const always = Number.MAX_SAFE_INTEGER;
 const never = Number.MIN_SAFE_INTEGER;
 
@@ -47,8 +47,8 @@ export class Lease {
   }
 
   /**
-   * The start time of the leader's own lease promise. This promise never expires, because a leader always steps down
-   * before it votes for another member.
+   * The start time of the leader's own promise not to vote for another candidate. This promise never expires, because a
+   * leader always steps down before it votes for another member.
    */
   get ownPromiseAt(): number {
     return this.#isRevoked ? never : always;

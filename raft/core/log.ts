@@ -10,8 +10,8 @@ interface PendingSave {
 }
 
 /**
- * The in-memory log. It tracks the last index in each of five stages: saving, saved, committed, applying and applied.
- * Saves complete in the order in which they were issued.
+ * The in-memory log. Entries pass through five stages: saving, saved, committed, applying and applied. The log tracks
+ * the last index that has reached each stage. Saves complete in the order in which they were issued.
  */
 export class Log {
   #entries: Entry[];
@@ -25,8 +25,8 @@ export class Log {
   #applyingBytes = 0;
   #maxApplyBytes = Number.POSITIVE_INFINITY;
   /**
-   * While true, `takeApplicable` returns no entries. It resumes after the caller has applied some of the entries that
-   * it already received.
+   * While true, `takeApplicable` returns no entries. The flag is cleared once the caller has applied some of the
+   * entries that it already received.
    */
   #applyPaused = false;
   committed: number;
@@ -81,8 +81,8 @@ export class Log {
   }
 
   /**
-   * Returns a prefix of the entries in [from, to] of at most `maxBytes`, but always at least one entry if the range is
-   * not empty.
+   * Returns the entries in [from, to], truncated to a total size of `maxBytes`. Always returns at least one entry if
+   * the range is not empty.
    */
   slice(from: number, to: number, maxBytes: number): readonly Entry[] {
     assert(from > this.#base.index, "requested entries must not be compacted");
@@ -100,7 +100,7 @@ export class Log {
     return this.#entries.slice(start, end);
   }
 
-  /** Appends a leader's own new entries. */
+  /** Appends new entries that this member created as the leader. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.lastIndex + 1, "appended entries must be contiguous with the log");

@@ -51,8 +51,8 @@ export class RaftCore {
   #soft: SoftState;
   #hard: HardState;
   /**
-   * The votes and acknowledgements that this member sends to itself. They take effect once the Ready that produced them
-   * is saved.
+   * The votes and acknowledgements that this member sends to itself. Each takes effect once the Ready batch that
+   * produced it has been saved.
    */
   #selfMessages: { readonly sequence: number; readonly messages: readonly Message[] }[] = [];
 
@@ -127,7 +127,7 @@ export class RaftCore {
   }
 
   /**
-   * Returns a read index for a request that `member` sent in `term`. This works only if the request alone confirms this
+   * Returns a read index for a request that `member` sent in `term`, if the request itself is enough to confirm this
    * member's leadership. Returns undefined if this member is not the leader or needs confirmation from more members.
    * Use `read` in that case.
    */
@@ -237,7 +237,10 @@ export class RaftCore {
     return { ...save, soft, messages, committed, reads };
   }
 
-  /** Reports that every Ready up to `sequence` is durable, and that any snapshot in one of them has been restored. */
+  /**
+   * Reports that all Ready batches up to `sequence` are durable, and that any snapshot in those batches has been
+   * restored.
+   */
   saved(sequence: number): void {
     for (
       let first = this.#selfMessages[0];
@@ -251,7 +254,7 @@ export class RaftCore {
     if (restored !== undefined) appliedTo(this.#state, restored.index, 0);
   }
 
-  /** Reports that these entries, from the `committed` of a Ready, have been applied to the state machine. */
+  /** Reports that the state machine has applied these entries, which came from `Ready.committed`. */
   applied(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     this.#state.log.releaseApplyBudget(entries);
@@ -259,9 +262,9 @@ export class RaftCore {
   }
 
   /**
-   * The number of ticks that the caller may batch into one wakeup. A leader can batch all ticks up to its next
-   * heartbeat, because those ticks only increment counters. A follower needs every tick on time, because batching would
-   * make several followers time out and campaign simultaneously.
+   * The number of ticks that the caller may process together in one timer callback. A leader can batch all ticks up to
+   * its next heartbeat, because those ticks only increment counters. A follower needs every tick on time, because
+   * batching would make several followers time out and campaign simultaneously.
    */
   get ticksTogether(): number {
     const { role, options, heartbeatElapsed } = this.#state;
@@ -278,7 +281,10 @@ export class RaftCore {
     this.#state.randomizedTimeout = ticks;
   }
 
-  /** The current leader and role. Like the getters below, this may be newer than the last Ready. */
+  /**
+   * The current leader and role. This getter and the getters below may reflect changes that `ready` has not returned
+   * yet.
+   */
   get soft(): SoftState {
     return getSoftState(this.#state);
   }

@@ -4,7 +4,7 @@ import { type RaftState, send } from "./state.ts";
 import type { Progress } from "./tracker/progress.ts";
 import type { Entry, Proposal } from "./types.ts";
 
-/** Appends a leader's entries to its own log. `broadcastAppend` sends them to the other members. */
+/** Appends new entries to the leader's own log. Call `broadcastAppend` to send them to the other members. */
 export function appendAsLeader(state: RaftState, proposals: readonly Proposal[]): void {
   const first = state.log.lastIndex + 1;
   const entries = proposals.map((proposal, at): Entry => ({ ...proposal, index: first + at, term: state.term }));

@@ -44,8 +44,9 @@ export interface RaftState {
   /** True on a leader that is no longer a voter. Such a leader steps down as soon as a successor has caught up. */
   isLeaving: boolean;
   /**
-   * Used only by a removed leader. A successor must acknowledge this heartbeat round to prove that it has the latest
-   * commit index. The value is 0 until a successor has all entries.
+   * Used only by a leader that has been removed from the cluster. This is the number of the heartbeat round that a
+   * successor must acknowledge, to prove that it has the latest commit index. The value is 0 until a successor has all
+   * entries.
    */
   leaveMark: number;
   /** Set if this member received TimeoutNow but must first apply a committed configuration change. */
@@ -103,11 +104,12 @@ export function newState(options: CoreOptions, saved: SavedState): RaftState {
 }
 
 /**
- * Queues a message. Votes and append acknowledgements are held until the state that they report is durable. Otherwise a
- * member could lose its vote in a crash, vote again in the same term, and elect a second leader. Vote requests are also
- * held, because they depend on the candidate's own vote and log. Otherwise a candidate could lose its vote and newest
- * entries in a crash, and campaign again in the same term. It could then win with a shorter log, using the votes from
- * its first attempt.
+ * Queues a message. Votes and append acknowledgements are not sent until the state that they report is durable.
+ * Otherwise a member could lose its vote in a crash, vote again in the same term, and elect a second leader.
+ *
+ * Vote requests are delayed too, because they depend on the candidate's own vote and log. Otherwise a candidate could
+ * lose its vote and its newest entries in a crash, and campaign again in the same term. It could then win with a
+ * shorter log, using the votes from its first attempt.
  */
 export function send(state: RaftState, message: Message): void {
   switch (message.kind) {

@@ -80,8 +80,8 @@ function hasActiveLeader(state: RaftState): boolean {
 
 function handleStaleMessage(state: RaftState, message: Message): void {
   const { checkQuorum, preVote } = state.options;
-  // Without checkQuorum and preVote, an electable member does not need to notify the stale leader, because its next
-  // campaign announces the higher term.
+  // If checkQuorum and preVote are both off, an electable member does not need to notify the stale leader, because the
+  // member's next campaign announces the higher term.
   const mustNotifyLeader = checkQuorum || preVote || !isPromotable(state);
   if (mustNotifyLeader && (message.kind === "append" || message.kind === "heartbeat")) {
     // Send the higher term to the stale leader, which may be the only reachable member. This member ignores messages

@@ -160,10 +160,12 @@ export interface ReadPoint {
 }
 
 /**
- * The effects that the caller must perform, in this order. First send `messages`. Then save `hard`, `snapshot` and
- * `entries`, after those of earlier Readys. Once they are saved (with fdatasync if `mustSync`), send
- * `messagesAfterSave` and call `saved(sequence)`. Non-binding messages in `messagesAfterSave` (pre-vote responses) may
- * be sent before the save. Finally apply `committed`, and call `applied(committed)`.
+ * A batch of effects that the caller must perform, in this order:
+ * 1. Send `messages`.
+ * 2. Save `hard`, `snapshot` and `entries`, after the data of all earlier batches. Call fdatasync if `mustSync` is set.
+ * 3. Send `messagesAfterSave` and call `saved(sequence)`. Non-binding messages (pre-vote responses) may be sent before
+ *   the save.
+ * 4. Apply `committed`, and call `applied(committed)`.
  */
 export interface Ready {
   readonly sequence: number;
@@ -177,8 +179,9 @@ export interface Ready {
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadPoint[];
   /**
-   * `messagesAfterSave` plus the votes and acknowledgements that this member sends to itself, in order. The caller must
-   * not send messages from this list. `saved` delivers the messages that are addressed to this member.
+   * All messages that depend on this save, in order: `messagesAfterSave`, plus the votes and acknowledgements that this
+   * member sends to itself. The caller must not send messages from this list. `saved` delivers the self-addressed
+   * messages.
    */
   readonly promises: readonly Message[];
 }
@@ -205,8 +208,8 @@ export interface CoreOptions {
   /** The election timeout in ticks. The randomized timeout passed to `tick` determines the actual wait. */
   readonly electionTicks: number;
   /**
-   * The maximum factor by which timeouts are extended while heartbeats and responses are late on CPU-starved hosts. The
-   * default of 1 never extends timeouts.
+   * The maximum factor by which timeouts are extended when heartbeats and responses arrive late, as on CPU-starved
+   * hosts. The default is 1, which disables the extension.
    */
   readonly slownessMax?: number;
   /** The heartbeat interval in ticks. Must be less than `electionTicks`. */
@@ -239,8 +242,8 @@ export interface CoreOptions {
    */
   readonly checkChanges: boolean;
   /**
-   * Whether `committed` may include entries that the same Ready asks to save. Set this to true only if the caller saves
-   * each Ready before applying it.
+   * Whether a Ready batch may list an entry as `committed` although the same batch has yet to save that entry. Set this
+   * to true only if the caller saves each batch before applying it.
    */
   readonly applyUnsaved: boolean;
   /** Maximum size of the entries in one append. At least one entry is always sent, regardless of its size. */

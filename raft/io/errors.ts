@@ -112,7 +112,10 @@ export class CatchUpTimeoutError extends RaftError {
   }
 }
 
-/** Throw this error from `authorize` to reject a removed member and notify it of its removal. */
+/**
+ * Throw this error from `authorize` to reject a call from a removed member. The caller is then notified that it was
+ * removed.
+ */
 export class PeerRemovedError extends RaftError {
   constructor(id: number) {
     super("PEER_REMOVED", `member ${id} was removed from the cluster`);

@@ -52,8 +52,8 @@ const fileSystemCalls = {
 } as const;
 
 /**
- * Writes up to this size are synchronous, because copying so little into the page cache is faster than waking a worker
- * thread. Syncing is slow and always runs on a worker thread.
+ * Writes up to this size are synchronous, because copying a small buffer into the page cache is faster than waking a
+ * worker thread. fsync is slow, so it always runs on a worker thread.
  */
 const maxSynchronousWriteBytes = 16 * 1024;
 
@@ -109,7 +109,7 @@ export async function readExactly(files: FileLayer, file: number, into: Buffer, 
   return into.subarray(0, done);
 }
 
-/** Reads a whole file, into `reuse` if that buffer is large enough. */
+/** Reads a whole file. Uses the `reuse` buffer instead of allocating a new buffer if it is large enough. */
 export async function readWhole(files: FileLayer, path: string, reuse: Buffer): Promise<Buffer> {
   const file = await files.open(path, "r");
   try {

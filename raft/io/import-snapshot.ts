@@ -9,7 +9,7 @@ import type { RaftOptions } from "./types.ts";
 
 /** The options of `importSnapshot`. Start the member with the same `id`, `address`, `directory` and key. */
 export interface ImportOptions extends Pick<RaftOptions, "id" | "address" | "directory" | "encryptionKey" | "files"> {
-  /** The state machine's content becomes the state at this index. The log continues after it. */
+  /** The log index that the imported state corresponds to. The log continues after this index. */
   readonly index: number;
   readonly stateMachine: SnapshotSource;
 }

@@ -28,7 +28,7 @@ export async function rotateKey(
   await Promise.race([rotated, aborted.promise]).finally(() => signal.removeEventListener("abort", abort));
 }
 
-/** Names of the keys that are needed to read all files, the current key first. */
+/** Returns the names of the keys that are needed to read all files, starting with the current key. */
 export function keysInUse({ disk, snapshots }: EncryptedStorage): readonly string[] {
   return [...new Set([snapshots.store.keys.currentName, ...disk.keyNames, ...snapshots.keyNames])];
 }

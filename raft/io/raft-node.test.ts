@@ -340,7 +340,7 @@ test("delays a removed leader's leadership transfer until the followers have app
   const old = await cluster.leader();
   let isDone = false;
   const load = async (): Promise<void> => {
-    // Ignore rejected proposals. The test only needs some entries right after the removal in the log.
+    // Ignore rejected proposals. The test only needs the log to have some entries right after the removal entry.
     while (!isDone) await old.running.propose(bytes("x")).catch(() => undefined);
   };
   const loads = Array.from({ length: 20 }, load);

@@ -25,8 +25,8 @@ export type Settings = RaftOptions & Required<Pick<RaftOptions, DefaultedOption>
 export const applyBytesPerIteration = 4 * 1024 * 1024;
 
 /**
- * The maximum factor by which timeouts are extended while heartbeats and responses are seconds late on CPU-starved
- * hosts.
+ * The maximum factor by which timeouts are extended when heartbeats and responses arrive seconds late, as on
+ * CPU-starved hosts.
  */
 export const slownessMax = 10;
 
@@ -128,7 +128,7 @@ export function coreOptions(settings: Settings): CoreOptions {
 
 /**
  * Returns the lease duration in ticks: 90% of the election timeout, minus two ticks. The 10% margin allows for clock
- * drift. The two ticks allow for a follower whose ticks fire early or in pairs.
+ * drift. The two ticks allow for a follower whose timer fires early, or that runs two ticks back to back.
  */
 function leaseTicks(electionTicks: number): number {
   return Math.max(0, Math.floor(electionTicks * 0.9) - 2);

@@ -69,8 +69,8 @@ export function combineLogAndSnapshot(
   const behind = hard.term < lastTerm;
   return {
     hard: {
-      // If the hard state is behind, the member crashed after saving a snapshot or entry, but before saving the hard
-      // state for that term. So it has not voted in that term yet.
+      // If the saved term is behind, the member crashed after saving a snapshot or entry from a newer term, but before
+      // saving the hard state. It cannot have voted in the newer term yet.
       term: behind ? lastTerm : hard.term,
       vote: behind ? 0 : hard.vote,
       commit: Math.min(Math.max(hard.commit, header.index), lastIndex),
@@ -84,8 +84,8 @@ export function combineLogAndSnapshot(
 }
 
 /**
- * Returns the snapshot marker that is missing from the log, if any. The marker is missing if the member crashed after
- * publishing a snapshot but before logging the marker. Without the marker, entries after the snapshot would appear to
+ * Returns the snapshot marker that is missing from the log, if any. This happens if the member crashed after publishing
+ * a snapshot but before writing its marker to the log. Without the marker, entries after the snapshot would appear to
  * follow older entries, and the next startup would reject or drop them.
  */
 export function findMissingMark(

@@ -14,7 +14,7 @@ export interface Member {
 }
 
 /**
- * A committed proposal, with the index that `propose` resolved with. Indexes may have gaps, because the log also
+ * A committed proposal. `index` is the value that `propose` returned. Indexes may have gaps, because the log also
  * contains internal entries.
  */
 export interface AppliedEntry {
@@ -41,8 +41,9 @@ export interface StateMachine {
    */
   snapshot(): AsyncIterable<Uint8Array>;
   /**
-   * Verifies a newly written snapshot, which is read back from disk in the same chunks as for `restore`. Must not
-   * modify the state. If this throws, the new snapshot is discarded, and the previous snapshot and the log are kept.
+   * Verifies a newly written snapshot. The snapshot is read back from disk and passed in chunks, as for `restore`. This
+   * method must not modify the state. If it throws, the new snapshot is discarded, and the previous snapshot and the
+   * log are kept.
    */
   verifySnapshot?(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void>;
   /**
@@ -118,7 +119,9 @@ export interface RaftOptions {
    * reaches a threshold. That threshold is 64 MiB or the size of the last snapshot, whichever is larger.
    */
   readonly snapshotEntries?: number;
-  /** The number of entries before a snapshot that stay in the log, unless they exceed 32 MiB. */
+  /**
+   * The number of entries before the snapshot index that are kept in the log. At most 32 MiB of such entries are kept.
+   */
   readonly keepEntries?: number;
   /**
    * Called before every snapshot, to support changing limits at run time. The result overrides `snapshotEntries` and
@@ -132,7 +135,7 @@ export interface RaftOptions {
    * size plus 64 KiB. The default for `grpc.max_receive_message_length` is 4 MiB.
    */
   readonly maxProposalBytes?: number;
-  /** When this many bytes are written but not committed, later proposals wait in a queue. */
+  /** When the uncommitted entries reach this many bytes, further proposals wait in a queue. */
   readonly maxUncommittedBytes?: number;
   /** The size of a preallocated log segment. */
   readonly segmentBytes?: number;
@@ -150,9 +153,12 @@ export interface RaftOptions {
 export interface LogLimits {
   /** A snapshot is taken after this many entries. */
   readonly snapshotEntries: number;
-  /** This many entries before a snapshot stay in the log. */
+  /** The number of entries before the snapshot index that are kept in the log. */
   readonly keepEntries: number;
-  /** This many older snapshots stay on disk, unless they are encrypted with an older key. The default is 0. */
+  /**
+   * The number of older snapshots to keep on disk. Snapshots that are encrypted with an older key are never kept. The
+   * default is 0.
+   */
   readonly keepSnapshots?: number;
 }
 
@@ -171,15 +177,18 @@ export interface RaftStatus {
   readonly leaderId: number;
   /** The leader's address, if it is known. */
   readonly leaderAddress?: string;
-  /** The highest index that this member has seen to be committed. */
+  /** The highest index that this member knows to be committed. */
   readonly commitIndex: number;
   /** All entries up to this index are in this member's state machine. */
   readonly appliedIndex: number;
   /**
-   * The members of the cluster. `reachable` is set only on the leader, and is true if the member has responded within
-   * the last election timeout. `fullDirectory` is the data directory of a member whose disk is full. Such a member is
-   * reachable but does not help to commit entries. Leaders and candidates report `fullDirectory` for every member, and
-   * followers only for themselves.
+   * The members of the cluster.
+   *
+   * `reachable` is set only on the leader. It is true if the member has responded within the last election timeout.
+   *
+   * `fullDirectory` is set to a member's data directory if that member's disk is full. Such a member is reachable, but
+   * does not help to commit entries. Leaders and candidates report this field for every member, and followers report it
+   * only for themselves.
    */
   readonly members: readonly (Member & { readonly reachable?: boolean; readonly fullDirectory?: string })[];
   /** True while the disk has no space for the log. This member then cannot be leader or accept proposals. */
@@ -215,9 +224,9 @@ export interface ReadOptions extends CallOptions {
    */
   readonly consistency?: "quorum" | "lease";
   /**
-   * For a follower read: the follower's ID and its term at the time of the request. The request itself proves that the
-   * follower still accepts this leader, so a three-member cluster needs no further round trip. The returned index may
-   * not be applied on the leader yet.
+   * Set for a read on a follower: the follower's ID, and its term when it sent the request. The request itself proves
+   * that the follower still accepts this leader, so a three-member cluster needs no further round trip. The leader may
+   * not have applied the returned index yet.
    */
   readonly reader?: { readonly id: number; readonly term: number };
 }

@@ -139,7 +139,7 @@ raft proposal dropped
   });
 
   const lines = text.split("\n");
-  // The numbers of all compared output lines, which excludes blank lines, commands and log messages.
+  // The line numbers of the output lines that are compared. Blank lines, commands and log messages are excluded.
   const counting = lines.flatMap((line, at) => (/^(>|dropped|\d|raft p| +(?! |INFO))/.test(line) ? [at] : []));
 
   test("fails when any expected line is changed", () => {

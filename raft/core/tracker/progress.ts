@@ -74,8 +74,8 @@ export class Progress {
   }
 
   /**
-   * Returns true if `commit` is higher than the last commit index sent to the member, and the member has been sent
-   * entries beyond that earlier index.
+   * Returns true if sending `commit` could advance the member's commit index. That requires `commit` to be higher than
+   * the last commit index that was sent, and the member to have been sent entries beyond that index.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;

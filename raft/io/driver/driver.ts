@@ -134,7 +134,7 @@ export class Driver implements RaftNode {
       tick: () => this.#applyInput(tick),
       getBatchSize: () => this.#core.ticksTogether,
     });
-    // Apply the first batch of committed entries before any caller can read the state.
+    // Apply the first batch of committed entries now, before any caller can read the state.
     this.#run();
     this.updateElectability();
   }
@@ -233,7 +233,7 @@ export class Driver implements RaftNode {
   /**
    * Updates whether this member is electable. Called when free disk space changes or this member is removed. A member
    * with a full disk is not electable, because as leader it would block all commits. A removed member is not electable
-   * either, although members that have not seen the removal would still accept it as leader.
+   * either, because members that have not seen the removal could still elect it.
    */
   updateElectability(): void {
     const { full } = this.#disk;

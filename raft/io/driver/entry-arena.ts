@@ -3,15 +3,18 @@ import type { Message } from "../../core/types.ts";
 const chunkBytes = 64 * 1024;
 
 /**
- * An arena for entry payloads, which are long-lived. Most payloads arrive as small slices of large buffers, and each
- * slice would keep its whole buffer alive. The arena packs adjacent entries into shared chunks, which are freed once
- * all their entries are gone.
+ * An arena allocator for entry payloads, which are long-lived. Most payloads arrive as small slices of large buffers,
+ * and each slice would keep its whole buffer in memory. The arena copies adjacent entries into shared chunks. A chunk
+ * is freed once all its entries have been discarded.
  */
 export class EntryArena {
   #chunk = Buffer.alloc(0);
   #usedBytes = 0;
 
-  /** Copies the data into the arena. Data that fills at least half of its buffer is returned without copying. */
+  /**
+   * Copies the data into the arena. If the data occupies at least half of its underlying buffer, it is returned without
+   * copying.
+   */
   store(data: Uint8Array): Uint8Array {
     const bytes = data.byteLength;
     if (bytes * 2 >= data.buffer.byteLength) return data;
@@ -26,7 +29,7 @@ export class EntryArena {
     return storedCopy;
   }
 
-  /** Returns the message with the payloads of its entries passed through `store`. */
+  /** Returns the message with its entries' payloads moved into the arena (see `store`). */
   storeEntries(message: Message): Message {
     if (message.kind !== "append" || message.entries.length === 0) return message;
     const entries = message.entries.map((entry) =>

@@ -1,7 +1,7 @@
 import { Listeners } from "../async.ts";
 import { StoppedError } from "../errors.ts";
 
-/** Lets callers wait for a condition that only a driver iteration can change. */
+/** Lets callers wait for a condition that is rechecked after every iteration of the Raft driver loop. */
 export class IterationWaiters {
   readonly #listeners = new Listeners<void>();
   #isClosed = false;

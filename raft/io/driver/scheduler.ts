@@ -8,7 +8,7 @@ export class IterationScheduler {
   readonly #countPending: () => number;
   #immediate: NodeJS.Immediate | undefined;
   #isMicrotaskQueued = false;
-  /** True if `scheduleSoon` has already triggered a run in the current event loop iteration. */
+  /** True if `scheduleSoon` has already run the driver in the current event loop iteration. */
   #ranInMicrotask = false;
   #stopped = false;
 
@@ -24,8 +24,9 @@ export class IterationScheduler {
   }
 
   /**
-   * Requests a run as soon as possible, because a caller is waiting. Only one run per event loop iteration uses a
-   * microtask. Without that limit, a caller that immediately sends its next request could starve the event loop.
+   * Runs the driver as soon as possible, because a caller is waiting. At most one run per event loop iteration is
+   * scheduled as a microtask. Without that limit, a caller that immediately sends its next request could starve the
+   * event loop.
    */
   scheduleSoon(): void {
     if (this.#stopped || this.#isMicrotaskQueued || this.#immediate !== undefined) return;
@@ -44,7 +45,7 @@ export class IterationScheduler {
     });
   }
 
-  /** Requests a run no later than the next event loop iteration. */
+  /** Runs the driver in the next event loop iteration at the latest. */
   scheduleNext(): void {
     if (this.#stopped || this.#isMicrotaskQueued) return;
     this.#immediate ??= setImmediate(() => {

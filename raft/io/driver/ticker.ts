@@ -2,8 +2,8 @@ export interface TickerOptions {
   readonly tickMs: number;
   readonly tick: () => void;
   /**
-   * Returns the number of ticks to batch into one wakeup. For an idle process, a wakeup costs more than the ticks
-   * themselves.
+   * Returns the number of ticks to process in one timer callback. Batching helps because waking up an idle process
+   * costs more than the ticks themselves.
    */
   readonly getBatchSize: () => number;
 }

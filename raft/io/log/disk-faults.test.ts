@@ -186,8 +186,8 @@ test.each(variants)("detects or tolerates every single-bit flip ($name)", (varia
   console.info(`bit flips, ${variant.name}: ${JSON.stringify(Object.fromEntries(counts))}`);
   expect(wrong).toEqual([]);
   expect(counts.get("refused")).toBeGreaterThan(5_000);
-  // Corruption can be mistaken for a torn write only if it is in the last save. Once the idle log has written a
-  // durability proof, corruption in the last save is detected too.
+  // Corruption can be mistaken for a torn write only if it is in the last save. Once the log has gone idle and written
+  // a frame that proves that the last save was durable, corruption in that save is detected too.
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const lastIsUnproven = inLastFile > 0 && !variant.idleAtEnd;
   expect([...losses]).toEqual(lastIsUnproven ? [contentAfter(log, variant, inLastFile - 1)] : []);

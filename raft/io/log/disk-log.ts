@@ -35,17 +35,17 @@ export interface QueuedSave extends Save {
 }
 
 /**
- * When to write a save. "after-sending" waits for the next event loop iteration, so that queued messages reach the
- * kernel before the write blocks the loop. "with-next" is for saves that no caller waits for: they are written with the
- * next save, or after an idle timeout.
+ * When to write a save to disk. "after-sending" waits for the next event loop iteration, so that queued messages reach
+ * the kernel before the write blocks the loop. "with-next" is for saves that no caller is waiting for. These are
+ * written together with the next save, or after an idle timeout.
  */
 export type SaveStart = "now" | "after-sending" | "with-next";
 
 /** Maximum size of the saves in one write, which bounds memory usage. */
 const writeBytesMax = 8 * 1024 * 1024;
 /**
- * After the log has been idle for this long, `LogWriter.addProof` writes a frame that proves that the last save was
- * durable.
+ * After the log has been idle for this long, an extra frame is written to prove that the last save was durable (see
+ * `LogWriter.addProof`).
  */
 const idleMs = 50;
 const firstRetryMs = 100;
@@ -127,7 +127,8 @@ export class DiskLog {
   }
 
   /**
-   * The last entry index in segments that were written with an older key, or undefined if there are no such segments.
+   * The index of the last entry that is stored in a segment with an older encryption key, or undefined if there is no
+   * such segment.
    */
   get olderKeysUpTo(): number | undefined {
     return this.#segments.otherKeysUpTo(this.#options.keys.currentName);
@@ -211,8 +212,8 @@ export class DiskLog {
   }
 
   /**
-   * Schedules one durability proof (see `LogWriter.addProof`) when the log becomes idle. The proof is only useful if
-   * the last save was synced.
+   * Called when the log becomes idle. Schedules a frame that proves that the last save was durable (see
+   * `LogWriter.addProof`). The frame is only useful if that save was synced.
    */
   #onIdle(): void {
     if (this.#closing.signal.aborted) return;
@@ -275,7 +276,7 @@ export class DiskLog {
     const position = this.#position;
     try {
       const synced = this.#options.files.fdatasync(file);
-      // Prepare the next cipher while another thread waits for the disk.
+      // Create the cipher for the next frame now, while a worker thread is waiting for the disk.
       this.#writer.prepare();
       await synced;
     } catch (cause) {

@@ -288,8 +288,8 @@ function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
 }
 
 /**
- * Computes a frame's checksum, seeded with the file's salt. The salt ensures that a frame from another file fails the
- * check. So does a payload that happens to look like a frame.
+ * Computes a frame's checksum, seeded with the file's salt. Because of the salt, the check fails for a frame from
+ * another file, and for payload bytes that happen to look like a frame.
  */
 function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   const head = crc32(frame.subarray(0, 12), crc32(salt));

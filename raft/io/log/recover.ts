@@ -26,8 +26,8 @@ export async function recoverLog(options: RecoverOptions): Promise<ReplayedLog> 
       throw new DiskError(`reading ${file}`, error);
     });
     const cut = replay.take({ file, sequence: Number(name.slice(4, 14)), bytes, last });
-    // Kept entries are views into this buffer, so the buffer can be reused only if no entry was kept. Keeping the
-    // buffer alive for a short time is cheaper than copying each entry.
+    // The retained entries point into this buffer, so it can be reused only if no entry was retained. Keeping the
+    // buffer in memory for a short time is cheaper than copying each entry.
     reuse = replay.keepsBytes ? Buffer.alloc(0) : bytes;
     if (cut !== undefined) await truncateSegment(cut, file, options);
   }

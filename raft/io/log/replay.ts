@@ -50,7 +50,7 @@ export interface ReplayedLog {
 
 export interface ReplayOptions {
   readonly keys: KeyRing;
-  /** Entries before this index are checked, but not kept. */
+  /** Entries before this index are verified and then discarded. */
   readonly keepFrom: number;
 }
 

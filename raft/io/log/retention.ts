@@ -36,8 +36,8 @@ export function getCompactionIndex(input: RetentionInput): number {
 const keptBytesMax = 32 * 1024 * 1024;
 
 /**
- * Returns the lowest index for which the entries from that index to the snapshot index fit in `bytes`. The result is
- * never below `lowest`.
+ * Returns the lowest index such that the entries from that index to the snapshot index take at most `bytes` bytes. The
+ * result is never below `lowest`.
  */
 function findLowestIndexWithin(
   { snapshotIndex, entries }: RetentionInput,

@@ -60,8 +60,8 @@ export class Segments {
   }
 
   /**
-   * Returns the last entry index in segments that were written with a key other than `keyName`, or undefined if there
-   * are no such segments.
+   * Returns the index of the last entry that is stored in a segment with an encryption key other than `keyName`, or
+   * undefined if there is no such segment.
    */
   otherKeysUpTo(keyName: string): number | undefined {
     return this.#list.findLast((segment) => segment.keyName !== keyName)?.maxIndex;

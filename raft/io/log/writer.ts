@@ -16,7 +16,7 @@ export interface Save {
   readonly mustSync: boolean;
 }
 
-/** The state from which a new segment continues the log, as determined by replay. */
+/** The state that log replay recovered. A new segment continues the log from this state. */
 export interface LogStart {
   readonly hard: HardState;
   readonly chain: number;
@@ -137,7 +137,7 @@ export class LogWriter {
   }
 }
 
-/** Returns true if other members will rely on this save, so it must be synced before it completes. */
+/** Returns true if the save must be synced before it completes, because other members will rely on it. */
 export function requiresSync(save: Save): boolean {
   return save.mustSync || save.mark !== undefined;
 }

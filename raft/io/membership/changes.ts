@@ -30,9 +30,8 @@ export interface MembershipPort {
 }
 
 /**
- * A learner is promoted once it is at most this many entries behind. The learner must also have every entry that
- * existed when it started catching up. The entry count alone is not enough, because even a few large entries take
- * minutes on a slow link.
+ * A learner is promoted once it is at most this many entries behind, and also has every entry that existed when it
+ * started catching up. The second condition is needed because even a few large entries can take minutes on a slow link.
  */
 const maxPromotionLag = 64;
 const defaultCatchUpMs = 60_000;

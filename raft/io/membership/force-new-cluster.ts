@@ -10,8 +10,8 @@ export interface Survivor {
 }
 
 /**
- * Returns the records that make a survivor the only member of its cluster. The records are a hard state that commits
- * the survivor's whole log, and entries that remove all other members. Returns undefined if the survivor's new ID is
+ * Returns the log records that make the surviving member the only member of its cluster: a hard state that commits the
+ * survivor's whole log, and entries that remove all other members. Returns undefined if the survivor's new ID is
  * already a member, or if `formerIds` matches no member.
  */
 export function planForcedCluster(

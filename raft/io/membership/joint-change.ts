@@ -73,7 +73,7 @@ function validateChanges(changes: readonly MembershipChange[]): void {
   for (const item of changes) if (item.kind === "add") validateMember(item);
 }
 
-/** The members to add that are not voters yet. */
+/** Returns the members that the changes add and that are not voters yet. */
 function listNewMembers(port: MembershipPort, changes: readonly MembershipChange[]): readonly Addition[] {
   return changes
     .filter((item) => item.kind === "add")

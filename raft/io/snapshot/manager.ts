@@ -51,8 +51,8 @@ interface OutgoingTransfer {
   readonly abort: AbortController;
   readonly ended: Promise<void>;
   /**
-   * The index of the snapshot that is being sent. The entries after this index must stay in the log until the transfer
-   * is complete.
+   * The index of the snapshot that is being sent. The log must keep all entries after this index until the transfer is
+   * complete.
    */
   index: number | undefined;
 }
@@ -64,8 +64,8 @@ export class SnapshotManager {
   readonly #port: SnapshotPort;
   readonly #sender: SnapshotSender;
   /**
-   * Ready objects that are held back until the current snapshot is installed. Undefined if no installation is in
-   * progress.
+   * The Ready batches that are deferred until the current snapshot has been installed. Undefined if no snapshot is
+   * being installed.
    */
   #deferredReadys: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
@@ -98,7 +98,7 @@ export class SnapshotManager {
     await this.#work;
   }
 
-  /** Saves Readys in order. A Ready with a snapshot is saved only after the snapshot is published and restored. */
+  /** Saves Ready batches in order. If a batch contains a snapshot, the snapshot is first published and restored. */
   save(ready: Ready): void {
     if (ready.snapshot !== undefined) this.#installSnapshot(ready, ready.snapshot);
     else if (this.#deferredReadys !== undefined) this.#deferredReadys.push(ready);
@@ -128,7 +128,7 @@ export class SnapshotManager {
       abort,
       index: undefined,
       ended: ended.then((delivered) => {
-        // A later `send` has superseded this transfer, so the core no longer expects its result.
+        // A later `send` call has replaced this transfer, so the core no longer expects its result.
         if (this.#outgoingTransfers.get(to) !== sending) return;
         this.#outgoingTransfers.delete(to);
         input(() => core.reportSnapshot(to, delivered));
@@ -179,8 +179,8 @@ export class SnapshotManager {
   #isSnapshotDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
-    // The threshold grows with the snapshot size. With a fixed threshold, snapshots would be equally frequent but ever
-    // larger, so the average snapshot cost per write would grow with the state.
+    // The threshold grows with the snapshot size. With a fixed threshold, a growing state would be snapshotted just as
+    // often, so the average snapshot cost per write would keep rising.
     const exceedsSizeThreshold = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((exceedsSizeThreshold || this.#isCorrupt) && index > last);
   }

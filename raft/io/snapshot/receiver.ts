@@ -114,8 +114,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Aborts the active transfer so that a new transfer can start. The exception is an active transfer from a leader of a
-   * later term, which keeps running. A new transfer implies that the previous transfer has failed, even if this member
+   * Aborts the active transfer so that a new transfer can start, unless the active transfer is from the leader of a
+   * later term. This is safe because a new transfer implies that the previous transfer has failed, even if this member
    * has not detected the failure yet.
    */
   async #preemptActiveTransfer(term: number): Promise<void> {
@@ -192,7 +192,10 @@ function parseOffer(step: IteratorResult<Part>): Offer {
   };
 }
 
-/** Returns the next chunk. Throws if the chunk's offset or size does not fit the offered file. */
+/**
+ * Returns the chunk in a received message. Throws if its offset or size does not match the file that the sender
+ * announced.
+ */
 function validateChunk(part: Part, expected: { readonly at: number; readonly totalBytes: number }): Uint8Array {
   const data = part.chunk?.data ?? noBytes;
   const bytes = Math.min(snapshotChunkBytes, expected.totalBytes - expected.at);

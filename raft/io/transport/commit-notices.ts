@@ -1,8 +1,9 @@
 import type { Append, Message } from "../../core/types.ts";
 
 /**
- * How long a commit notice is delayed. Under load, an append with new entries replaces the notice within this time. No
- * caller waits for a notice.
+ * How long to delay a commit notice (an append that only carries the commit index). Under load, an append with new
+ * entries makes the notice unnecessary within this time. The delay adds no latency, because no caller waits for a
+ * notice.
  */
 const delayMs = 5;
 
@@ -26,8 +27,8 @@ export class CommitNoticeBuffer {
   }
 
   /**
-   * If the message is a commit notice, delays it, discards any older notice to the same member, and returns true. An
-   * append with entries also discards the delayed notice.
+   * If the message is a commit notice, delays it and returns true. Any earlier delayed notice to the same member is
+   * discarded, both in that case and if the message is an append with entries.
    */
   tryDelay(message: Message): boolean {
     if (message.kind !== "append") return false;

@@ -56,8 +56,8 @@ export class PeerLink {
       onSent: () => this.flush(),
       onFailed: (failure) => {
         this.#outbox.takeControl();
-        // The control and append connections both break when the peer exits, so only the control connection starts the
-        // probe.
+        // Only a failure of the control connection starts the probe. That is enough, because both the control and the
+        // append connection break when the peer exits.
         if (failure.broken) this.#probeForExit(failure.error);
         this.#report(failure);
       },

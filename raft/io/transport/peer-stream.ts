@@ -72,7 +72,8 @@ export class PeerStream {
     clearTimeout(this.#retry);
     this.#stream?.end();
     const client = this.#client;
-    // Allow one second for the last messages, such as the commit index that informs a member of its removal.
+    // Wait one second before closing the connection, so that the last messages are delivered. These may include the
+    // commit index that informs a member of its removal.
     if (client !== undefined) setTimeout(() => client.close(), 1_000).unref();
     this.#stream = undefined;
     this.#client = undefined;

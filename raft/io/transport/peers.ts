@@ -19,8 +19,8 @@ export interface PeersOptions {
 }
 
 /**
- * Holds the member addresses and one link per peer. A peer's advertised address applies until a configuration change
- * overrides it.
+ * Holds the member addresses and one link per peer. The address that a peer advertises is used until a configuration
+ * change sets another address.
  */
 export class Peers {
   readonly #options: PeersOptions;

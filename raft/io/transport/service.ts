@@ -78,9 +78,8 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
   if (!Number.isSafeInteger(from) || from < 1)
     throw new CallRejectedError(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
-  // After a new cluster was forced, report a removal only to members of the old cluster. A newly joined member also
-  // connects to the old IDs while it replays the log. That member never belonged to the old cluster, so it must not be
-  // reported as removed.
+  // After a new cluster was forced, send the "removed" response only to members of the old cluster. A member that
+  // joined later also connects to the old IDs while it replays the log, but it has not been removed.
   const isFromOldCluster = formerIds.includes(to) && formerIds.includes(from);
   if (to !== id && !isFromOldCluster) {
     throw new CallRejectedError(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);

@@ -39,7 +39,7 @@ export interface Report {
 type CounterName = "rounds" | "kills" | "restarts" | "stops" | "cuts" | "resets" | "changes";
 
 const progressDeadlineMs = 60_000;
-/** A member is replaced once every this many rounds. */
+/** The number of rounds between two member replacements. */
 const roundsPerChange = 6;
 
 /**

@@ -43,7 +43,7 @@ export class Client {
     const { id, history } = this.#options;
     const request = this.#createRequest();
     const call = history.now();
-    // A paused former leader may respond after the deadline, and that response must still be correct.
+    // A former leader that was paused may respond after the deadline. Such a late response must still be correct.
     const late = (response: Response): void => {
       if (request.kind === "read") history.record(id, request, call, toOutcome(response));
     };

@@ -26,7 +26,7 @@ export class History {
       this.refused.add(value);
       return;
     }
-    // A read without a response proves nothing.
+    // Ignore a read without a response, because it says nothing about the state.
     if (request.kind === "read" && outcome.kind === "unknown") return;
     const returned = outcome.kind === "ok" ? this.now() : undefined;
     const result = outcome.kind === "ok" && request.kind === "read" ? { result: outcome.result ?? "" } : {};

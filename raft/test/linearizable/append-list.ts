@@ -4,10 +4,10 @@ import { formatOperation, getEndTime, type Operation, quote } from "./operation.
  * Checks an append-only list with distinct items. Returns a description of the violation, or undefined if the history
  * is linearizable.
  *
- * The longest read determines the order of all appends that it saw. The length of every other read determines that
- * read's position among the appends. Appends that no read saw come last, or never happened if their outcome is unknown.
- * So only one order needs checking. That order is invalid if and only if an operation in a later step finished before
- * an operation in an earlier step started.
+ * Only one order of operations is possible. The longest read determines the order of all appends that it saw, and the
+ * length of every other read determines its position among those appends. Appends that no read saw come last, or never
+ * happened if their outcome is unknown. This order is invalid if and only if an operation finished before another
+ * operation started, but is placed after it.
  */
 export function checkAppendList(operations: readonly Operation[]): string | undefined {
   const appends = new Map<string, Operation>();
@@ -39,8 +39,8 @@ export function checkAppendList(operations: readonly Operation[]): string | unde
 interface Step {
   readonly operation: Operation;
   /**
-   * The operation's position in the only possible order. A read that saw n items has step 2n, and appends have the odd
-   * numbers in between.
+   * The operation's position in the only possible order. A read that saw n items is at position 2n, and appends are at
+   * the odd positions between the reads.
    */
   readonly step: number;
 }

@@ -52,7 +52,7 @@ function selectChecker(operations: readonly Operation[], maxStates: number): Che
 
 function wrapExactChecker(check: (operations: readonly Operation[]) => string | undefined): Checker {
   return (operations) => {
-    // A read without a response proves nothing.
+    // Ignore reads without a response, because they say nothing about the state.
     const text = check(operations.filter((item) => item.kind !== "read" || item.return !== undefined));
     return text === undefined ? undefined : { kind: "fault", text };
   };

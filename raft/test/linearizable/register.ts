@@ -4,11 +4,12 @@ import { formatOperation, getEndTime, type Operation, quote } from "./operation.
  * Checks a register with distinct written values. Returns a description of the violation, or undefined if the history
  * is linearizable.
  *
- * In every valid order, a write is adjacent to the reads that saw its value, so whole groups can be ordered. One group
- * must precede another if any of its operations finished before any operation of the other group started. If these
- * constraints form a cycle, then two groups must precede each other, because the group with the latest call must follow
- * all others in the cycle and also precede one of them. So it is enough to search for such pairs (Gibbons and Korach,
- * 1997).
+ * A group consists of a write and the reads that saw its value. In every valid order, the operations of a group are
+ * adjacent, so it is enough to order the groups. Group A must precede group B if any operation in A finished before any
+ * operation in B started. The history is invalid if these constraints form a cycle.
+ *
+ * In any cycle, the group with the latest call must follow all other groups, and must also precede one of them. So it
+ * is enough to search for two groups that must each precede the other (Gibbons and Korach, 1997).
  */
 export function checkRegister(operations: readonly Operation[]): string | undefined {
   const groups = new Map<string, Group>([["", { value: "", write: undefined, members: [] }]]);
@@ -74,8 +75,8 @@ function findConflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined
     if (before !== undefined && zone.firstEnd < before.lastBegin) return [before, zone];
   }
   for (const zone of zones.filter((item) => !isLong(item))) {
-    // A zone is long if its earliest return precedes its latest call. Long zones do not overlap each other. So the only
-    // long zone that can contain this zone is the last long zone that starts before it.
+    // A zone is called long if its earliest return precedes its latest call. Long zones do not overlap, so only the
+    // last long zone that starts before this zone could contain it.
     const around = lastStartingBefore(long, zone.lastBegin);
     if (around !== undefined && zone.firstEnd < around.lastBegin) return [around, zone];
   }

@@ -7,8 +7,8 @@ import { mutants } from "./mutants.ts";
 import { type MutantJob, runJobs, selectChecks } from "./run-checks.ts";
 
 /**
- * Together with the scenarios and the disk checks, this many simulation seeds detect every mutant. `npm run
- * raft:mutants` tries more seeds.
+ * The number of simulation seeds that is needed to detect every mutant, in combination with the scenarios and the disk
+ * checks. `npm run raft:mutants` tries more seeds.
  */
 const seedsMax = 60;
 

@@ -12,9 +12,9 @@ export interface AppendWork {
 }
 
 /**
- * Models etcd's asynchronous append thread. Completed saves are reported according to etcd's rules, which are more
- * conservative than our core requires. A completed save is not reported if it is from an older term or if its last
- * entry was replaced. In that case, the report for a later save covers both saves.
+ * Models etcd's asynchronous append thread. It reports completed saves according to etcd's rules, which are more
+ * conservative than our core requires. A save is not reported if it is from an older term or if its last entry was
+ * replaced. The report for a later save then covers both saves.
  */
 export class AppendThread {
   readonly #core: RaftCore;

@@ -23,8 +23,8 @@ export class ApplyLimit {
     const fits = waiting.findLastIndex((_, at) => before + wireBytes(waiting.slice(0, at + 1)) <= this.#bytesMax) + 1;
     const taken = waiting.slice(0, Math.max(fits, 1));
     const bytes = totalEntryBytes([...this.#unapplied, ...taken]);
-    // The core stops returning entries when it reaches its limit. Choose the limit so that the core stops only when
-    // etcd would stop.
+    // The core stops returning entries when it reaches its limit. Choose the limit so that the core stops at the same
+    // entry as etcd.
     return before + wireBytes(taken) >= this.#bytesMax ? bytes : bytes + 1;
   }
 

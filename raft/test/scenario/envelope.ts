@@ -12,8 +12,9 @@ export type Envelope =
   | { readonly kind: "applied"; readonly to: number; readonly entries: readonly Entry[] };
 
 /**
- * A message from a core. If `saves` is set, delivering the message marks the Ready with that sequence number as saved.
- * `saves` is set only on a member's message to itself, and only if no other response marks that Ready as saved.
+ * A message from a RaftCore. If `saves` is set, delivering the message marks the Ready batch with that sequence number
+ * as saved. `saves` is set only on a message that a member sends to itself, and only if no other response marks that
+ * batch as saved.
  */
 interface CoreEnvelope {
   readonly kind: "message";
@@ -53,7 +54,7 @@ const driverMessageNames: Readonly<Record<Exclude<Envelope["kind"], "message">, 
   applied: "MsgStorageApplyResp",
 };
 
-/** Valid values for `type=` that are never sent in these scenarios. */
+/** Message types that are valid in a `type=` argument, but are never sent in these scenarios. */
 const neverSent = [
   ...["MsgHup", "MsgBeat", "MsgUnreachable", "MsgSnapStatus", "MsgCheckQuorum", "MsgReadIndex", "MsgReadIndexResp"],
   ...["MsgStorageAppend", "MsgStorageApply", "MsgForgetLeader"],

@@ -60,8 +60,7 @@ export class Member {
     const { role } = this.#core.soft;
     const result = call(this.#core);
     const after = this.#core.soft.role;
-    // A pre-vote changes only the role and not the term, so the timeout that the scenario set still applies to the next
-    // attempt.
+    // Keep the scenario's timeout after a pre-vote, because a pre-vote changes only the role and not the term.
     if (term !== this.#core.hard.term || (role !== after && after !== "pre-candidate"))
       this.#randomizedTimeout = undefined;
     return result;

@@ -15,7 +15,7 @@ export interface FaultIntervals {
   readonly transfer: number;
   readonly snapshot: number;
   readonly spuriousReport: number;
-  /** The interval between worst-case scenarios for a leader that relies on its lease (see lease-traps.ts). */
+  /** The interval between worst-case scenarios for leader leases (see lease-traps.ts). */
   readonly trap: number;
 }
 
@@ -226,8 +226,8 @@ function createMixedProfile(random: Random): FaultProfile {
 }
 
 /**
- * Returns the longest safe lease in ticks: the election timeout minus the clock drift, minus two ticks. The two ticks
- * allow for a follower whose ticks fire in pairs.
+ * Returns the longest safe lease in ticks: the election timeout, minus the clock drift, minus two ticks. The two ticks
+ * are a margin for a follower that runs two ticks back to back.
  */
 function getMaxLeaseTicks(drift: number): number {
   return Math.floor(((electionTicks - 2) * (1 - drift)) / (1 + drift));

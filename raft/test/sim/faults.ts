@@ -53,7 +53,7 @@ export class FaultInjector {
       member.disk.setSyncLatency({ low: 1, high: 5 });
       member.clock.setRate(1, this.#context.queue.now);
       member.resume();
-      // Restart the member with the driver's default election settings (see coreOptions).
+      // Restart the member, so that it uses the driver's default election settings (see `coreOptions`).
       if (lacksElectionGuards(this.#context.profile)) member.crash(false);
       member.start();
     }

@@ -92,7 +92,7 @@ export class Operator {
     const next = (): void =>
       queue.after(1 + random.below(mean * 2), () => {
         if (!this.#context.faultsEnabled) return;
-        // Prefer leaders, because followers would reject most of these actions.
+        // Prefer to pick a leader, because a follower would reject most of these actions.
         const running = this.#members.filter(({ process, paused }) => process !== undefined && !paused);
         const leaders = running.filter(({ process }) => process?.core.soft.role === "leader");
         const member = random.pick(leaders.length > 0 && random.chance(0.8) ? leaders : running);

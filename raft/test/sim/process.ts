@@ -53,7 +53,7 @@ export class Process {
   #lastRead = 0;
   /**
    * The ID of the last read that `canServeLeaseRead` requested. These IDs count down from 0, so they never collide with
-   * a client's read ID.
+   * the IDs of client reads.
    */
   #probeReadId = 0;
   #servedProbeRead = false;
@@ -61,8 +61,8 @@ export class Process {
   #woken = false;
   #received: StoredSnapshot | undefined;
   /**
-   * Ready objects that are held back until an earlier snapshot is installed. Each Ready is stored with the snapshot
-   * that it accepted, if any.
+   * The Ready batches that are deferred until an earlier snapshot has been installed. Each batch is stored with its
+   * received snapshot, if any.
    */
   #deferredSaves: PendingSave[] | undefined;
   readonly #sending = new Map<number, number>();
@@ -291,7 +291,7 @@ export class Process {
     this.#machine.log.append({ hard, mark, entries, mustSync, done });
   }
 
-  /** Stores and restores a received snapshot. Later Readys wait until that is complete. */
+  /** Stores and restores a received snapshot. Later Ready batches are deferred until that is complete. */
   #install(saving: PendingSave, mark: SnapshotMark): void {
     const { received } = saving;
     checkInvariant(
@@ -390,8 +390,8 @@ export class Process {
 }
 
 /**
- * Returns the core options for a member. Pre-vote and check-quorum are both enabled after all faults are repaired,
- * because the cluster might not converge without them. Without these options, a member ignores a stale leader and
+ * Returns the core options for a member. After all faults are repaired, pre-vote and check-quorum are always enabled,
+ * because the cluster might not converge without them. Without these options, a member ignores a stale leader, and
  * announces its higher term only by campaigning. If its vote requests reach only non-members, it may ignore the leader
  * forever. That is safe, but the member never catches up.
  */

@@ -8,8 +8,8 @@ import { Summary } from "./summary.ts";
 const seedsPerTest = 50;
 const seeds = soakSize({ sample: 50, full: 500 });
 /**
- * The fraction of `minimumCounts` that this run must reach. Counts vary more when there are few seeds, so a small run
- * needs only half the count that its number of seeds would suggest.
+ * The fraction of `minimumCounts` that this run must reach. Counts vary more with few seeds, so the threshold for a
+ * small run is half of the proportional value.
  */
 const share = soakSize({ sample: 0.05, full: 1 });
 const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({
