@@ -5,7 +5,7 @@ import { getBucket } from "../model/task/assignment-bucket.ts";
 export interface AssignmentPart {
   readonly complete: boolean;
   readonly last: boolean;
-  /** The buckets that are already up to date on this node, and that the leader therefore omits. */
+  /** The buckets (groups of assignments) that are already up to date on this node. The leader omits their contents. */
   readonly kept: readonly string[];
   /** Set if the secrets or configs of the assigned tasks will be sent in later messages. */
   readonly payloadsFollow?: boolean;
@@ -24,9 +24,9 @@ export interface AssignmentStep {
  */
 export class AssignmentReader {
   /**
-   * The assignments that the worker reported to the leader when this session began. The worker's current assignments
-   * may be newer, because the previous leader's session may have delivered more changes since then. Undefined once the
-   * first complete set has arrived.
+   * The assignments that the worker reported to the leader when this session began. They may differ from the current
+   * assignments, because the previous leader may have sent more changes since then. Undefined once the first complete
+   * set has arrived.
    */
   #reportedAssignments: Assignments | undefined;
   #isComplete = false;
@@ -49,14 +49,15 @@ export class AssignmentReader {
   }
 
   /**
-   * Returns the assignments plus the items from an incomplete transfer. The next session reports these items to the
-   * leader, so that the transfer can resume. The items take effect only if that leader confirms their digests.
+   * Returns the current assignments plus the items received during an interrupted transfer. The worker reports all of
+   * these in its next session, so that the leader can resume the transfer. The extra items take effect only if the
+   * leader confirms their digests.
    */
   withPartialSet(current: Assignments): Assignments {
     const before = this.#reportedAssignments ?? current;
     if (this.#steps.length === 0) return before;
-    // A complete set replaces whole buckets, so drop the older items in those buckets. Otherwise the bucket digests
-    // would not match the leader's.
+    // A complete set replaces each bucket as a whole, so drop the older items in the buckets that it has started to
+    // replace. Otherwise those buckets' digests would not match the leader's digests.
     const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
     return this.#applySteps([...before].filter(([, item]) => !replaced.has(getBucket(item))));
   }

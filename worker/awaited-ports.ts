@@ -1,7 +1,7 @@
 import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 
-/** The TCP ports that a container must listen on before requests are sent to its task. */
+/** The TCP ports that a container must be listening on before it receives traffic. */
 export interface AwaitedPorts {
   readonly ports: readonly number[];
   /** Whether all of the ports must be open. If false, one open port is enough. */

@@ -35,8 +35,8 @@ export interface ContainerNetwork {
   readonly namespace: string;
   readonly endpoints: readonly ContainerEndpoint[];
   /**
-   * True if the container may move or remove its own addresses, because it has NET_ADMIN or uses a runtime such as
-   * gVisor.
+   * True if the container is able to move or remove its own IP addresses, because it has NET_ADMIN or uses a runtime
+   * such as gVisor.
    */
   readonly isSelfManaged: boolean;
 }

@@ -19,8 +19,8 @@ export interface DataPlane {
   /** Runs one step of `skein doctor`. */
   diagnose?(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
-   * Calls the listener with the reason when this node has been disconnected from the others for a while and repair has
-   * failed. Calls it with undefined on recovery.
+   * Calls the listener with a reason when this node has been cut off from the other nodes for a while and repairs have
+   * failed. Calls the listener with undefined when connectivity is restored.
    */
   onCutOff?(listener: (reason: string | undefined) => void): void;
   /** Calls the listener when this node's public key, or its ability to encrypt, may have changed. */
@@ -29,7 +29,10 @@ export interface DataPlane {
   onPathMtu?(listener: (mtu: number) => void): void;
   /** Calls the listener when other nodes start or stop responding on the routing mesh. */
   onMeshReach?(listener: (reach: MeshReachability) => void): void;
-  /** Calls the listener with the mesh addresses of the proxy's backends on unresponsive nodes, whenever they may have changed. */
+  /**
+   * Calls the listener with the mesh addresses of the ingress proxy's backends that are on unresponsive nodes. The
+   * listener is called whenever this set may have changed.
+   */
   onUnresponsiveBackends?(listener: (addresses: ReadonlySet<string>) => void): void;
 }
 

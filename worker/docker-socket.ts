@@ -3,14 +3,14 @@ import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
 
 /**
- * Replaces the Docker Engine's socket with Skein's `socket` in the spec's mounts, unless a label opts out. Skein's
- * socket serves the swarm API, which the engine lacks, and proxies all other requests to the engine.
+ * Rewrites mounts of the Docker socket so that they use Skein's `socket` instead, unless a label opts out. Skein's
+ * socket serves the swarm API, which the local engine does not provide, and proxies all other requests to the engine.
  */
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
-  // The read-only socket is mounted read-only. With a writable mount, root in the container could change the socket's
-  // permissions on the host.
+  // Mount the read-only API socket as a read-only bind mount. With a writable mount, root in the container could change
+  // the socket's permissions on the host.
   const replacement = usesReadOnlySocket(Labels)
     ? { Source: getReadOnlySocketPath(socket), ReadOnly: true }
     : { Source: socket };
@@ -37,5 +37,5 @@ export function getReadOnlySocketPath(socket: string): string {
   return `${socket.replace(/\.sock$/, "")}.view`;
 }
 
-/** The caller on the read-only socket, such as a proxy or dashboard in a container. */
+/** The identity given to clients of the read-only API socket, such as a proxy or dashboard that runs in a container. */
 export const readOnlyCaller: Caller = { name: "a container with skein.docker-socket=view", role: "view" };

@@ -16,9 +16,9 @@ export interface FileContent {
 }
 
 /**
- * Returns the content of a secret or config, expanding it for this task if it is a template. Templates can use the
- * standard fields and the functions `secret`, `config` and `env`, which read only the task's own data. Throws INVALID
- * for a bad template, and NOT_FOUND while a secret or config that it uses has not been assigned.
+ * Returns the content of a secret or config. If it is a template, it is expanded for this task. Templates can use the
+ * standard fields and the functions `secret`, `config` and `env`, which can read only the task's own data. Throws
+ * INVALID for a bad template, and NOT_FOUND if the node has not yet received a secret or config that the template uses.
  */
 export function renderContent(
   item: SecretOrConfigItem,
@@ -51,7 +51,9 @@ export function renderContent(
   return { bytes: fromByteString(text), isSecret };
 }
 
-/** Returns the data of the task's secret or config with that target. Nested templates are not expanded. */
+/**
+ * Returns the data of the secret or config that the task mounts at the given target. Nested templates are not expanded.
+ */
 function readByTarget(
   kind: SecretOrConfigItem["kind"],
   target: string,

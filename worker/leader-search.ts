@@ -17,11 +17,11 @@ export interface DialStep {
 interface DialState {
   /** Whether there is a pending attempt or an open session with this manager. A busy manager is not dialed again. */
   busy: boolean;
-  /** While the attempt to this manager is pending, other managers are not dialed until this time. */
+  /** Other managers are not dialed before this time, as long as the attempt to connect to this manager is pending. */
   exclusiveUntil: number;
   endedAt: number;
   /**
-   * A random tie-breaker for each search, so that workers that lost the same leader do not all dial the same follower
+   * A random tie-breaker for each search. It keeps workers that lost the same leader from all dialing the same follower
    * first.
    */
   tieBreaker: number;
@@ -43,7 +43,7 @@ export class LeaderSearch {
   /** When the current or last search began. */
   #startedAt = Number.NEGATIVE_INFINITY;
   #foundAt: number | undefined;
-  /** The delay after each dial, and the timeout for a manager's first response, in the current search. */
+  /** The delay between two dials in the current search. `#timeoutMs` limits the wait for a first response. */
   #staggerMs: number = staggerMs.other;
   #timeoutMs: number = timeoutMs.first;
 
@@ -196,9 +196,10 @@ export class LeaderSearch {
 }
 
 /**
- * How long to wait for a manager's response before also dialing the next manager. The longer `certain` delay is for a
- * leader that has just issued this node's certificate. If that leader is slow, many nodes are joining, and dialing
- * other managers would only add load. `many` is the maximum delay, used when many workers search at once.
+ * How long to wait for a manager's response before also dialing the next manager. `certain` applies to a leader that
+ * has just issued this node's certificate. It is longer, because if that leader is slow, many nodes are joining, and
+ * dialing other managers would only add load. `many` is the maximum delay, which applies when many workers are
+ * searching at once.
  */
 const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 /**

@@ -11,7 +11,7 @@ import type { TaskItem } from "../model/task/assignment.ts";
  */
 export const label = {
   managed: managedLabel,
-  /** Set on standalone containers. Such containers have only this label and `managed`. */
+  /** The label that marks a standalone container. `managed` is the only other Skein label on such a container. */
   attachment: attachmentLabel,
   task: "com.docker.swarm.task",
   taskId: "com.docker.swarm.task.id",

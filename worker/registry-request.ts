@@ -1,13 +1,13 @@
 import type { BlobDescriptor } from "../model/image/image.ts";
 
-/* Interprets the requests that the loopback registry receives, as the OCI distribution specification defines them. */
+/* Parses the requests to the loopback registry according to the OCI distribution specification. */
 
 export interface ServedImage {
   readonly repository: string;
   readonly blobs: readonly BlobDescriptor[];
 }
 
-/** An error response. The codes are those of the specification. */
+/** An error response, with an error code from the OCI distribution specification. */
 export class RegistryError extends Error {
   override readonly name = "RegistryError";
   readonly status: number;
@@ -62,8 +62,8 @@ function isWellFormedDigest(text: string): boolean {
 }
 
 /**
- * Parses a Range header. `end` is exclusive. Returns undefined if the whole blob is sent, which RFC 9110 allows for
- * malformed headers and for several ranges.
+ * Parses a Range header. `end` is exclusive. Returns undefined if the whole blob should be sent instead, which RFC 9110
+ * allows for a malformed header or multiple ranges.
  */
 export function parseRange(
   header: string | undefined,

@@ -34,7 +34,7 @@ test("sends only one report when a standalone container is renamed", () => {
   expect(reports).toMatchObject([{ state: "running", containerName: "new", hostname: "ledger" }]);
 });
 
-/** Returns the reports that the worker makes after the `last` report, until it waits or acts. */
+/** Returns the reports that the worker produces after the `last` report, up to its next wait or engine call. */
 function collectReports(
   item: TaskItem,
   container: Partial<ContainerStatus>,

@@ -6,11 +6,14 @@ interface ReportedNames {
   readonly containerName?: string;
 }
 
-/** Returns the container's DNS names that managers cannot derive from the task and the container ID. */
+/**
+ * Returns the container's DNS names that must be reported to the managers, because they cannot be derived from the task
+ * and the container ID.
+ */
 export function findReportedNames({ item, container, report }: TaskContext): ReportedNames {
   const isStandalone = item?.spec.Runtime === "attachment";
   if (!isStandalone && item?.attachments.some(({ address }) => address !== "") !== true) return {};
-  // The hostname is missing while the engine cannot inspect the container. The last reported names still apply then.
+  // The hostname is unknown while the engine cannot inspect the container. In that case, keep the last reported names.
   const { hostname, containerName } =
     container?.hostname === undefined
       ? (report ?? {})

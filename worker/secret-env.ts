@@ -10,9 +10,11 @@ import { renderContent } from "./file-content.ts";
 const envBytesMax = 128 * 1024 - 1;
 
 /**
- * Expands the templates in a task's spec, including the secrets in its environment variables. The result must only be
- * sent to the engine. Throws NOT_FOUND while a secret has not been assigned, and INVALID for a secret that an
- * environment variable cannot hold. The container runtime would quote such a value in its error.
+ * Expands the templates in a task's spec, including references to secrets in its environment variables. The result may
+ * contain secrets, so send it only to the engine.
+ *
+ * Throws NOT_FOUND if the node has not received a secret yet. Throws INVALID if a secret is not a valid environment
+ * variable value, because the container runtime would otherwise include the secret in its error message.
  */
 export function expandTaskSpec(task: TaskItem, node: TemplateNode, assignments: Assignments): TaskSpec {
   const spec = expandTemplates(task, node, ({ SecretID, SecretName }, field) => {
@@ -21,7 +23,7 @@ export function expandTaskSpec(task: TaskItem, node: TemplateNode, assignments: 
     const text = decodeText(renderContent(item, task, node, assignments).bytes);
     if (text === undefined)
       throw invalid(`expanding ${field} failed: secret ${SecretName} is not UTF-8 text; read it from its file instead`);
-    // `echo` and editors add a final newline, which is not part of a password.
+    // Strip the final newline that `echo` and editors add, because it is not part of the password.
     return text.replace(/\r?\n$/, "");
   });
   for (const name of listSecretEnvNames(task.spec.ContainerSpec)) {

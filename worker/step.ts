@@ -42,7 +42,7 @@ export interface DataPlaneStatus {
 
 export interface StopProgress {
   readonly because: "wanted" | "unhealthy";
-  /** The task's error, if the container is unhealthy for a reason other than its health check. */
+  /** The error to report for the task if the container is unhealthy for a reason other than its health check. */
   readonly cause?: string;
   readonly since: MonotonicTime;
   /** When to send the stop signal. By then, no load balancer sends traffic to the container. */
@@ -50,8 +50,8 @@ export interface StopProgress {
   readonly signaledAt?: MonotonicTime;
   readonly killedAt?: MonotonicTime;
   /**
-   * The time by which the container should have exited. This is when it was killed or, if the engine rejected the
-   * signal, the end of its grace period.
+   * The time by which the container should have exited. This is the time at which SIGKILL was sent or, if the engine
+   * rejected the stop signal, the end of the grace period.
    */
   readonly overdueSince?: MonotonicTime;
 }
@@ -72,11 +72,14 @@ export type Step =
 
 /** A node rejects its tasks when its data plane has been broken for this long, so that other nodes can run them. */
 export const dataPlaneTimeoutMs = 20_000;
-/** How long a stop waits for the data plane. A broken data plane must not keep a task from stopping. */
+/**
+ * How long a stopping task waits for the data plane. The wait is limited so that a broken data plane cannot prevent the
+ * task from stopping.
+ */
 const dataPlaneStopWaitMs = 3_000;
 /**
- * How long a stop waits for the leader to clear `isDraining`. The leader's own drain timeout is shorter, so this
- * timeout matters only when there is no leader.
+ * How long a stopping task waits for the leader to clear `isDraining`. The leader's own drain timeout is shorter, so
+ * this timeout matters only when there is no leader.
  */
 export const drainWaitMs = drainTimeoutMs + 1_000;
 const proxyDrainWaitMs = proxyDrainTimeoutMs + 1_000;
@@ -144,7 +147,7 @@ export function failureReport(context: TaskContext, error: string): NewReport {
 
 function stepPreparing(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
-  // A container that an earlier worker process created may lack some networks if its creation was interrupted.
+  // If an earlier worker process was interrupted while it created the container, the container may lack some networks.
   if (container !== undefined && (context.containerReady || container.state !== "created")) {
     // The "ready" state is reported only if it is the task's desired state. Otherwise the task goes straight to
     // "starting".
@@ -284,8 +287,8 @@ function reportMissingContainer(context: TaskContext): Step {
 }
 
 /**
- * Returns whether a container was ever reported for the task. Every prepared task has a container, unless it is waiting
- * for a volume.
+ * Returns whether a container was ever reported for the task. That is true of every task that has been prepared, unless
+ * it is waiting for a volume.
  */
 function hadContainer({ report }: TaskContext): boolean {
   return report?.containerId !== undefined;
@@ -309,7 +312,7 @@ type StatusUpdate = Pick<TaskReport, "state" | "message" | "error" | "isStarted"
 /** The error reported for a task whose container cannot be stopped. */
 export const unkillableError = "failed to stop the container: it is still running long after it was killed";
 
-/** Reported when the task may start. */
+/** The status that is reported when the task is allowed to start. */
 const starting: StatusUpdate = { state: "starting", message: "starting" };
 
 function reportStatus(context: TaskContext, update: StatusUpdate): Step {

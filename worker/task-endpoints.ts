@@ -5,9 +5,9 @@ import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 import type { ContainerEndpoint, ContainerNetwork } from "./container.ts";
 
 /**
- * Returns the names of the Docker networks that the task's container must stay connected to. A task without an overlay
- * network may be connected to the gateway network later or not at all, so the gateway network is required only if the
- * container was created on it.
+ * Returns the names of the Docker networks that the task's container must stay connected to. The gateway network is
+ * included only if the container was created on it, because a task without an overlay network may be connected to it
+ * later or never.
  */
 export function getRequiredNetworks(
   task: TaskItem,
@@ -25,8 +25,8 @@ function usesSkeinDriver({ network }: EngineAttachment): boolean {
 }
 
 /**
- * Returns the attachments that restore the disconnected networks, or undefined if only a new container can restore
- * them. That is the case for Docker's built-in drivers, which may assign a different address, and for interface
+ * Returns the attachments that are needed to reconnect the container, or undefined if the container must be replaced
+ * instead. Replacement is needed for Docker's built-in drivers, which may assign a different address, and for interface
  * sysctls, which are applied only when the container starts.
  */
 export function planReconnections(
@@ -44,9 +44,7 @@ export function planReconnections(
 
 export interface InterfaceFault {
   readonly reason: string;
-  /**
-   * Set if the fault is at the end of the veth pair outside the container, where the data plane may still repair it.
-   */
+  /** Set if the fault is on the host's end of the veth pair, where the data plane may still repair it. */
   readonly isOutside?: true;
 }
 

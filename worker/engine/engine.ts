@@ -8,7 +8,10 @@ import type { LimitName } from "../../model/service/unsupported-limits.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
 
-/** A host's container engine, with only the methods that a worker needs. They throw only EngineError. */
+/**
+ * The interface to a host's container engine, limited to the methods that a worker needs. All methods throw only
+ * EngineError.
+ */
 export interface Engine {
   readonly volumeStore: VolumeStore;
   /** Resolves if the engine responds within a few seconds. */
@@ -32,8 +35,8 @@ export interface Engine {
   /** Gives a local image another name, which must have a tag. */
   tagImage(idOrName: string, name: string): Promise<void>;
   /**
-   * Removes a name, if it exists. The last name is removed together with the image, or throws "conflict" while a container
-   * uses the image.
+   * Removes a name from an image, if the name exists. Removing the last name also removes the image, and throws
+   * "conflict" if a container uses that image.
    */
   untagImage(name: string): Promise<void>;
   /**
@@ -59,11 +62,14 @@ export interface Engine {
   pause(containerId: string, maxMs: number): Promise<Pause>;
   /** Returns false if the container was not paused or does not exist. */
   unpause(containerId: string): Promise<boolean>;
-  /** Runs `sh -c` in a running container. Aborting kills the command. Also throws the errors of `onOutput`. */
+  /**
+   * Runs a command with `sh -c` in a running container. Aborting the signal kills the command. Errors from `onOutput`
+   * are rethrown.
+   */
   exec(containerId: string, request: ExecRequest): Promise<ExecResult>;
   /** Force-removes the container and its anonymous volumes. Does nothing if it does not exist. */
   remove(containerId: string): Promise<void>;
-  /** Like `events`, for one container that has none of Skein's labels. */
+  /** Like `events`, but for a single container that has no Skein labels. */
   containerEvents?(containerId: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
   inspect(containerIdOrName: string): Promise<ContainerStatus | undefined>;
   /** Lists all containers with the label, in any state. */
@@ -83,8 +89,8 @@ export interface Engine {
   networks(label: string): Promise<readonly NetworkListing[]>;
   hasNetwork(name: string): Promise<boolean>;
   /**
-   * Creates the network with `ownerLabel` added to its labels, unless it already exists. Throws "conflict" if another
-   * network has its name and cannot be replaced.
+   * Creates the network with `ownerLabel` added to its labels, unless it already exists. Throws "conflict" if a
+   * different network with the same name exists and cannot be replaced.
    */
   ensureNetwork(network: EngineNetwork, ownerLabel: string): Promise<void>;
   /** Throws "conflict" while containers use the network. Does nothing if it does not exist. */
@@ -96,15 +102,18 @@ export interface Engine {
 export interface Pause {
   /** Aborts when the pause is over. */
   readonly ended: AbortSignal;
-  /** Returns false if the container was unpaused earlier. */
+  /** Unpauses the container. Returns false if it was no longer paused. */
   unpause(): Promise<boolean>;
 }
 
-/** A command has either `input` or `onOutput`, or neither. */
+/** A request may set `input` or `onOutput`, but not both. */
 export interface ExecRequest {
   readonly command: string;
   readonly input?: Readable;
-  /** Receives standard output with backpressure. If the exit code is 0, the function has received all output. */
+  /**
+   * Receives the command's standard output, with backpressure. An exit code of 0 guarantees that all output was
+   * delivered.
+   */
   readonly onOutput?: (chunk: Uint8Array) => Promise<void>;
   readonly signal: AbortSignal;
 }
@@ -145,10 +154,13 @@ export interface EngineInfo {
   readonly directory: string;
   /** See `VolumeInventory.storeId`. */
   readonly volumeStoreId?: string;
-  /** The resource settings that the engine discards, because the kernel cannot enforce them. */
+  /** The resource limits that the engine ignores, because the kernel cannot enforce them. */
   readonly unsupportedLimits?: readonly LimitName[];
   readonly hasSelinux?: boolean;
-  /** If absent, only the engine contacts registries. */
+  /**
+   * The engine's registry settings. If absent, Skein does not contact registries itself, and leaves all pulls to the
+   * engine.
+   */
   readonly registries?: RegistrySettings | undefined;
   /** With userns-remap, the host UID and GID of root in containers. */
   readonly remappedRoot?: FileOwner;
@@ -220,7 +232,7 @@ export function respondsToPing(engine: Pick<Engine, "ping">): Promise<boolean> {
   );
 }
 
-/** An engine's named volumes, for the node's inventory. The methods throw EngineError. */
+/** Access to an engine's named volumes, which is used to report them to the leader. The methods throw EngineError. */
 export interface VolumeStore {
   /** See `VolumeInventory.storeId`. */
   id(): Promise<string>;

@@ -51,7 +51,10 @@ export interface WorkerOptions {
   readonly stateDir: string;
   /** skeind's top-level state directory, whose free space is monitored. Defaults to `stateDir`. */
   readonly daemonStateDir?: string;
-  /** The directory of this node's part of the image store. It is never in memory, unlike `stateDir`. */
+  /**
+   * The directory in which this node stores images for the cluster's image store. Unlike `stateDir`, it is always on
+   * disk.
+   */
   readonly imageStoreDirectory: string;
   readonly engine: Engine;
   /** The engine's Unix socket, through which managers reach its containers. */
@@ -61,7 +64,7 @@ export interface WorkerOptions {
   readonly dataplane: DataPlane;
   /** Without a proxy, the node does not announce support for HTTP routes. */
   readonly proxy?: ProxyLoader | undefined;
-  /** A directory in memory for the proxy's keys. */
+  /** A memory-backed directory for the ingress proxy's keys. */
   readonly proxyFileDirectory?: string;
   /** This node's data path address on the underlay network. */
   readonly dataPathAddress: string;
@@ -164,10 +167,10 @@ class WorkerImpl implements Worker {
   #version = 0;
   /**
    * Whether a leader has sent the complete assignments since this process started. Until then, the container of an
-   * unknown task must not be removed, because the task may still be desired.
+   * unknown task must not be removed, because the task may still be assigned to this node.
    */
   #hasCompleteSet = false;
-  /** The leader has announced secrets or configs that have not arrived yet. */
+  /** True if the leader has announced secrets or configs that have not arrived yet. */
   #payloadsFollow = false;
   #description: Promise<NodeDescription> | undefined;
   #saving: NodeJS.Timeout | undefined;
@@ -306,8 +309,9 @@ class WorkerImpl implements Worker {
       describe: () => this.#describe(),
       assignments: () => this.#assignments,
       bucketDigests: buildInventory,
-      // Send no saved reports until the containers have been checked, because a task may have exited while this process
-      // was down. If such a task were reported as running, the leader would stop its replacement on another node.
+      // Do not send saved reports until the containers have been checked, because a task may have exited while this
+      // process was down. If such a task were reported as running, the leader would stop its replacement on another
+      // node.
       currentReports: () => (this.#executor.isOpen ? this.#reports() : []),
       onAssignments: (assignments, complete, payloadsFollow) => {
         this.#payloadsFollow = payloadsFollow;
@@ -349,7 +353,8 @@ class WorkerImpl implements Worker {
     // If there is no saved state, wait for the leader's assignments. Applying empty assignments would wipe a data plane
     // that containers are still using.
     if (assignments.size === 0) return;
-    // Restores the reports first, because they show which tasks have terminated and must be hidden from the data plane.
+    // Restore the reports first, because they show which tasks have terminated. Those tasks must not be passed to the
+    // data plane.
     for (const report of reports) if (assignments.has(`task/${report.taskId}`)) this.#executor.recordReport(report);
     this.#applyAssignments(assignments);
     this.#proxy?.restore(this.#assignments);
@@ -361,8 +366,9 @@ class WorkerImpl implements Worker {
     };
     const runs = [this.#watcher.run(), this.#session.run(), this.#imageCleaner.run(this.#abort.signal)];
     this.#ended = Promise.all(runs.map((run) => run.catch(crash)));
-    this.#endpointMonitor.run(this.#abort.signal).catch(crash); // Not awaited on stop, because the engine can hang.
-    this.#diskMonitor.run(this.#abort.signal).catch(crash); // Not awaited on stop, because statfs can hang.
+    // `stop` does not wait for this loop, because the engine can hang.
+    this.#endpointMonitor.run(this.#abort.signal).catch(crash);
+    this.#diskMonitor.run(this.#abort.signal).catch(crash); // `stop` does not wait for this loop, because statfs can hang.
   }
 
   assignments(): Assignments {
@@ -454,7 +460,7 @@ class WorkerImpl implements Worker {
     // so that the leader marks the node as down sooner.
     if (this.#stopped === undefined && !(options.containersStay && this.#watcher.isWaiting))
       this.#session.announceShutdown(options);
-    // Stop only once, because by the time of a second call another worker may own the state directory.
+    // Stop only once. By the time of a second call, another worker may be using the state directory.
     this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#store.close()));
     return this.#stopped;
   }
@@ -499,7 +505,10 @@ class WorkerImpl implements Worker {
     while (!condition()) await abortable(this.#changeSignal.promise, signal);
   }
 
-  /** The only place where assignments change. They go to the data plane first, then to the tasks. Returns the changed and dropped items. */
+  /**
+   * Applies new assignments, first to the data plane and then to the tasks. All assignment changes go through this
+   * method. Returns the changed and removed items.
+   */
   #applyAssignments(assignments: Assignments): readonly AssignmentItem[] {
     const before = this.#assignments;
     const { after, changed, dropped } = diffAssignments(before, assignments);
@@ -516,7 +525,10 @@ class WorkerImpl implements Worker {
     return [...changed, ...dropped];
   }
 
-  /** Such a task may have been created before its service had a route, and then lacks a mesh address. */
+  /**
+   * Returns whether the item is a running task of a service with an HTTP route. If the task was created before the
+   * route, it does not have a mesh address yet.
+   */
   #isRoutedAndRunning(item: AssignmentItem | undefined): boolean {
     if (item?.kind !== "task" || item.desiredState !== "running" || !hasRoutePort(item)) return false;
     return this.#executor.records.get(item.id)?.context.container?.state === "running";
@@ -631,8 +643,8 @@ class WorkerImpl implements Worker {
   }
 
   /**
-   * Returns the node description for template expansion. It is fetched only once, because the fields that templates use
-   * never change while the node is up, and the request is more expensive for the engine than creating a container.
+   * Returns the node description for template expansion. It is fetched only once, because the request costs the engine
+   * more than creating a container. The fields that templates use never change while the node is up.
    */
   #describeOnce(): Promise<NodeDescription> {
     this.#description ??= this.#options.describe().catch((error: unknown) => {

@@ -17,8 +17,8 @@ export function findUnsupportedField(spec: TaskSpec, minor: number): string | un
 }
 
 /**
- * Returns an error message if the engine's warnings from container creation show that it ignored the CPU or swap limit.
- * Ignored memory, PID and swappiness settings are not errors; see model/service/unsupported-limits.ts.
+ * Returns an error message if the engine warned during container creation that it ignored the CPU or swap limit.
+ * Ignored memory, PID and swappiness settings are not treated as errors (see model/service/unsupported-limits.ts).
  */
 export function findDiscardedLimit({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const findWarning = (field: string, pattern: RegExp): string | undefined => {

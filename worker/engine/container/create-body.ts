@@ -32,7 +32,7 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
     Tty: spec.TTY,
     OpenStdin: spec.OpenStdin,
     StopSignal: spec.StopSignal,
-    // When the engine shuts down, it stops containers itself, with this timeout.
+    // The engine uses this timeout when it stops containers during its own shutdown.
     StopTimeout: spec.StopGracePeriod === undefined ? undefined : Math.ceil(spec.StopGracePeriod / nanosPerSecond),
     Healthcheck: spec.Healthcheck,
     HostConfig: buildHostConfig(plan),
@@ -98,7 +98,10 @@ function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Read
   });
 }
 
-/** Container fields that Docker's service API lacks. Services set them through labels. */
+/**
+ * Returns the container settings that services configure through labels, because Docker's service API has no fields for
+ * them.
+ */
 function fieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
   const devices = parseDevices(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
     return { PathOnHost: pathOnHost, PathInContainer: pathInContainer, CgroupPermissions: permissions };

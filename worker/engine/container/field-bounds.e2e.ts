@@ -6,8 +6,8 @@ import { acceptedCases, type BoundCase, rejectedCases } from "../test/field-boun
 import { parseCase } from "../test/parsed-case.ts";
 
 /*
- * Managers must reject exactly the values that every engine rejects. field-bounds.test.ts checks the managers' parser,
- * and this test checks the real Docker Engine at SKEIN_ENGINE_SOCKET.
+ * Checks that managers reject exactly those field values that every Docker Engine rejects. field-bounds.test.ts runs
+ * the cases against the managers' parser, and this test runs them against the real engine at SKEIN_ENGINE_SOCKET.
  */
 
 const engine = new DockerEngine(

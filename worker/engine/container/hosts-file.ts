@@ -12,9 +12,9 @@ const defaultEntries = [
 const target = "/etc/hosts";
 
 /**
- * Returns whether Skein must write the container's /etc/hosts. Applications advertise the address that their own
- * hostname resolves to. If the engine wrote the file for a container with several networks, that address would be
- * arbitrary, because the engine lists the addresses in random order.
+ * Returns whether Skein must write the container's /etc/hosts. Many applications advertise the address that their own
+ * hostname resolves to. For a container with several networks, the engine would list the addresses in random order, so
+ * the advertised address would be arbitrary.
  */
 export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
@@ -28,7 +28,10 @@ export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networ
   );
 }
 
-/** Returns the content of /etc/hosts, which maps the hostname only to the address on the user's first network. */
+/**
+ * Returns the content of /etc/hosts. The hostname maps only to the container's address on the first network that the
+ * user specified.
+ */
 export function formatHostsFile(
   { networking, spec }: Pick<ContainerPlan, "networking" | "spec">,
   containerId: string,

@@ -14,8 +14,7 @@ export function toMountBody(mount: Mount): Readonly<Record<string, unknown>> {
         Propagation: bind.Propagation ?? "",
         NonRecursive: bind.NonRecursive ?? false,
         ...(bind.CreateMountpoint && { CreateMountpoint: true }),
-        // It is safe to send this field to older engines that ignore it, because those engines never make read-only
-        // mounts recursive.
+        // Older engines ignore this field. That is safe, because they never make read-only mounts recursive.
         ...(bind.ReadOnlyNonRecursive && { ReadOnlyNonRecursive: true }),
         ...(bind.ReadOnlyForceRecursive && { ReadOnlyForceRecursive: true }),
       },

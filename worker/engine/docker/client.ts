@@ -216,7 +216,7 @@ export class DockerEngine implements Engine {
   }
 
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
-    // Uses the log request's timeout instead of the shorter `inspect` timeout, because a user is waiting for the log.
+    // Use the timeout for log requests instead of the shorter `inspect` timeout, because a user is waiting for the log.
     const inspection = await ignoreError(
       "absent",
       this.#http.call({ path: `/containers/${containerId}/json`, signal }),

@@ -35,7 +35,7 @@ async function startEngine(outputLimit = Number.POSITIVE_INFINITY) {
     const child = spawn(program, args);
     stream.on("end", () => child.stdin.end()).resume();
     let sent = 0;
-    // One byte per frame splits the end marker at every position.
+    // Send one byte per frame, to test that the end marker is detected no matter where it is split.
     child.stdout.on("data", (chunk: Buffer) => {
       for (const byte of chunk) if (sent++ < outputLimit) stream.write(Buffer.from([1, 0, 0, 0, 0, 0, 0, 1, byte]));
       if (sent > outputLimit) child.stdin.end();

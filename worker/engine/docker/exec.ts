@@ -9,9 +9,9 @@ import { wait } from "../../../base/io/wait.ts";
 import type { ExecRequest, ExecResult } from "../engine.ts";
 
 /**
- * Two seconds after an exec process has exited, the engine discards the output that the client has not read yet, and
- * still reports the exit code. This wrapper prints a marker after the command's output, and exits only after the client
- * has received the marker and closed standard input.
+ * A shell wrapper that prevents lost output. Two seconds after an exec process exits, the engine discards any output
+ * that the client has not read yet, but still reports the exit code. The wrapper therefore prints a marker after the
+ * command's output, and exits only after the client has received the marker and closed standard input.
  */
 const outputWrapper = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
 const messageBytesMax = 2_000;
@@ -54,7 +54,8 @@ export async function execInContainer(
       throw new EngineError("away", "the engine truncated the command's output");
     return { exitCode: status.ExitCode, messages };
   } catch (error) {
-    // The process may have exited in the meantime, and the original error matters more.
+    // Kill the command. Ignore errors from this step, because the process may already have exited, and the original
+    // error is more useful.
     await inspect()
       .then((status) => killExec(status, containerId))
       .catch(() => undefined);
@@ -75,7 +76,7 @@ async function readOutput(
     createError: () => new EngineError("refused", "the engine sent an invalid exec stream"),
   });
   let messages = Buffer.alloc(0);
-  /** The last bytes of the output, which may be the marker. */
+  /** The last bytes of the output. They are held back because they may be the end marker. */
   let tail = Buffer.alloc(0);
   try {
     for await (const chunk of socket) {
@@ -91,7 +92,8 @@ async function readOutput(
       }
     }
   } catch (error) {
-    // The engine resets the connection if the command exits before it has read all input. The exit code decides then.
+    // The engine resets the connection if the command exits before reading all its input. Ignore that error, and rely
+    // on the exit code.
     const { code } = error as NodeJS.ErrnoException;
     if (onOutput !== undefined || (code !== "EPIPE" && code !== "ECONNRESET")) throw error;
   }
@@ -103,7 +105,7 @@ function startExec(socketPath: string, path: string, signal: AbortSignal): Promi
   return new Promise((resolve, reject) => {
     request({ socketPath, method: "POST", path, headers, agent: false, signal })
       .on("upgrade", (_, socket, head) => {
-        socket.on("error", () => undefined); // The reader receives the error.
+        socket.on("error", () => undefined); // Socket errors are handled in `readOutput`.
         if (head.length > 0) socket.unshift(head);
         resolve(socket);
       })
@@ -116,9 +118,13 @@ function startExec(socketPath: string, path: string, signal: AbortSignal): Promi
   });
 }
 
-/** The Engine API cannot stop an exec process. The runtime makes that process the leader of a process group. */
+/**
+ * Kills an exec process and its children directly, because the Engine API cannot stop them. The container runtime
+ * starts the exec process as the leader of its own process group.
+ */
 async function killExec({ Running, Pid }: ExecInspection, containerId: string): Promise<void> {
   if (!Running || Pid <= 1) return;
-  // The PID means another process if skeind and the engine are in different PID namespaces.
+  // Check that the PID belongs to the container. If skeind and the engine are in different PID namespaces, it could be
+  // an unrelated process.
   if ((await readFile(`/proc/${Pid}/cgroup`, "utf8")).includes(containerId)) process.kill(-Pid, "SIGKILL");
 }

@@ -10,8 +10,8 @@ const settingsFile = "/etc/containerd/config.toml";
 const defaultDirectory = "/var/lib/containerd";
 
 /**
- * Returns the directory that stores images and container file systems. This is containerd's directory if the engine
- * uses the containerd image store, as is usual since Docker Engine 29. The API does not report that directory.
+ * Returns the directory that stores images and container file systems. With the containerd image store (the usual setup
+ * since Docker Engine 29), this is containerd's directory, which the API does not report.
  */
 export function getImageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInfo, settings = settingsFile): string {
   const usesContainerdStore = (DriverStatus ?? []).some(

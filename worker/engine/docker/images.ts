@@ -40,10 +40,13 @@ export interface ImageInspection {
   readonly Descriptor?: { readonly annotations?: Readonly<Record<string, string>> };
 }
 
-/** Returns the digest that an image has in the registry of `image`, or undefined if it was only built or loaded. */
+/**
+ * Returns the digest of the image in the registry that `image` refers to. Returns undefined if the image was only built
+ * or loaded locally.
+ */
 export function findRegistryDigest(image: string, { RepoDigests, Descriptor }: ImageInspection): string | undefined {
-  // With the containerd image store, every image has a digest, even if it was never pulled. Locally built and loaded
-  // images are instead recognized by a name annotation, which pulled images lack.
+  // With the containerd image store, every image has a digest, even if it was never pulled. So detect locally built and
+  // loaded images by their name annotation, which pulled images do not have.
   if (Descriptor?.annotations?.["io.containerd.image.name"] !== undefined) return undefined;
   const repository = getRepository(image);
   return RepoDigests?.find((reference) => reference.startsWith(`${repository}@`))?.split("@")[1];

@@ -21,7 +21,7 @@ export class LogFrames {
   /** TTY output that does not form a complete line yet. */
   #chunks: Uint8Array[] = [];
   #bufferedLength = 0;
-  /** The timestamp of a long TTY line whose first part has already been returned. */
+  /** The timestamp of a long TTY line that has been split. The remaining parts of the line use the same timestamp. */
   #timestamp: string | undefined;
 
   constructor(tty: boolean) {

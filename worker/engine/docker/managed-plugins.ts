@@ -11,7 +11,7 @@ interface PluginResponse {
 
 type Plugins = EngineInfo["plugins"];
 
-/** Swarm's names for plugin types. Other types keep the name of their capability. */
+/** The names that Swarm uses for plugin types. Any other type is named after the plugin's capability. */
 const typeNames: Readonly<Record<string, string>> = {
   volumedriver: "Volume",
   networkdriver: "Network",
@@ -24,7 +24,7 @@ const typeNames: Readonly<Record<string, string>> = {
 export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed: Plugins): Promise<Plugins> {
   const response = await http.call({ path: "/plugins" }).catch((error: unknown) => {
     if (isEngineError(error, "away")) throw error;
-    return null; // An authorization plugin may deny the request, which must not take the node down.
+    return null; // An authorization plugin may deny this request. Ignore the error, so that the node is not marked as down.
   });
   const managedPlugins = (Array.isArray(response) ? (response as readonly PluginResponse[]) : [])
     .filter(({ Enabled }) => Enabled)

@@ -21,7 +21,7 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
   } catch (error) {
-    // An earlier call may have created the network even though its response was lost.
+    // A conflict can mean that an earlier request created the network, but its response was lost.
     const now = isEngineError(error, "conflict") ? await inspect(http, network.name) : undefined;
     if (now === undefined || !isSame(now, network)) throw withNetworkName(error, network);
   }

@@ -4,8 +4,9 @@ import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import type { Pause } from "../engine.ts";
 
 /**
- * The watchdog is a separate process, so it unpauses the container even if skeind is killed or hangs. It also sends the
- * pause request. Otherwise, a pause request from a dying skeind could arrive after the watchdog's unpause request.
+ * A watchdog script that pauses a container and later unpauses it. It runs as a separate process, so the container is
+ * unpaused even if skeind is killed or hangs. If skeind sent the pause request itself and then died, that request could
+ * arrive after the watchdog's unpause request.
  */
 const watchdogScript = `
 const [socketPath, id, maxMs] = process.argv.slice(1);
@@ -59,9 +60,9 @@ export async function pauseContainer(
     exited.abort();
   };
   watchdog.on("error", onExit).on("close", (code, signal) => onExit(signal ?? code));
-  watchdog.stdin.on("error", () => undefined); // The exit of the watchdog is handled above.
+  watchdog.stdin.on("error", () => undefined); // Ignore pipe errors, because `onExit` handles the exit of the watchdog.
   watchdog.stdout.once("data", (line: Buffer) => resolve(JSON.parse(line.toString())));
-  /** Leaves the container to the watchdog, which keeps trying to unpause it. */
+  /** Detaches from the watchdog process, which keeps trying to unpause the container on its own. */
   const detach = (): void => {
     watchdog.stdin.destroy();
     watchdog.stdout.destroy();

@@ -54,7 +54,7 @@ export interface ListResponse {
   readonly Id: string;
   readonly Names: readonly string[] | null;
   readonly State: string;
-  /** Such as "Up 2 minutes (healthy)". This is the only field of a listing that shows the health. */
+  /** A status text, such as "Up 2 minutes (healthy)". No other field in a container list shows the health. */
   readonly Status: string;
   readonly Labels: Readonly<Record<string, string>> | null;
   readonly Mounts?: readonly { readonly Name?: string; readonly RW: boolean }[] | null;
@@ -127,8 +127,9 @@ export function toContainerStatus(response: InspectResponse): ContainerStatus {
 }
 
 /**
- * The engine marks a container as unhealthy when it is paused, and keeps that status until the first successful check
- * after the pause. A container is really unhealthy only if enough consecutive checks have failed.
+ * Returns whether the container is marked as unhealthy only because it was paused. The engine sets that status on a
+ * pause, and keeps it until the next successful health check. The container is really unhealthy only if enough
+ * consecutive checks have failed.
  */
 function isUnhealthyFromPause({ Config, State: { Running, Health } }: InspectResponse): boolean {
   const retries = Config.Healthcheck?.Retries || defaultHealthRetries;
@@ -199,8 +200,8 @@ function hasSecurityOption({ SecurityOptions }: InfoResponse, name: string): boo
 }
 
 /**
- * Returns the host UID and GID of container root with userns-remap. The API does not report the mapping, but the
- * engine's data directory is then named "UID.GID".
+ * Returns the host UID and GID that root in a container is mapped to with userns-remap. The API does not report this
+ * mapping, so it is parsed from the engine's data directory, which is named "UID.GID".
  */
 function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
   const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];

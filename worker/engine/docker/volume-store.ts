@@ -30,7 +30,7 @@ const recheckMs = 3_000;
 export class DockerVolumeStore implements VolumeStore {
   readonly #http: Pick<DockerHttp, "call" | "open">;
   readonly #id: () => Promise<string>;
-  /** The directories of the local volumes in the last listing. */
+  /** The directory of each local volume, as of the last time that the volumes were listed. */
   #directories: ReadonlyMap<string, string | undefined> = new Map();
 
   constructor(http: Pick<DockerHttp, "call" | "open">, id: () => Promise<string>) {
@@ -134,8 +134,8 @@ class VolumeEvents {
   }
 
   /**
-   * Waits up to `ms` for a volume event. A container event shortens the wait instead of ending it, because container
-   * events come in bursts.
+   * Waits up to `ms` for a volume event. A container event only shortens the wait instead of ending it, so that a burst
+   * of container events causes a single check.
    */
   async wait(ms: number, { forContainers }: { readonly forContainers: boolean }): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -9,7 +9,7 @@ import type { ContainerPlan } from "../plan.ts";
 /** An engine under test, with hooks that control its containers. */
 export interface EngineFixture {
   readonly engine: Engine;
-  /** An image with a shell that the engine already has. */
+  /** An image that contains a shell and is already present on the engine. */
   readonly image: string;
   /** The spec of a container that runs until it receives SIGTERM. */
   readonly sleeper: Partial<ContainerSpec>;

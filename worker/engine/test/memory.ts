@@ -46,16 +46,19 @@ export type MemoryCall = "pull" | "create" | "start" | "signal" | "remove" | "co
  */
 export class MemoryEngine implements Engine {
   /**
-   * The names of the local images. An image whose tag has moved to another image is listed by its ID. A pull adds
-   * images from `registry`.
+   * The names of the local images. An image is listed by its ID if its tag now points to another image. A pull copies
+   * images from `registry` into this set.
    */
   readonly images = new Set<string>();
   readonly registry = new Set<string>();
   /** The digests of the layers that were pulled from the image store. */
   readonly layers = new Set<string>();
-  /** Maps each moved tag to its new image ID, separately for local tags and registry tags. */
+  /**
+   * The new image ID of each tag that was changed to point to another image. Local tags and registry tags are tracked
+   * separately.
+   */
   readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
-  /** Set it to let the image cache contact registries. */
+  /** Set this field to let the image cache contact registries. */
   registries: EngineInfo["registries"];
   /** Makes pulls hang, as with a very slow registry. */
   pullsHang = false;
@@ -101,7 +104,7 @@ export class MemoryEngine implements Engine {
     this.#failures.set(call, error);
   }
 
-  /** Moves the tag to another image in the registry. */
+  /** Points the tag to another image in the registry. */
   moveTag(image: string, id: string): void {
     this.#movedTags.registry.set(image, id);
   }

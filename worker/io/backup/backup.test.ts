@@ -27,7 +27,7 @@ afterEach(() => node.close());
 const live: VolumesJob = { kind: "volumes", volumes: [{ name: "data", tags: ["service=db"] }] };
 const paused = (): VolumesJob => ({ ...live, pause: { taskIds: [node.taskId], maxMs: 60_000 }, isExclusive: true });
 const dump = (): BackupJob => ({ kind: "dump", taskId: node.taskId, command: "dump", tags: ["service=db"] });
-/** Replaces `restic backup` with a script. `$first` is set in a first pass. */
+/** Replaces `restic backup` with a script. `$first` is set during the first pass of a two-pass backup. */
 const fakeBackup = (script: string): void =>
   node.wrapRestic(`case "$*" in *first-pass*) first=1;; esac\ncase "$*" in *" backup "*) ${script};; esac`);
 const summary = `echo '{"message_type":"summary","snapshot_id":"0123abcd"}'`;
@@ -155,7 +155,7 @@ describe("volumes", () => {
 describe("dumps", () => {
   const exitAfterOutput = (exit: () => number): void => {
     node.engine.onExec = async ({ onOutput }) => {
-      // The output exceeds the pipe buffers, so restic is reading it when the command exits.
+      // This output is larger than the pipe buffers, so restic has already started reading when the command exits.
       await onOutput?.(Buffer.alloc(2_000_000, "row"));
       return { exitCode: exit(), messages: "server closed the connection" };
     };

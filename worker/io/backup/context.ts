@@ -13,7 +13,7 @@ export interface BackupHost {
   readonly clock: Clock;
   /** Returns the ID of the task's container if it is running. */
   findContainer(task: TaskId): string | undefined;
-  /** Pulls the task's image, writes its secrets and configs, and returns the plan for its container. */
+  /** Pulls the task's image, writes its secrets and configs, and returns the settings for creating its container. */
   prepareContainer(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan>;
   /** Removes the files that `prepareContainer` has written. */
   removeTaskFiles(task: TaskId): Promise<void>;

@@ -14,8 +14,9 @@ import { getMountPoint } from "./volume.ts";
 const retryMs = 5_000;
 
 /**
- * Moves restored data into the service's volumes by renaming directories. The plan is on disk before the first rename,
- * so a restarted skeind finishes it. The job ends only when all volumes have the new data, or all have their old data.
+ * Moves restored data into the service's volumes by renaming directories. The planned renames are saved to disk first,
+ * so that skeind can finish them after a restart. The job ends only when either all volumes have the new data, or all
+ * volumes have their old data again.
  */
 export async function installVolumes(
   id: string,
@@ -37,7 +38,8 @@ export async function installVolumes(
     }
     try {
       for (const swap of record.swaps) await undoSwap(swap);
-      // The failure may be reported only when a restarted skeind would no longer apply the plan.
+      // Delete the saved plan before reporting the failure. Otherwise skeind could still apply the plan after a
+      // restart.
       store.installs.delete(id);
       await store.save();
     } catch (error) {
@@ -51,7 +53,7 @@ export async function installVolumes(
   }
 }
 
-/** Performs the renames that have not happened yet. */
+/** Performs the planned directory renames, skipping any that have already been done. */
 export async function applySwaps({ swaps }: InstallRecord): Promise<void> {
   for (const { current, currentInode, staged, stagedInode, previous } of swaps) {
     if ((await readInode(current)) !== stagedInode) {
@@ -98,12 +100,18 @@ async function planInstall({ volumes, stack }: InstallJob, engine: Engine): Prom
   return { swaps, previousVolumes, createdVolumes };
 }
 
-/** The volumes are empty, so a failed removal matters less than the error that caused it. */
+/**
+ * Removes the volumes that a failed job created. Errors are ignored, because these volumes are empty and the job's
+ * original error is more important.
+ */
 async function removeCreated(engine: Engine, names: readonly string[]): Promise<void> {
   for (const name of names) await engine.removeVolume(name).catch(() => undefined);
 }
 
-/** The kernel rejects the rename unless the destination is missing or an empty directory, so no data is overwritten. */
+/**
+ * Renames a directory durably. This never overwrites data, because the kernel rejects the rename unless the destination
+ * is missing or empty.
+ */
 async function move(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncDirectory(dirname(to));

@@ -6,8 +6,9 @@ import type { Engine, Pause } from "../../engine/engine.ts";
 import type { BackupStore } from "./store.ts";
 
 /**
- * Pauses containers so that they always resume. The engine client's watchdog unpauses a container if skeind dies or the
- * time limit expires. A lease on disk covers the remaining case, in which the watchdog is killed too.
+ * Pauses containers for a backup, and guarantees that they are unpaused again. A watchdog process unpauses a container
+ * if skeind dies or the time limit expires. In case the watchdog is killed too, each pause is also recorded on disk as
+ * a lease, so that skeind can unpause the container later.
  */
 export class PauseLeases {
   readonly #engine: Engine;
@@ -43,20 +44,21 @@ export class PauseLeases {
       }
       const paused = AbortSignal.any([signal, expiry.signal]);
       working = work(paused);
-      // The containers resume immediately after a cancellation, although restic needs some time to exit.
+      // If the job is canceled, stop waiting and unpause the containers immediately, even though restic takes some time
+      // to exit.
       result = await abortable(working, paused);
     } finally {
       const results = await Promise.all([...pauses].map(([id, pause]) => this.#unpause(id, pause)));
       stayedPaused = results.every((wasPaused) => wasPaused);
       for (const id of containerIds) this.#held.delete(id);
-      await working?.catch(() => undefined); // The error has already been thrown.
-      await this.#store.save().catch(() => undefined); // A lease for a container that is not paused does no harm.
+      await working?.catch(() => undefined); // Wait for `work` to stop. Its error has already been thrown.
+      await this.#store.save().catch(() => undefined); // Ignore errors, because a leftover lease is harmless.
     }
     if (!stayedPaused) throw new Error("the task was unpaused or stopped before the backup had read all files");
     return result;
   }
 
-  /** Unpauses the containers whose leases belong to no running job. Returns whether any lease was removed. */
+  /** Unpauses the containers that have a lease on disk but no running job. Returns whether any lease was removed. */
   async releaseAbandoned(): Promise<boolean> {
     const abandoned = [...this.#store.paused].filter((id) => !this.#held.has(id));
     for (const id of abandoned) {
@@ -72,13 +74,17 @@ export class PauseLeases {
       await this.#store.save();
       return await this.#engine.pause(id, maxMs);
     } catch (error) {
-      // Unless the outcome is unknown, this job has not paused the container. A user's own pause must stay.
+      // Drop the lease if the pause definitely failed, so that a container that a user has paused is not unpaused
+      // later. Keep the lease if the engine is unavailable, because the outcome is then unknown.
       if (!isEngineError(error, "away")) this.#store.paused.delete(id);
       throw new Error(`failed to pause the task: ${getErrorMessage(error)}`);
     }
   }
 
-  /** If the engine is unavailable, the lease stays, and `releaseAbandoned` unpauses the container later. */
+  /**
+   * Unpauses a container and drops its lease. If the engine is unavailable, the lease is kept, and `releaseAbandoned`
+   * unpauses the container later.
+   */
   async #unpause(id: string, pause: Pause): Promise<boolean> {
     const wasPaused = await pause.unpause().catch(() => undefined);
     if (wasPaused !== undefined) this.#store.paused.delete(id);

@@ -4,10 +4,12 @@ import type { Instant } from "../../../base/clock.ts";
 import { unlessMissing } from "../state/journal.ts";
 
 /*
- * restic skips a file whose size and timestamps are the same as in the parent snapshot. That is wrong if the parent was
- * taken while the application ran: timestamps are coarse, and a write through mmap updates them only if the page was
- * clean. Files that were in use during such a pass therefore get a new change time (ctime) before the final pass. Paths
- * are buffers, because file names need not be UTF-8.
+ * restic skips a file whose size and timestamps are the same as in the parent snapshot. This can miss changes if the
+ * parent snapshot was taken while the application was running: timestamps are coarse, and a write through mmap updates
+ * them only if the page was clean. To make restic read such files again, their change time (ctime) is updated before
+ * the final pass of a backup.
+ *
+ * Paths are buffers, because file names need not be valid UTF-8.
  */
 
 const slash = Buffer.from("/");
@@ -31,18 +33,22 @@ export async function findRecentFiles(root: string, since: Instant, signal: Abor
   return found;
 }
 
-/** Updates the change time of the files, and nothing else. Call this while the application is paused or stopped. */
+/**
+ * Updates the change time (ctime) of the files without modifying anything else. Call this while the application is
+ * paused or stopped.
+ */
 export async function markChanged(paths: readonly Buffer[], signal: AbortSignal): Promise<void> {
   for (const path of paths) {
     signal.throwIfAborted();
-    // If part of the path has become a symbolic link, the path may lead out of the volume.
+    // Skip the file if part of its path has been replaced by a symbolic link, which could point outside the volume.
     const resolved = await realpath(path, "buffer").catch(() => undefined);
     if (resolved?.equals(path) !== true || (await unlessMissing(lstat(path)))?.isFile() !== true) continue;
     const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       await file.chmod((await file.stat()).mode & 0o7777);
     } catch (error) {
-      // An immutable file has not changed, and an append-only file has a new size.
+      // chmod fails with EPERM for immutable and append-only files. That is harmless: an immutable file cannot change,
+      // and restic detects an append by the new size.
       if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
     } finally {
       await file.close();

@@ -13,7 +13,7 @@ import type { BackupStore } from "./store.ts";
 import { checkExit } from "./stream-jobs.ts";
 import { getMountPoint } from "./volume.ts";
 
-/** Restores a backup into new staging volumes. A repeated job starts again with empty volumes. */
+/** Restores a backup into new staging volumes. If the job is retried, it starts over with empty volumes. */
 export async function restoreBackup(
   { runId, scratchTask }: BackupJobItem,
   job: RestoreJob,
@@ -48,9 +48,10 @@ export async function restoreBackup(
     const consume = async (): Promise<void> => {
       if (containerId !== undefined && dump.command !== undefined)
         checkExit("restore", await engine.exec(containerId, { command: dump.command, input: stream, signal: loading }));
-      stream.resume(); // restic verifies the data only by reading it.
+      stream.resume(); // Read the rest of the dump, because restic verifies data as it is read.
     };
-    // If restic fails, the command is killed before its input ends, so it never takes part of a dump for all of it.
+    // If restic fails, kill the restore command before closing its input, so that it cannot mistake a partial dump for
+    // a complete dump.
     const steps = [repository.dump(dump.snapshot.id, dumpFileName, stream, loading), consume()];
     await Promise.all(steps.map((step) => step.catch((error: unknown) => failed.abort(error))));
     failed.signal.throwIfAborted();
@@ -65,19 +66,20 @@ export async function restoreBackup(
         checkExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
     });
   }
-  // restic does not flush the files that it restores. A power loss after the switch must not leave them empty.
+  // Flush the restored files, because restic does not. Otherwise a power loss could leave them empty after they have
+  // replaced the service's data.
   if (directories.length > 0) await promisify(execFile)("sync", ["-f", ...directories], { signal });
   return bytes === 0 ? {} : { bytes };
 }
 
-/** Removes a run's scratch container and staging volumes. */
+/** Removes the temporary container and the staging volumes of a backup or restore run. */
 export async function removeStaging(host: BackupHost, store: BackupStore, runId: string): Promise<void> {
   await removeScratchContainer(host, runId);
   for (const name of store.staging.get(runId) ?? []) await host.engine.removeVolume(name);
   store.staging.delete(runId);
 }
 
-/** Returns the mount points. */
+/** Creates empty staging volumes, and returns their mount points. */
 async function createStagingVolumes(
   runId: string,
   job: RestoreJob,
@@ -86,7 +88,7 @@ async function createStagingVolumes(
   const { engine, store } = context;
   await removeStaging(context, store, runId);
   const names = job.volumes.map(({ stagingName }) => stagingName);
-  // Staging volumes are removed later, so an existing volume must never become a staging volume.
+  // Never reuse an existing volume, because staging volumes are removed later.
   for (const name of names)
     if ((await engine.volume(name)) !== undefined)
       throw new Error(`failed to create the staging volume ${name}: it already exists`);
@@ -100,11 +102,15 @@ async function createStagingVolumes(
   );
 }
 
-/** A snapshot contains the volume's root as a directory. That directory replaces the mount point, with all its metadata. */
+/**
+ * restic restores the volume's root as a subdirectory of the mount point. This function moves that subdirectory up to
+ * replace the mount point, which preserves its metadata.
+ */
 async function promoteRestoredRoot(directory: string): Promise<void> {
   const [name, ...others] = await readdir(directory);
   const root = join(directory, name ?? "");
-  // A symbolic link in place of the root would give the service access to any directory of the host.
+  // Reject a symbolic link in place of the root directory, because it could give the service access to any directory on
+  // the host.
   if (name === undefined || others.length > 0 || !(await lstat(root)).isDirectory())
     throw new Error("the snapshot is not a backup of a volume: it must contain exactly one directory");
   await rename(root, `${directory}.restored`);

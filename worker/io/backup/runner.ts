@@ -31,7 +31,10 @@ import { backUpDump, backUpState } from "./stream-jobs.ts";
 import { backUpVolumes } from "./volumes-job.ts";
 
 export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "cacheDirectory"> {
-  /** A directory on disk, for pause leases, job reports and restic's cache. It is created by the first job. */
+  /**
+   * The on-disk directory for the records of paused containers, job reports and restic's cache. It is created when the
+   * first job runs.
+   */
   readonly directory: string;
   readonly log: Log;
   /** Aborts when skeind stops. */
@@ -62,7 +65,10 @@ export class BackupRunner {
   readonly #active = new Map<string, ActiveJob>();
   readonly #uploads = new Map<string, StateUpload>();
   readonly #cleaner = new CoalescedJob(() => this.#removeLeftovers());
-  /** Undefined until a leader has sent the complete assignments. Until then, no job counts as canceled. */
+  /**
+   * The jobs that are assigned to this node. Undefined until a leader has sent the complete assignments. Until then, no
+   * job is treated as canceled.
+   */
   #items: ReadonlyMap<string, BackupJobItem> | undefined;
   #itemsChanged = Promise.withResolvers<void>();
 
@@ -72,7 +78,10 @@ export class BackupRunner {
     this.#leases = new PauseLeases(options.engine, this.#store);
   }
 
-  /** Call this before any task starts, so that no task sees the volumes of an interrupted install job. */
+  /**
+   * Finishes any restore that was interrupted while it was swapping volume directories. Call this before any task
+   * starts, so that no task sees a partly restored set of volumes.
+   */
   async recover(): Promise<void> {
     try {
       await rm(this.#options.secretDirectory, { recursive: true, force: true });
@@ -83,18 +92,20 @@ export class BackupRunner {
     }
   }
 
-  /** The task IDs under which the secrets and configs of scratch containers are stored. */
+  /** The task IDs under which the secrets and configs of temporary restore containers are stored. */
   get scratchTaskIds(): readonly string[] {
     return [...this.#store.staging.keys()].map(getScratchName);
   }
 
-  /** Whether an install job is replacing the volume's directory, so that no container may mount the volume. */
+  /**
+   * Returns whether a restore is replacing the volume's directory. No container may mount the volume during that time.
+   */
   isReplacing(volume: string): boolean {
     const swaps = [...this.#store.installs.values()].flatMap((record) => record.swaps);
     return swaps.some(({ current }) => basename(dirname(current)) === volume);
   }
 
-  /** Sets all jobs that are assigned to this node, and cancels all other jobs. */
+  /** Sets the jobs that are assigned to this node, and cancels any running job that is no longer assigned. */
   update(items: readonly BackupJobItem[]): void {
     const before = this.#items;
     this.#items = new Map(items.map((item) => [item.id, item]));
@@ -134,7 +145,7 @@ export class BackupRunner {
       if (item === undefined || this.#store.reports.has(id) || this.#options.signal.aborted) return;
       await abortable((this.#active.get(id) ?? this.#start(item, repository)).ended, signal);
     });
-    await waiting.catch(() => undefined); // The wait has timed out, so the reply has the job's progress.
+    await waiting.catch(() => undefined); // On a timeout, respond with the job's current progress.
     const { bytes, totalBytes, message } = this.#active.get(id)?.progress ?? {};
     return (
       this.#store.reports.get(id) ?? {
@@ -152,7 +163,7 @@ export class BackupRunner {
     const cancellation = new AbortController();
     const signal = AbortSignal.any([cancellation.signal, this.#options.signal]);
     const progress: ActiveJob["progress"] = {};
-    // A canceled job may still have a lock or a staging volume.
+    // Wait for canceled jobs to finish first, because they may still hold a repository lock or a staging volume.
     const canceled = [...this.#active.values()].filter((job) => job.cancellation.signal.aborted);
     const finish = async (): Promise<void> => {
       try {
@@ -160,7 +171,7 @@ export class BackupRunner {
         this.#store.reports.set(id, { state: "complete", ...(await this.#run(item, access, progress, signal)) });
         this.#store.installs.delete(id);
       } catch (error) {
-        // After a restart of skeind, the job runs again.
+        // Record no result for an aborted job. If skeind is stopping, the job runs again after the restart.
         if (signal.aborted) return;
         const reason = getErrorMessage(error).slice(0, errorLengthMax);
         this.#store.reports.set(id, { state: "failed", error: reason });
@@ -252,7 +263,7 @@ export class BackupRunner {
     for (const id of reports.keys()) if (!isNeeded(id)) hasChanged = reports.delete(id);
     for (const [id, record] of installs) {
       if (isNeeded(id)) continue;
-      await applySwaps(record); // If this fails, the staging volumes must stay.
+      await applySwaps(record); // If this throws, the staging volumes are kept.
       hasChanged = installs.delete(id);
     }
     for (const runId of staging.keys()) {

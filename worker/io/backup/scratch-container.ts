@@ -12,18 +12,21 @@ import type { ContainerPlan } from "../../engine/plan.ts";
 import type { BackupHost, JobContext } from "./context.ts";
 
 const pollMs = 100;
-/** A database that has just loaded a dump needs longer than usual to shut down. */
+/** The minimum stop grace period. A database that has just loaded a dump needs longer than usual to shut down. */
 const stopGraceMinMs = 60_000;
 const logTimeoutMs = 5_000;
 
-/** The name of a run's scratch container. It is also the task ID under which the container's secrets are stored. */
+/**
+ * Returns the name of the temporary (scratch) container of a restore run. The name is also used as the task ID under
+ * which the container's secrets are stored.
+ */
 export function getScratchName(runId: string): TaskId {
   return asId(`skein-scratch-${runId}`);
 }
 
 /**
- * Runs the service's process on the staging volumes, and calls `work` once the container is healthy. If `work` succeeds
- * and `keepsData` is set, the container gets the chance to shut down cleanly.
+ * Starts a temporary container of the service with the staging volumes mounted, and calls `work` once it is healthy. If
+ * `work` succeeds and `keepsData` is set, the container is stopped gracefully before it is removed.
  */
 export async function withScratchContainer(
   scratch: {
@@ -51,12 +54,13 @@ export async function withScratchContainer(
     if (status.health === "unhealthy")
       throw new Error(`the scratch container is unhealthy${await readLog(engine, id)}`);
     await work(id).catch(async (error: unknown) => {
-      if (!signal.aborted) await inspectRunning(engine, id); // The container's exit explains the failure better.
+      if (!signal.aborted) await inspectRunning(engine, id); // If the container has exited, throw that error instead.
       throw error;
     });
     if (keepsData) await stop(status, (task.spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs, context);
   } finally {
-    // After a failure here, the install job rejects the volume, and the cleanup of the run removes the container.
+    // Ignore a failed removal. The later cleanup of the run removes the container, and the staging volumes cannot be
+    // installed while it is still running.
     await removeScratchContainer(context, runId).catch(() => undefined);
   }
 }
@@ -67,9 +71,9 @@ export async function removeScratchContainer({ engine, removeTaskFiles }: Backup
 }
 
 /**
- * A scratch container is a second instance of the service, so it must not reach anything that the real instance uses. It
- * has no network, no sockets, and no writable mounts of the host. It also lacks the labels by which Skein, proxies and
- * other tools find tasks.
+ * Converts a task's container settings into settings for a temporary (scratch) container. This container is a second
+ * instance of the service, so it is isolated from everything that the real instance uses. It has no network, no sockets
+ * and no writable host mounts. It also lacks the labels that Skein, proxies and other tools use to find tasks.
  */
 export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: readonly StagedVolume[]): ContainerPlan {
   const { Mounts = [], Labels = {}, ...container } = plan.spec.ContainerSpec;
@@ -105,7 +109,10 @@ async function inspectRunning(engine: Engine, id: string): Promise<ContainerStat
   throw new Error(`the scratch container exited with code ${status.exitCode}${await readLog(engine, id)}`);
 }
 
-/** A process that ignores its stop signal is killed by the removal, as in a normal stop of the task. */
+/**
+ * Sends the stop signal and waits for the grace period. If the process ignores the signal, it is killed when the
+ * container is removed.
+ */
 async function stop(
   { id, stopSignal }: ContainerStatus,
   graceMs: number,
@@ -116,14 +123,14 @@ async function stop(
   while ((await engine.inspect(id))?.state === "running" && clock.monotonic() < deadline) await wait(pollMs, signal);
 }
 
-/** Returns the last lines of the container's log as the end of an error message. */
+/** Returns the last lines of the container's log, formatted as a suffix for an error message. */
 async function readLog(engine: Engine, id: string): Promise<string> {
   const request = { follow: false, stdout: true, stderr: true, tail: "5", since: "" };
   const lines: Uint8Array[] = [];
   try {
     for await (const line of engine.logs(id, request, AbortSignal.timeout(logTimeoutMs))) lines.push(line.text);
   } catch {
-    // Some log drivers cannot be read, and the exit code is still useful.
+    // Some log drivers do not support reading. The error message then contains only the exit code.
   }
   const text = Buffer.concat(lines).toString().trim().slice(-1_000);
   return text === "" ? "" : `: ${text}`;

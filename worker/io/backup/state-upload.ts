@@ -1,7 +1,10 @@
 import { abortable } from "../../../base/io/abortable.ts";
 import type { StateChunk } from "../../../model/backup/job.ts";
 
-/** Collects the chunks of an encrypted cluster state backup. The leader holds that state in memory anyway. */
+/**
+ * Collects the chunks of an encrypted cluster state backup in memory. The size is not a concern, because the leader
+ * also keeps the whole state in memory.
+ */
 export class StateUpload {
   #chunks: Buffer[] = [];
   #length = 0;

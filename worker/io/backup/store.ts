@@ -6,20 +6,23 @@ import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
 import { unlessMissing } from "../state/journal.ts";
 
-/** The directories of one volume in an install job. Their inode numbers show which renames have happened. */
+/**
+ * The directories that are swapped to install the restored data of one volume. Their inode numbers show which renames
+ * have already been done.
+ */
 export interface DirectorySwap {
   readonly current: string;
   readonly currentInode: string;
   readonly staged: string;
   readonly stagedInode: string;
-  /** Absent if the volume had no data. */
+  /** The directory to which the volume's old data is moved. Absent if the volume was empty. */
   readonly previous?: string;
 }
 
 export interface InstallRecord {
   readonly swaps: readonly DirectorySwap[];
   readonly previousVolumes: readonly string[];
-  /** The volumes that the job created, which a rollback removes. */
+  /** The volumes that the job created. A rollback removes them. */
   readonly createdVolumes: readonly string[];
 }
 
@@ -30,15 +33,15 @@ interface StateFile {
   readonly installs: readonly (readonly [string, InstallRecord])[];
 }
 
-/** The work that a restarted skeind must finish or undo. The file contains no credentials. */
+/** Persists the backup work that skeind must finish or undo after a restart. The file contains no credentials. */
 export class BackupStore {
   /** The final reports, by job ID. */
   readonly reports = new Map<string, JobReport>();
-  /** The pause leases: the IDs of the containers that a job may have paused. */
+  /** The IDs of the containers that a job may have paused. Each entry is called a pause lease. */
   readonly paused = new Set<string>();
   /** The names of the staging volumes, by run ID. */
   readonly staging = new Map<string, readonly string[]>();
-  /** The unfinished install jobs, by job ID. */
+  /** The unfinished jobs that move restored data into volumes, by job ID. */
   readonly installs = new Map<string, InstallRecord>();
   readonly #directory: string;
   readonly #path: string;

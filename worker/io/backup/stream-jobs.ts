@@ -4,7 +4,7 @@ import type { JobContext, JobResult } from "./context.ts";
 import type { Write } from "./restic/process.ts";
 import type { Repository } from "./restic/repository.ts";
 
-/** Stores the output of the dump command. The repository gets no snapshot unless the command exits with 0. */
+/** Backs up the output of the dump command. A snapshot is stored only if the command exits with 0. */
 export function backUpDump(job: DumpJob, repository: Repository, context: JobContext): Promise<JobResult> {
   return backUpFile({ fileName: dumpFileName, tags: job.tags }, repository, context, async (write, signal) => {
     const containerId = context.findContainer(job.taskId);

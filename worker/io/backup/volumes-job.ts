@@ -7,14 +7,20 @@ import { findRecentFiles, markChanged } from "./recent-files.ts";
 import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./restic/repository.ts";
 import { getMountPoint } from "./volume.ts";
 
-/** The tag of a snapshot that was taken while the application ran. Files changed since that Unix time may be stale. */
+/**
+ * The tag prefix for a snapshot that was taken while the application was running. A Unix time follows the prefix. The
+ * snapshot may have stale content for files that changed after that time.
+ */
 const liveTagPrefix = "live-since=";
 const firstPassTag = "first-pass";
-/** Twice the time for which Linux keeps a page dirty. A write to a dirty mapped page changes no timestamp. */
+/**
+ * Twice the time for which Linux keeps a page dirty before writing it back. A write to a memory-mapped page that is
+ * already dirty updates no file timestamp.
+ */
 const dirtyPageMs = 60_000;
 const parallelVolumesMax = 4;
 
-/** A volume, and the snapshot with which restic compares its files. */
+/** A volume to back up, and the parent snapshot that restic uses to detect unchanged files. */
 interface Source {
   readonly name: string;
   readonly directory: VolumeDirectory;
@@ -29,7 +35,8 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   const volumes = await Promise.all(
     job.volumes.map(async (volume) => ({ ...volume, directory: await getMountPoint(engine, volume.name) })),
   );
-  // Replicas on different nodes have volumes with the same path.
+  // Tag snapshots with the engine's volume store ID, because the volumes of replicas on different nodes have the same
+  // path.
   const sourceTag = `source=${await engine.volumeStore.id()}`;
   const snapshots = await repository.listOrCreate([sourceTag]);
   const sources = volumes.map(({ name, tags, directory }): Source => {
@@ -80,7 +87,10 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   });
 }
 
-/** An uncommitted final pass is never a parent, because the task may have resumed before that pass ended. */
+/**
+ * Finds the parent snapshot for an incremental backup. A snapshot of a paused task is used only if it was marked as
+ * complete, because the task may otherwise have been unpaused before restic finished.
+ */
 function findParent(snapshots: readonly StoredSnapshot[], directory: string): Pick<Source, "parent" | "liveSince"> {
   const findLiveTag = ({ tags }: StoredSnapshot): string | undefined =>
     tags.find((tag) => tag.startsWith(liveTagPrefix));
@@ -96,7 +106,7 @@ function findParent(snapshots: readonly StoredSnapshot[], directory: string): Pi
   };
 }
 
-/** Backs up the volumes in parallel, which keeps a pause short. */
+/** Backs up the volumes in parallel, to minimize the time that tasks are paused. */
 function runPass(
   sources: readonly Source[],
   options: Pick<VolumeBackup, "tolerates" | "signal">,
@@ -119,8 +129,9 @@ function runPass(
 }
 
 /**
- * Throws if a container other than `paused` can write to a volume. Returns the containers that have run with write
- * access, so that the caller also detects a container that starts and exits between two calls.
+ * Throws if a running container that is not in `paused` has write access to one of the volumes. Returns all containers
+ * that have ever run with write access. By comparing two results, the caller can detect a container that started and
+ * exited in between.
  */
 async function checkWriters(
   engine: Engine,

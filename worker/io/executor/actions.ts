@@ -52,8 +52,8 @@ export class ContainerActions {
   readonly taskFiles: TaskFiles;
   readonly #volumes: VolumeManager;
   /**
-   * The tasks whose containers are known to be connected to the gateway network. The set is not saved, so the engine is
-   * queried again after a restart.
+   * The tasks whose containers are known to be connected to the gateway network. This set is not persisted, so the
+   * engine is queried again after a restart.
    */
   readonly #tasksOnGatewayNetwork = new Set<TaskId>();
   readonly #options: ContainerActionsOptions;
@@ -106,7 +106,10 @@ export class ContainerActions {
     }
   }
 
-  /** Like `prepare`, but also writes the task's files and returns the plan for a container that is not a task. */
+  /**
+   * Like `prepare`, but for a temporary container that is not managed as a task. Also writes the task's files, and
+   * returns the settings for creating the container.
+   */
   async preparePlan(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan> {
     await this.prepare(task, signal, () => undefined);
     return await this.#plan(task, (await this.#options.engine.info()).remappedRoot);
@@ -120,9 +123,9 @@ export class ContainerActions {
   }
 
   /**
-   * Connects running containers to the gateway network if their service published a port after they started. Without a
-   * published port, these containers needed only Docker's default bridge. `containerOf` returns the ID of a task's
-   * running container.
+   * Connects running containers to the gateway network if their service published a port after they started. Until
+   * then, these containers only needed Docker's default bridge. `containerOf` returns the ID of a task's running
+   * container.
    */
   async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
     const { dataplane, engine, assignments } = this.#options;
@@ -151,7 +154,7 @@ export class ContainerActions {
 
   /**
    * Reconnects a container to the gateway network if that network is missing from `connected`. This applies only to
-   * tasks without an overlay network, whose gateway connection was added by `openPorts`.
+   * tasks without an overlay network, which `openPorts` connected to the gateway network after they started.
    */
   async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;

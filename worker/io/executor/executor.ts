@@ -98,7 +98,7 @@ export class Executor {
     for (const record of this.#records.values()) this.advance(record);
   }
 
-  /** Advances the tasks whose assignments are newer than `version`. Called after the data plane has changed. */
+  /** Processes the tasks whose assignments are newer than `version`. Called after the data plane has changed. */
   advanceNewer(version: number): void {
     for (const record of this.#records.values()) if (record.version > version) this.advance(record);
   }
@@ -108,8 +108,8 @@ export class Executor {
     const { clock, signal } = this.#options;
     if (!this.#open || signal.aborted) return;
     if (record.abortController !== undefined) {
-      // If the task is no longer desired, abort its current action. An image pull is canceled immediately. A container
-      // start is abandoned only if it has been pending for a long time, and the engine may still complete that start.
+      // If the task should no longer run, abort its current action. An image pull is canceled immediately. A container
+      // start is abandoned only if it has been pending for a long time, and the engine may still complete it.
       if (record.context.isUnassigned || isShuttingDown(record.context.item))
         record.abortController.abort(new Error("the task is no longer desired"));
       return;
@@ -133,7 +133,7 @@ export class Executor {
     this.#options.onReport(report);
   }
 
-  /** Records the task's last report, whether it was just made or loaded after a restart. */
+  /** Stores the task's latest status report, which is either new or was loaded after a restart. */
   recordReport(report: TaskReport): void {
     this.record(report.taskId).update({ report, reportedAt: this.#options.clock.monotonic() });
   }
@@ -281,13 +281,13 @@ export class Executor {
   #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
     if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
     if (action.do !== "create") return false;
-    // An old network with the same name must be replaced, but containers on it are still stopping. Start the retry
-    // timeout only after the stop grace period of those containers has expired.
+    // An old network with the same name must be replaced, but its containers are still stopping. Do not start the retry
+    // timeout until their stop grace period has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
     const isWithinRetryTimeout = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
     if (isEngineError(error, "conflict")) return isWithinRetryTimeout;
-    // The assignments are still incomplete, and the missing items will arrive.
+    // Retry, because the leader has not sent all assignments yet.
     if (error instanceof SkeinError)
       return isWithinRetryTimeout && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
     const isImageMissing = error instanceof EngineError && error.kind === "absent" && record.failures < 2;

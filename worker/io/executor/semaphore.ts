@@ -1,6 +1,6 @@
 /**
- * Runs at most `count` jobs at once, and queues the rest. A very slow job is assumed to be blocked, and releases its
- * permit early.
+ * Runs at most `count` jobs at once, and queues the rest. A job that runs for a very long time is assumed to be
+ * blocked, and no longer counts toward the limit.
  */
 export class Semaphore {
   readonly #count: number;

@@ -37,14 +37,14 @@ export class TaskFiles {
   readonly #directories: TaskFileDirectories;
 
   constructor({ secrets, configs }: TaskFileDirectories) {
-    // Uses a subdirectory, so that Skein can safely delete everything in it.
+    // Use a subdirectory, so that Skein can safely delete everything in it.
     this.#directories = { secrets: join(secrets, "tasks"), configs: join(configs, "tasks") };
   }
 
   /**
-   * Writes the secrets and configs that the task references. Throws NOT_FOUND if a secret or config has not been
-   * assigned yet, and INVALID for a bad template. `root` holds the host UID and GID of the container's root user. Each
-   * file's owner on the host is its configured UID and GID plus these values.
+   * Writes the secrets and configs that the task references. Throws NOT_FOUND if the node has not received a secret or
+   * config yet, and INVALID for a bad template. `root` is the host UID and GID of the container's root user, which are
+   * added to each file's configured UID and GID.
    */
   async write(
     task: TaskItem,

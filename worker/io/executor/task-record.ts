@@ -24,14 +24,14 @@ export class TaskRecord {
   version = 0;
   /** The ID of the task's container, if there is one. */
   containerId: string | undefined;
-  /** Aborts the action in progress when the task is no longer desired. */
+  /** Aborts the action in progress when the task should no longer run. */
   abortController: AbortController | undefined;
   failures = 0;
   failingSince: MonotonicTime | undefined;
   retryAt: MonotonicTime = 0;
   readonly #inspections: CoalescedJob;
   /**
-   * The engine event that the worker's last action on this container is expected to cause. Cleared when the event
+   * The engine event that is expected as a result of the worker's last action on this container. Cleared when the event
    * arrives.
    */
   #expectedEvent: ContainerEvent["action"] | undefined;
@@ -70,7 +70,7 @@ export class TaskRecord {
    */
   isExpected(event: ContainerEvent["action"]): boolean {
     const isExpected = this.#expectedEvent === event;
-    // Stop expecting an event once the container has exited, because a later start event would come from a user.
+    // Also clear the expected event when the container exits, because any later start event would be caused by a user.
     if (isExpected || event === "die") this.#expectedEvent = undefined;
     return isExpected;
   }
@@ -127,9 +127,9 @@ export class TaskRecord {
   }
 
   /**
-   * Inspects the container. In two cases the engine lists a container but cannot inspect it. First, a power loss may
-   * have damaged the container; it is then treated as exited unless the list shows it as running. Second, the request
-   * may time out because the container is blocked, for example on an unreachable volume server.
+   * Inspects the container. There are two cases in which the engine lists a container but cannot inspect it:
+   * - A power loss has damaged the container. It is then treated as exited, unless the list shows it as running.
+   * - The request times out because the container is blocked, for example on an unreachable volume server.
    */
   async #inspect(id: string, engine: Engine, log: Log): Promise<ContainerStatus | undefined> {
     try {

@@ -22,8 +22,8 @@ interface WatchTarget {
   /** Returns the task's record, or undefined for an unknown task. */
   findRecord(id: TaskId): TaskRecord | undefined;
   /**
-   * Returns the task's record. For an unknown task, creates a record so that the task's container gets removed. The
-   * record is created only after a leader has sent the complete assignments.
+   * Returns the task's record. If the task is unknown, creates a record so that its container gets removed, but only
+   * after a leader has sent the complete assignments.
    */
   ensureRecord(id: TaskId): TaskRecord | undefined;
   inspect(record: TaskRecord): Promise<void>;
@@ -46,8 +46,8 @@ export interface WatcherOptions {
 /** How often all containers are checked, because engine events can be dropped silently. */
 const relistMs = 15_000;
 /**
- * An idle node checks its containers less often, because engines drop events only during bursts. `after` is the number
- * of checks without an event that makes the node idle. An idle node then runs one check per `every` intervals.
+ * An idle node checks its containers less often, because engines drop events only during bursts. A node is considered
+ * idle after `after` checks without an event. It then checks only once per `every` intervals.
  */
 const idleChecks = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
@@ -144,7 +144,7 @@ export class ContainerWatcher {
     const read = async (): Promise<void> => {
       for await (const { containerId, action, labels } of events) {
         this.#quietChecks = 0;
-        // A destroyed container needs no new record.
+        // Do not create a task record for a container that has just been destroyed.
         const record = this.#findRecordByLabels(labels, action === "destroy");
         if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
         if (record.isExpected(action)) continue;

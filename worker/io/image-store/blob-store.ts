@@ -23,14 +23,14 @@ export interface BlobStoreOptions {
   onCorrupt(digest: string): void;
 }
 
-/** The received bytes are not the announced blob. */
+/** Thrown if the received bytes do not have the expected digest or size. */
 export class BlobMismatchError extends SkeinError<"BAD_REQUEST"> {
   constructor(reason: string) {
     super("BAD_REQUEST", { reason });
   }
 }
 
-/** This node's disk failed, so another source for the blob would not help. */
+/** Thrown if this node's disk fails, in which case downloading the blob from another node would not help. */
 export class BlobWriteError extends SkeinError<"UNKNOWN"> {
   constructor(reason: string, cause?: unknown) {
     super("UNKNOWN", { reason: `failed to store an image layer: ${reason}` }, cause);
@@ -39,20 +39,23 @@ export class BlobWriteError extends SkeinError<"UNKNOWN"> {
 
 const chunkBytes = 256 * 1024;
 /**
- * A write is flushed after this many bytes. Flushing gigabytes at once would stall the Raft log, which is usually on the
- * same file system.
+ * A blob is flushed to disk each time this many bytes have been written. Flushing gigabytes at once would stall the
+ * Raft log, which is usually on the same file system.
  */
 const flushBytes = 16 * 1024 * 1024;
 
 /**
- * Stores blobs in files that are named after their SHA-256 digests. A file gets its name only after its content has
- * been verified and flushed. The directory is created by the first write.
+ * Stores blobs in files that are named after their SHA-256 digests. A file is renamed to its final name only after its
+ * content has been verified and flushed. The directory is created on the first write.
  */
 export class BlobStore {
   readonly #options: BlobStoreOptions;
   readonly #blobDirectory: string;
   readonly #temporaryDirectory: string;
-  /** The last of the changes to the directories, which run one at a time. Never rejects. */
+  /**
+   * Serializes changes to the directories. This is the promise of the most recently queued change, and it never
+   * rejects.
+   */
   #lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(options: BlobStoreOptions) {
@@ -61,7 +64,7 @@ export class BlobStore {
     this.#temporaryDirectory = join(options.directory, "tmp");
   }
 
-  /** Removes the files of transfers that a crash interrupted. Call it before the first write. */
+  /** Removes the partial files left by transfers that a crash interrupted. Call this before the first write. */
   removePartialFiles(): Promise<void> {
     return this.#change(() => rm(this.#temporaryDirectory, { recursive: true, force: true }));
   }
@@ -69,7 +72,7 @@ export class BlobStore {
   /** Returns undefined if the blob is not stored. */
   async sizeOf(digest: string): Promise<number | undefined> {
     const found = await unlessMissing(stat(this.#getPath(digest)));
-    await this.#lastChange; // A new file is stored only when its directory has been flushed.
+    await this.#lastChange; // A new file is durable only once its directory has been flushed.
     return found?.size;
   }
 
@@ -83,7 +86,10 @@ export class BlobStore {
     return blobs;
   }
 
-  /** Deletes the blob if the condition holds, and returns whether it did. No write can finish between the two steps. */
+  /**
+   * Deletes the blob if the condition holds, and returns whether it was deleted. No write can complete between the
+   * check and the deletion.
+   */
   removeIf(digest: string, condition: () => boolean | Promise<boolean>): Promise<boolean> {
     return this.#change(async () => {
       if (!(await condition())) return false;
@@ -92,9 +98,7 @@ export class BlobStore {
     });
   }
 
-  /**
-   * Stores the bytes durably, or stores nothing. Throws BlobMismatchError, BlobWriteError or the error of `source`.
-   */
+  /** Stores the bytes atomically and durably. Throws BlobMismatchError, BlobWriteError or the error from `source`. */
   async write(source: AsyncIterable<Uint8Array>, expected: Partial<StoredBlob>): Promise<StoredBlob> {
     const path = join(this.#temporaryDirectory, randomUUID());
     await onDisk(this.#createDirectories());
@@ -116,11 +120,10 @@ export class BlobStore {
   }
 
   /**
-   * Yields the blob's bytes. A corrupt blob is deleted, and the error replaces the last chunk, so that no reader ever
-   * receives a complete blob with the wrong content. Throws NOT_FOUND or PRECONDITION.
+   * Yields the blob's bytes. If the blob is corrupt, it is deleted and an error is thrown in place of the last chunk,
+   * so that a reader never receives a complete blob with the wrong content. Throws NOT_FOUND or PRECONDITION.
    *
-   * With `isBufferReused`, each chunk is valid only until the next chunk is requested. A large blob then allocates no
-   * memory.
+   * With `isBufferReused`, all chunks share one buffer, so each chunk is valid only until the next chunk is requested.
    */
   async *read(digest: string, { isBufferReused = false } = {}): AsyncGenerator<Buffer> {
     const file = await this.#open(digest);
@@ -137,7 +140,7 @@ export class BlobStore {
           else last = chunk;
         }
       } catch (error) {
-        if (!hasCode(error, "EIO")) throw error; // An unreadable sector is corruption too, and fails the check below.
+        if (!hasCode(error, "EIO")) throw error; // After an I/O error, the digest check below fails.
       }
       if (`sha256:${hash.digest("hex")}` !== digest) await this.#discardCorrupt(digest, ino);
       if (last !== undefined) yield last;
@@ -192,7 +195,7 @@ export class BlobStore {
       if (size - flushedSize < flushBytes) continue;
       flushedSize = size;
       await onDisk(file.datasync());
-      // Checked again because the size may be unknown, and because other writers use the same disk.
+      // Check the free space again, because the blob's size may be unknown, and other writers use the same disk.
       await this.#requireSpace((expectedSize ?? size) - size);
     }
     if (size !== (expectedSize ?? size)) {
@@ -202,7 +205,7 @@ export class BlobStore {
     return { digest: `sha256:${hash.digest("hex")}`, size };
   }
 
-  /** Keeps the store from using the space that the Raft log and new containers need. */
+  /** Throws if writing this many bytes would use up the disk space that the Raft log and new containers need. */
   async #requireSpace(bytes: number): Promise<void> {
     const { directory, spaceOf = getDiskSpace, reclaimSpace } = this.#options;
     const hasSpace = async (): Promise<boolean> => {
@@ -217,7 +220,7 @@ export class BlobStore {
     );
   }
 
-  /** Runs for every write, because an administrator may have deleted the directories. */
+  /** Creates the store's directories. This runs before every write, because an administrator may have deleted them. */
   #createDirectories(): Promise<void> {
     return this.#change(async () => {
       for (const path of [this.#blobDirectory, this.#temporaryDirectory]) await createDurableDirectory(path);
@@ -244,7 +247,7 @@ export class BlobStore {
   }
 }
 
-/** Returns whether `BlobStore.read` failed, here or on another node, because the blob is missing or corrupt. */
+/** Returns whether `BlobStore.read` failed, on this or another node, because the blob is missing or corrupt. */
 export function isLostBlobError(error: unknown): boolean {
   return error instanceof SkeinError && (error.code === "NOT_FOUND" || error.code === "PRECONDITION");
 }

@@ -2,19 +2,25 @@ import type { Clock, MonotonicTime } from "../../../base/clock.ts";
 import type { BlobStore } from "./blob-store.ts";
 
 /**
- * How long a blob stays after it was written or last assigned. It covers the time until the leader assigns a new blob,
- * and lets other nodes finish their downloads.
+ * How long a blob is kept after it was written or was last assigned to this node. This gives the leader time to assign
+ * a new blob, and lets other nodes finish downloading it.
  */
 export const graceMs = 5 * 60_000;
 
 /** Deletes the blobs that the leader no longer assigns to this node. */
 export class BlobCollector {
-  /** The size of all blobs after the last collection. */
+  /** The total size of all blobs after the last garbage collection. */
   bytes = 0;
   readonly #clock: Pick<Clock, "monotonic">;
-  /** Undefined while the leader's assignments are unknown. Nothing is deleted then. */
+  /**
+   * The digests of the blobs that are assigned to this node. Undefined while the assignments are unknown, in which case
+   * nothing is deleted.
+   */
   #assigned: ReadonlySet<string> | undefined;
-  /** The blobs in their grace period. A new blob has been written, but has not been assigned since. */
+  /**
+   * The unassigned blobs that are waiting for their grace period to expire. `isNew` marks a blob that has not been
+   * assigned since it was written.
+   */
   readonly #unassigned = new Map<string, { readonly since: MonotonicTime; readonly isNew: boolean }>();
 
   constructor(clock: Pick<Clock, "monotonic">) {
@@ -31,7 +37,10 @@ export class BlobCollector {
     this.#unassigned.set(digest, { since: this.#clock.monotonic(), isNew: true });
   }
 
-  /** With `isDiskFull`, only new blobs get a grace period. */
+  /**
+   * Deletes the unassigned blobs whose grace period has expired. If `isDiskFull` is set, only newly written blobs get a
+   * grace period.
+   */
   async collect(store: Pick<BlobStore, "list" | "removeIf">, { isDiskFull = false } = {}): Promise<void> {
     let bytes = 0;
     for (const { digest, size } of await store.list()) {

@@ -23,7 +23,7 @@ export interface FetchRequest {
   onProgress?(bytes: number): void;
 }
 
-/** A later attempt may succeed, because a node that may have the blob could not be reached. */
+/** Thrown if a node that may have the blob could not be reached, so a later attempt may succeed. */
 export class SourcesUnavailableError extends Error {
   override readonly name = "SourcesUnavailableError";
 }
@@ -38,8 +38,9 @@ interface Download {
 /** A source that sends nothing for this long is treated as unreachable. */
 const stallMs = 30_000;
 /**
- * A transfer that breaks after `minBytes` is resumed from the same source, because a leader change closes all channels.
- * A shorter transfer starts again at the next source, which is faster than waiting.
+ * If a transfer is interrupted after at least `minBytes`, it is resumed from the same node. Such interruptions are
+ * expected, because a leader change closes all channels. A transfer with less progress restarts from the next node,
+ * which is faster than waiting.
  */
 export const resume = { minBytes: 8 * 1024 * 1024, attempts: 6, delayMs: { first: 250, max: 8_000 } } as const;
 
@@ -47,7 +48,7 @@ export const resume = { minBytes: 8 * 1024 * 1024, attempts: 6, delayMs: { first
 export class BlobFetcher {
   readonly #options: BlobFetcherOptions;
   readonly #downloads = new Map<string, Download>();
-  /** Also contains the canceled downloads that are still deleting their partial files. */
+  /** All unfinished downloads, including canceled downloads that are still deleting their partial files. */
   readonly #unfinished = new Set<Promise<void>>();
 
   constructor(options: BlobFetcherOptions) {
@@ -70,7 +71,8 @@ export class BlobFetcher {
         download.cancel.abort(new Error("the blob is no longer needed"));
       }
     }
-    // The failed download was for another image with the same layer. This image may have other sources.
+    // The download that failed was started for another image with the same layer. Retry, because this image may be
+    // available from other nodes.
     await this.fetch(image, blob, request);
   }
 
@@ -119,7 +121,10 @@ export class BlobFetcher {
     throw new Error(`no node has an intact copy of blob ${blob.digest}: push the image again${details}`);
   }
 
-  /** Yields the whole blob from one source, so that a digest mismatch identifies the faulty node. */
+  /**
+   * Yields the blob's bytes. All bytes come from a single node, so that a digest mismatch can be attributed to that
+   * node.
+   */
   async *#receive(source: NodeId, body: GetBlobRequest, request: FetchRequest): AsyncGenerator<Buffer> {
     const { signal, onProgress } = request;
     for (let offset = 0, failures = 0; ; failures += 1) {

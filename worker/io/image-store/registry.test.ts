@@ -4,7 +4,7 @@ import { mediaTypes } from "../../../model/image/image.ts";
 import { type Grant, LoopbackRegistry, type RegistryAccess } from "./registry.ts";
 import { digestOf, type SampleImage, sampleImage } from "./test/nodes.ts";
 
-/* Checks the "Pull" category of the OCI distribution specification, and the tokens. */
+/* Tests the "Pull" category of the OCI distribution specification, and token authentication. */
 
 const [layer, otherLayer] = [Buffer.from("0123456789"), Buffer.from("another stack's layer")];
 const [image, otherImage] = [sampleImage(layer), sampleImage(otherLayer)];

@@ -7,29 +7,32 @@ import { writeChunks } from "../../../base/io/blob-channel.ts";
 import type { BlobDescriptor } from "../../../model/image/image.ts";
 import { parseRange, RegistryError, resolveRequest, type ServedImage } from "../../registry-request.ts";
 
-/** The image that a token opens. */
+/** The image that a token grants access to. */
 export interface Grant extends ServedImage {
-  /** Makes an intact copy of the blob available to `read`. */
+  /** Ensures that an intact copy of the blob is available to `read`. */
   prepare(blob: BlobDescriptor): Promise<void>;
   /** Yields the bytes from `start` to `end` (exclusive). */
   read(blob: BlobDescriptor, start: number, end: number): AsyncIterable<Uint8Array>;
 }
 
 export interface RegistryAccess {
-  /** Such as "127.0.0.1:41234". */
+  /** The registry's address, such as "127.0.0.1:41234". */
   readonly address: string;
   /** The password for HTTP basic authentication. The user name is ignored. */
   readonly token: string;
 }
 
-/** If a blob takes longer to arrive, the headers are sent first, because containerd limits its wait for them. */
+/**
+ * If a blob is not available after this delay, the response headers are sent ahead of it, because containerd has a
+ * timeout for headers.
+ */
 const headerDelayMs = 10_000;
-/** Every local user can connect, and must not be able to use up skeind's file descriptors. */
+/** Any local user can connect to the registry. This limit prevents them from exhausting skeind's file descriptors. */
 const maxConnections = 512;
 
 /**
- * Serves the pull calls of the OCI distribution specification to the local engine. Engines accept plain HTTP from a
- * loopback address, and never use a proxy for it. The port is opened by the first pull.
+ * A minimal OCI registry on loopback, from which the local engine pulls images. Engines accept plain HTTP from a
+ * loopback address, and never use a proxy for it. The registry starts listening on the first pull.
  */
 export class LoopbackRegistry {
   /** Indexed by the hash of the token, so that the lookup time reveals nothing about valid tokens. */
@@ -44,14 +47,15 @@ export class LoopbackRegistry {
     let hasFailed = true;
     try {
       this.#server ??= this.#listen();
-      const { port } = (await this.#server).address() as AddressInfo; // A TCP server always has this kind of address.
+      const { port } = (await this.#server).address() as AddressInfo; // The cast is safe for a TCP server.
       const result = await pull({ address: `127.0.0.1:${port}`, token });
       hasFailed = false;
       return result;
     } finally {
       this.#grants.delete(hash("sha256", token));
       for (const response of responses) response.destroy();
-      // The next pull gets another port, in case a published port with the same number takes this port's connections.
+      // After a failure, close the server so that the next pull gets a different port. A published port with the same
+      // number may have been intercepting the connections.
       if (hasFailed && this.#grants.size === 0) await this.close();
     }
   }
@@ -59,7 +63,7 @@ export class LoopbackRegistry {
   async close(): Promise<void> {
     const listening = this.#server;
     this.#server = undefined;
-    const server = await listening?.catch(() => undefined); // `withAccess` has already thrown the error.
+    const server = await listening?.catch(() => undefined); // Ignore a listen error, which `withAccess` has thrown.
     server?.close().closeAllConnections();
   }
 
@@ -70,7 +74,7 @@ export class LoopbackRegistry {
     });
     server.maxConnections = maxConnections;
     await once(server.listen(0, "127.0.0.1"), "listening");
-    return server.on("error", () => undefined); // A failure to accept a connection fails only that pull.
+    return server.on("error", () => undefined); // An accept error affects only one pull, so ignore it.
   }
 
   async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {

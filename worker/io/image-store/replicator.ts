@@ -19,14 +19,14 @@ export interface ReplicatorOptions {
 
 interface Target {
   item: ImageItem;
-  /** Undefined until the files have been checked. */
+  /** The state of this node's copy of the image. Undefined until the files have been checked. */
   copy?: ImageCopy;
   failures: number;
   retryTimer?: NodeJS.Timeout;
   readonly cancel: AbortController;
 }
 
-/** The limits keep a node that repairs many images well below its limit of open channels. */
+/** These limits keep a node well below its maximum number of open channels, even if it has to download many images. */
 const concurrency = { images: 4, blobsPerImage: 3 } as const;
 const retryMs = { first: 1_000, max: 60_000 } as const;
 
@@ -34,7 +34,10 @@ const retryMs = { first: 1_000, max: 60_000 } as const;
 export class Replicator {
   readonly #options: ReplicatorOptions;
   readonly #targets = new Map<string, Target>();
-  /** The last target is fetched first, because a push may be waiting for it. */
+  /**
+   * The images that are waiting to be downloaded. The most recently queued image is downloaded first, because a push
+   * may be waiting for it.
+   */
   readonly #queue = new Set<Target>();
   readonly #running = new Set<Target>();
   readonly #check = new CoalescedJob(() => this.#checkFiles());
@@ -46,7 +49,7 @@ export class Replicator {
     options.signal.addEventListener("abort", () => this.setTargets([]), { once: true });
   }
 
-  /** Call `check` afterwards to start fetching the new targets. */
+  /** Sets the images that this node must store. Call `check` afterwards to start downloading the new images. */
   setTargets(items: readonly ImageItem[]): void {
     const digests = new Set(items.map(({ digest }) => digest));
     for (const [digest, target] of this.#targets) {
@@ -61,18 +64,18 @@ export class Replicator {
       const hasChanged = target.item !== item;
       target.item = item;
       this.#targets.set(item.digest, target);
-      // The image may have new sources.
+      // Retry a failed image now, because it may be available from other nodes.
       if (hasChanged && target.copy?.state === "failed") this.#enqueue(target);
     }
     this.#notify();
   }
 
-  /** Compares the files with the targets, and starts fetching the missing blobs. */
+  /** Checks which blobs of the assigned images are missing on disk, and starts downloading them. */
   check(): Promise<void> {
     return this.#check.request();
   }
 
-  /** Returns the report when its version differs from `knownVersion`, or after `waitMs`. */
+  /** Waits until the report's version differs from `knownVersion`, or for at most `waitMs`, and returns the report. */
   async report({ knownVersion, waitMs }: ImageStoreQuery): Promise<ImageStoreReport> {
     await this.check();
     const deadline = performance.now() + waitMs;
@@ -81,12 +84,13 @@ export class Replicator {
       const version = digestJson(images);
       const remainingMs = deadline - performance.now();
       if (version !== knownVersion || remainingMs <= 0 || this.#options.signal.aborted) return { version, images };
-      await wait(Math.ceil(remainingMs), this.#changed.signal).catch(() => undefined); // Rejects after a change.
+      await wait(Math.ceil(remainingMs), this.#changed.signal).catch(() => undefined); // A change aborts the wait.
     }
   }
 
   async #checkFiles(): Promise<void> {
-    // A target that is being fetched is skipped, because the listing may be older than the result of the fetch.
+    // Skip images that are being downloaded, because the directory listing could be outdated by the time that their
+    // download finishes.
     const targets = [...this.#targets.values()].filter((target) => !this.#running.has(target));
     const copies = new Map(targets.map((target) => [target, target.copy]));
     if (targets.length === 0) return;
@@ -130,7 +134,7 @@ export class Replicator {
     const { item, cancel } = target;
     const blobs = [...item.blobs];
     const errors: unknown[] = [];
-    // Continues after an error, because every blob that this node has is one more copy of that blob.
+    // Continue with the remaining blobs after an error, because each downloaded blob still adds redundancy.
     const fetchBlobs = async (): Promise<void> => {
       for (let blob = blobs.shift(); blob !== undefined; blob = blobs.shift())
         await this.#options.fetcher.fetch(item, blob, { signal: cancel.signal }).catch((error) => errors.push(error));

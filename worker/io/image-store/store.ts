@@ -40,10 +40,14 @@ export interface ServeRequest {
 }
 
 const maintenanceMs = 60_000;
-/** How often the assigned blobs are read in full, to find corruption while another node still has a good copy. */
+/**
+ * How often all assigned blobs are read and verified, to detect corruption while another node still has a good copy.
+ */
 export const scrubMs = 24 * 3_600_000;
 
-/** This node's part of the cluster's image store. While the node has no blobs, it has no directory, port or timer. */
+/**
+ * This node's part of the cluster's image store. It creates no directory, port or timer until the node stores a blob.
+ */
 export class NodeImageStore {
   readonly blobs: BlobStore;
   readonly topics: Topics = {
@@ -55,7 +59,7 @@ export class NodeImageStore {
     [putBlobChannel]: async ({ body, isFromManager }, stream, signal) => {
       if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only managers may upload blobs" });
       await this.#track(serveUpload(this.blobs, body, stream, signal));
-      // The upload may replace a lost blob of an assigned image.
+      // Recheck the assigned images, because the upload may have replaced one of their missing blobs.
       this.#runInBackground(this.#replicator.check());
     },
   };
@@ -110,7 +114,8 @@ export class NodeImageStore {
     const images = items.filter((item) => item.kind === "image");
     const blobs = [...images.flatMap((image) => image.blobs), ...items.filter((item) => item.kind === "blob")];
     const self = assignments.get("self");
-    // A leader that runs an older version assigns no images, although the cluster still needs them.
+    // Delete no blobs if the leader runs an older version. Such a leader assigns no images, although the cluster still
+    // needs them.
     const canCollect = self?.kind === "self" && self.hasImageStore === true;
     this.#collector.setAssigned(canCollect ? new Set(blobs.map(({ digest }) => digest)) : undefined);
     this.#images = new Map(images.map((image) => [image.digest, image]));
@@ -119,9 +124,9 @@ export class NodeImageStore {
   }
 
   /**
-   * Serves an assigned image on the loopback registry while `pull` runs. A blob is downloaded from another node only when
-   * the engine requests it. If that fails, the signal of `pull` aborts and the cause is thrown, because the engine
-   * would retry for a minute and then report only a status code.
+   * Serves an assigned image on the loopback registry while `pull` runs. A blob is downloaded from another node only
+   * when the engine requests it. If a download fails, `pull` is aborted and the download's error is thrown. Otherwise
+   * the engine would retry for a minute, and then report only a status code.
    */
   async serve(
     request: ServeRequest,
@@ -153,12 +158,13 @@ export class NodeImageStore {
   }
 
   /**
-   * Passes a blob through, and stores it for the grace period. A manager that relays an upload then need not download
-   * the layer again for its own tasks. A failure to store the blob does not affect the reader.
+   * Yields the chunks of `source`, and also stores them as a temporary blob. A manager that relays an upload can then
+   * use the layer for its own tasks without downloading it again. A failure to store the blob does not affect the
+   * reader.
    */
   async *keepCopy(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { log, signal } = this.#options;
-    const copy = addAbortSignal(signal, new PassThrough()).on("error", () => undefined); // The write reports the error.
+    const copy = addAbortSignal(signal, new PassThrough()).on("error", () => undefined); // `blobs.write` reports errors.
     const written = this.#track(this.blobs.write(copy, {})).catch((error: unknown) => {
       copy.destroy();
       log("debug", "failed to keep a copy of an uploaded layer", { reason: getErrorMessage(error) });
@@ -175,17 +181,17 @@ export class NodeImageStore {
     }
   }
 
-  /** Restarts the grace period of blobs that the leader has not assigned yet. */
+  /** Postpones the deletion of blobs that the leader has not assigned to this node yet. */
   keepBlobs(digests: readonly string[]): void {
     for (const digest of digests) this.#collector.recordWrite(digest);
   }
 
-  /** Deletes expired blobs, fetches lost blobs, and verifies the blobs if that is due. */
+  /** Deletes expired blobs, downloads missing blobs, and periodically verifies all blobs. */
   maintain(): Promise<void> {
     return this.#maintenance.request();
   }
 
-  /** Resolves when nothing writes to the store's directory. Call it after the signal has aborted. */
+  /** Waits until all writes to the store's directory have finished. Call this after the signal has aborted. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer);
     await Promise.allSettled([...this.#unfinished, this.#fetcher.idle()]);
@@ -225,7 +231,7 @@ export class NodeImageStore {
     await work.finally(() => this.#unfinished.delete(work));
   }
 
-  /** Only logs errors, because the next maintenance repeats the work. */
+  /** Runs work in the background. Errors are only logged, because the next maintenance run repeats the work. */
   #runInBackground(work: Promise<void>): void {
     this.#track(work).catch((error: unknown) => {
       const reason = getErrorMessage(error);

@@ -8,7 +8,7 @@ import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../model/image/image.ts";
 import type { BlobStore } from "./blob-store.ts";
 
-/* The serving side of the channels that base/io/blob-channel.ts describes. */
+/* The server side of the blob transfer channels. See base/io/blob-channel.ts for the wire format. */
 
 interface Compression {
   readonly name: "gzip" | "zstd";
@@ -23,14 +23,14 @@ const compressions: readonly Compression[] = [
   { name: "zstd", magic: "28b52ffd", createDecompressor: () => createZstdDecompress({ chunkSize }) },
 ];
 
-/** Sends a blob to another node. The leader has already checked that the node may have the blob. */
+/** Sends a blob to another node. The leader has already checked that the node is allowed to read the blob. */
 export async function serveDownload(store: BlobStore, body: unknown, stream: Duplex): Promise<void> {
   const { digest, offset = 0 }: Readonly<Record<string, unknown>> = { ...(body as object) };
   if (!isDigest(digest)) throw invalid("digest must be sha256: followed by 64 hexadecimal digits");
   if (typeof offset !== "number" || !Number.isSafeInteger(offset) || offset < 0)
     throw invalid("offset must be a non-negative integer");
   stream.resume();
-  // The skipped bytes are read too, because the blob is verified as a whole.
+  // Read the blob from the start and drop the bytes before the offset, because only a whole blob can be verified.
   await writeChunks(stream, skipBytes(store.read(digest), offset));
 }
 
@@ -46,7 +46,10 @@ export async function serveUpload(store: BlobStore, body: unknown, stream: Duple
   stream.write(JSON.stringify(receipt));
 }
 
-/** The node computes the diff ID, because an engine reuses any layer that it has with the diff ID that an image claims. */
+/**
+ * Detects a layer's compression and computes its diff ID. The diff ID that an image declares cannot be trusted, because
+ * an engine would reuse any local layer with that ID.
+ */
 async function inspectLayer(
   store: BlobStore,
   digest: string,
@@ -60,7 +63,7 @@ async function inspectLayer(
   const hashChunks = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
     for await (const chunk of chunks) {
       hash.update(chunk);
-      countStreamedBytes(2 * chunk.length); // The compressed bytes were in a buffer too.
+      countStreamedBytes(2 * chunk.length); // Count double, to include the compressed input.
     }
   };
   try {

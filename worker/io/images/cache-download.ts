@@ -12,17 +12,20 @@ export interface DownloadOptions {
   readonly platforms: readonly ImagePlatform[];
   readonly registry: Pick<RegistryClient, "getManifest" | "openBlob">;
   readonly blobs: Pick<BlobStore, "write">;
-  /** Receives the digest of each stored blob. */
+  /** The digest of each stored blob is appended to this array. */
   readonly downloaded: string[];
   readonly signal: AbortSignal;
   call(step: CacheStep): Promise<CacheResponse>;
   onProgress(event: PullEvent): void;
 }
 
-/** The default of Docker Engine. */
+/** The same as Docker Engine's default. */
 const parallelDownloads = 3;
 
-/** Downloads the parts of an image that the cluster lacks into this node's blob store, and returns the leader's decision. */
+/**
+ * Downloads the parts of an image that the cluster does not have yet into this node's blob store. Returns the leader's
+ * response, which says how to proceed.
+ */
 export async function downloadImage(options: DownloadOptions): Promise<CacheResponse> {
   const { digest, platforms, blobs, downloaded, call } = options;
   const root = await getManifest(options, digest);
@@ -49,7 +52,10 @@ async function getManifest(
   return { digest, size: bytes.length, text: bytes.toString("utf8"), bytes };
 }
 
-/** Stops all downloads at the first error, and throws that error when they have deleted their partial files. */
+/**
+ * Downloads the blobs in parallel. The first error cancels all downloads, and is thrown once their partial files have
+ * been deleted.
+ */
 async function downloadBlobs(options: DownloadOptions, blobs: readonly BlobDescriptor[]): Promise<void> {
   const cancel = new AbortController();
   const signal = AbortSignal.any([options.signal, cancel.signal]);
@@ -76,7 +82,10 @@ async function* readBlob(options: DownloadOptions, blob: BlobDescriptor): AsyncG
   }
 }
 
-/** Uses the engine's statuses. A config is progress, but does not count as a layer. */
+/**
+ * Reports progress with the same status strings as Docker Engine. An image config gets a separate status, so that it is
+ * not counted as a layer.
+ */
 function reportProgress({ onProgress }: DownloadOptions, blob: BlobDescriptor, status: string, current: number): void {
   const isLayer = !blob.mediaType.endsWith("+json");
   onProgress({ id: blob.digest, status: isLayer ? status : "Downloading config", current, total: blob.size });

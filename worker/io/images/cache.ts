@@ -30,7 +30,10 @@ export interface ImageCacheOptions {
   call(request: CacheRequest, signal: AbortSignal): Promise<CacheResponse>;
 }
 
-/** `unreachable`: the cluster has the image, and a later attempt may succeed. */
+/**
+ * The result of pulling through the image cache. `unreachable` means that the cluster has the image, but the nodes that
+ * store it cannot be reached, so a later attempt may succeed.
+ */
 export type CacheOutcome = "pulled" | "unreachable" | "absent";
 
 interface Pull {
@@ -40,17 +43,21 @@ interface Pull {
   onStatus(status: PullStatus): void;
 }
 
-/** The timeouts are short, because the engine's own pull follows. */
+/** These timeouts can be short, because the worker falls back to a normal pull by the engine. */
 const timeoutMs = { response: 5_000, stall: 60_000, assignment: 15_000 } as const;
 
-/** Gets images of outside registries through the cluster's image store, so that only one node downloads each image. */
+/**
+ * Pulls images from external registries through the cluster's image store, so that only one node downloads each image.
+ */
 export class ImageCache {
   readonly #engine: Engine;
   readonly #puller: StoredImagePuller;
   readonly #options: ImageCacheOptions;
-  /** Maps each task whose image came from the store to that image's name in the engine. */
+  /** For each task whose image came from the image store, the name of that image in the engine. */
   readonly #names = new Map<TaskId, string>();
-  /** The same for the tasks of restores and volume moves, which are not in the assignments. */
+  /**
+   * Like `#names`, but for the temporary tasks that restores and volume moves use, which are not in the assignments.
+   */
   readonly #unassignedNames = new WeakMap<TaskItem, string>();
 
   constructor(engine: Engine, puller: StoredImagePuller, options: ImageCacheOptions) {
@@ -63,7 +70,10 @@ export class ImageCache {
     return this.#names.get(task.id) ?? this.#unassignedNames.get(task);
   }
 
-  /** Throws only if the signal aborts or the engine is unavailable. The engine must pull the image after other errors. */
+  /**
+   * Tries to pull the task's image through the cache. Throws only if the signal aborts or the engine is unavailable.
+   * After any other failure, the caller must fall back to a normal pull by the engine.
+   */
   async pull(task: TaskItem, signal: AbortSignal, onStatus: Pull["onStatus"]): Promise<CacheOutcome> {
     const { assignments, log } = this.#options;
     const image = task.spec.ContainerSpec.Image;
@@ -73,7 +83,8 @@ export class ImageCache {
     if (!isDigest(digest)) return "absent";
     const pull = { task, digest, signal, onStatus };
     const name = getEngineImageName(image, digest);
-    // All stacks share the engine's images, so only the assignment shows whether this task may use the image.
+    // It is not enough that the engine has the image, because all stacks share the engine's images. Also check that the
+    // leader has given this task access to the image.
     const isPresent = async (): Promise<boolean> =>
       this.#hasAccess(pull) && (await this.#engine.imageId(name)) !== undefined;
     try {
@@ -107,7 +118,7 @@ export class ImageCache {
     return this.#hasAccess(pull) && item?.kind === "image" && item.blobs.length >= blobCount;
   }
 
-  /** Returns whether the store has the image for this task. */
+  /** Adds the task's image to the image store if necessary. Returns whether the task can now pull it from there. */
   async #addToStore(pull: Pull): Promise<boolean> {
     const { task, signal, onStatus } = pull;
     const { assignments, call, waitFor } = this.#options;
@@ -115,7 +126,7 @@ export class ImageCache {
     if (self?.kind !== "self" || self.hasImageStore !== true) return false;
     const { registry, path } = parseRegistryReference(task.spec.ContainerSpec.Image);
     const origins = listRegistryOrigins(registry, (await this.#engine.info()).registries, hasOwnProxy());
-    // The leader grants a download only to an assigned task.
+    // The leader allows a download only for a task that is assigned to this node.
     if (origins.length === 0 || !assignments().has(`task/${task.id}`)) return this.#isAssigned(pull);
     for (let waits = 0; ; waits += 1) {
       let response = await call({ taskId: task.id, step: "claim" }, signal);
@@ -131,12 +142,15 @@ export class ImageCache {
         return true;
       }
       if (response.action !== "wait") return false;
-      // Each status causes a Raft write, so a short wait is not reported.
+      // Do not report a short wait, because each status update causes a Raft write.
       if (waits === 1) onStatus({ progress: `pulling image: waiting for the download on ${response.hostname}` });
     }
   }
 
-  /** A download continues for a while after its task has stopped, because other tasks may be waiting for it. */
+  /**
+   * Downloads the image from its registry. The download continues for a while after its task has stopped, because other
+   * tasks may be waiting for it.
+   */
   async #download(pull: Pull, registry: RegistryClient, platforms: readonly ImagePlatform[]): Promise<CacheResponse> {
     const { task, digest, signal, onStatus } = pull;
     const { store, call, signal: stopped } = this.#options;
@@ -146,7 +160,7 @@ export class ImageCache {
       const downloaded: string[] = [];
       const renewal = setInterval(() => {
         store.keepBlobs(downloaded);
-        send({ step: "renew" }).catch(() => undefined); // The next renewal reaches the new leader.
+        send({ step: "renew" }).catch(() => undefined); // After a leader change, the next renewal succeeds.
       }, cacheTimes.renewMs);
       try {
         response = await downloadImage({
@@ -156,13 +170,13 @@ export class ImageCache {
         });
       } finally {
         clearInterval(renewal);
-        // If the request fails, the lease expires.
+        // Release the download lease. If this request fails, the lease simply expires.
         if (response.action !== "useStore")
           send({ step: "release", hasFailed: !signal.aborted }).catch(() => undefined);
       }
     };
     const download = new SharedPull({ stallMs: timeoutMs.stall, run });
-    download.done.catch(() => undefined); // `join` reports the error while the task needs the image.
+    download.done.catch(() => undefined); // Avoid an unhandled rejection. `join` throws the error.
     const onProgress = (progress: string): void => onStatus({ progress });
     await download.join({ signal, responseTimeoutMs: timeoutMs.response, onProgress });
     return response;

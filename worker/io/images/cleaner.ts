@@ -10,8 +10,8 @@ import { getDiskSpace } from "../usage/disk-space.ts";
 export interface ImageCleanerOptions {
   readonly engine: Pick<Engine, "info" | "imageId" | "imageNames" | "untagImage" | "removeImage">;
   /**
-   * The IDs of images pulled for tasks, with the time that each was last needed. The cleaner deletes removed images
-   * from this map.
+   * The IDs of the images that were pulled for tasks, and when each image was last needed. The cleaner deletes an image
+   * from this map when it removes the image.
    */
   readonly pulled: Map<string, Instant>;
   /** Returns the names of the images that this node's tasks use or will use. */
@@ -28,8 +28,8 @@ const periodMs = 60_000;
 const margin = 0.05;
 
 /**
- * Keeps old images from filling the engine's disk. Removes unused images that were pulled for tasks, starting with the
- * image that was needed longest ago. Images that users pulled are kept.
+ * Keeps old images from filling the engine's disk. Removes unused images that were pulled for tasks, least recently
+ * needed first. Images that users pulled are kept.
  */
 export class ImageCleaner {
   readonly #options: ImageCleanerOptions;

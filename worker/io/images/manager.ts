@@ -36,8 +36,8 @@ interface PullContext {
 const responseTimeoutMs = {
   newVersion: 60_000,
   /**
-   * The timeout after a failed pull and for locally built images, so that an unreachable registry does not delay every
-   * start.
+   * The timeout that applies after a failed pull, and to locally built images. It is short so that an unreachable
+   * registry does not delay every task start.
    */
   short: 3_000,
 } as const;
@@ -50,7 +50,7 @@ const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
  * The maximum number of entries in `#checks`. Evicting a service's entry only causes one extra request to the registry.
  */
 const maxRecordedChecks = 1_000;
-/** The delay between attempts while the nodes with a cached image are unreachable, but not yet marked as down. */
+/** The retry delay when the nodes that have cached an image are unreachable, but are not yet marked as down. */
 const cacheRetryMs = 5_000;
 
 /**
@@ -83,7 +83,7 @@ export class ImageManager {
     this.#cache = cache && this.#storedImages && new ImageCache(engine, this.#storedImages, cache);
   }
 
-  /** Returns the name under which the engine has the task's image after `ensure`. */
+  /** Returns the name of the task's image in the engine. Call this after `ensure`. */
   getEngineName(task: TaskItem): string {
     return this.#cache?.getEngineName(task) ?? getPrimaryName(task);
   }
@@ -123,8 +123,8 @@ export class ImageManager {
   }
 
   /**
-   * Pulls an image that is not on the node, through the image cache if possible. Retries after rate limits and stalled
-   * pulls for as long as the task is desired.
+   * Pulls an image that is not on the node, through the image cache if possible. Rate-limited and stalled pulls are
+   * retried for as long as the task should run.
    */
   async #pullMissingImage(context: PullContext): Promise<void> {
     const { task, signal, onStatus } = context;
@@ -160,13 +160,13 @@ export class ImageManager {
     }
   }
 
-  /** Keeps the image cleaner from removing an image that the engine already had. */
+  /** Updates the time at which the task's image was last needed, so that the image cleaner does not remove it. */
   async #recordUse(task: TaskItem): Promise<void> {
     const id = await this.#inspect(this.getEngineName(task));
     if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
   }
 
-  /** Returns whether it has waited. */
+  /** Waits for the registry's rate limit backoff to expire. Returns false if no backoff was active. */
   async #awaitBackoff({ task, signal, onStatus }: PullContext): Promise<boolean> {
     if (this.#puller.backoffFor(task) === undefined) return false;
     for (let backoff = this.#puller.backoffFor(task); backoff; backoff = this.#puller.backoffFor(task)) {
@@ -224,7 +224,7 @@ export class ImageManager {
   }
 }
 
-/** Returns the digest of the task's image if only the image store has that image. */
+/** Returns the digest of the task's image if it was pushed to the cluster's image store instead of a registry. */
 function getPushedImage({ storedImage, isImageCached }: TaskItem): string | undefined {
   return isImageCached === true ? undefined : storedImage;
 }
@@ -234,12 +234,18 @@ function getPrimaryName(task: TaskItem): string {
   return digest === undefined ? image : getEngineImageName(image, digest);
 }
 
-/** Starts with Docker's own message, which clients match on. */
+/**
+ * Returns the error message for a missing image. It starts with Docker's own message, because clients match on that
+ * text.
+ */
 function describeMissingImage(task: TaskItem, error: unknown): string {
   return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${getErrorMessage(error)})${formatCredentialsHint(task, error)}`;
 }
 
-/** The message starts with the outcome, because the docker CLI truncates a task's error. */
+/**
+ * Returns the warning for a task that uses a cached image after a failed pull. The outcome comes first, because the
+ * docker CLI truncates long task errors.
+ */
 function describeFallback(task: TaskItem, cached: string, error: unknown): string {
   return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${formatCredentialsHint(task, error)}`;
 }

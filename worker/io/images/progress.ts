@@ -2,7 +2,7 @@ import type { PullEvent } from "../../engine/engine.ts";
 
 interface Layer {
   readonly lastEvent: PullEvent;
-  /** Known once the download has begun. */
+  /** The layer's size, which is known once its download has started. */
   readonly size: number;
   readonly downloaded: number;
 }

@@ -10,7 +10,10 @@ interface PullOptions extends Waiter {
   readonly stallMs: number;
 }
 
-/** Runs one pull at a time for each image and credentials, and tracks the registries' rate limits. */
+/**
+ * Runs at most one pull at a time for each combination of image and credentials, and tracks the registries' rate
+ * limits.
+ */
 export class Puller {
   readonly #engine: Engine;
   readonly #onNewImage: (id: string) => void;
@@ -28,8 +31,8 @@ export class Puller {
   }
 
   /**
-   * Pulls the task's image, or joins a pull that is in progress. Resolves when the node has the image that the tag
-   * referred to for this version of the service.
+   * Pulls the task's image, or joins a pull that is in progress. Resolves once the node has the image that the tag
+   * points to for this version of the service.
    */
   async pull(task: TaskItem, localId: string | undefined, options: PullOptions): Promise<void> {
     const image = task.spec.ContainerSpec.Image;

@@ -25,7 +25,7 @@ export class RateLimits {
   }
 
   recordFailure(key: string, error: unknown): void {
-    // Concurrent pulls that hit the same limit count once.
+    // Do not extend an active backoff, because concurrent pulls may all hit the same rate limit.
     if (!isRateLimit(error) || this.active(key) !== undefined) return;
     const now = performance.now();
     for (const [other, { until }] of this.#backoffs) if (now > until + backoffMs.max) this.#backoffs.delete(other);

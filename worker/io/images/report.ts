@@ -9,8 +9,8 @@ export function buildPullReport(
 ): NewReport | undefined {
   if (last === undefined) return undefined;
   const { imageWarning, ...unchanged } = last;
-  // Without pull progress, restore the usual message. In the "preparing" and "starting" states, where pulls happen,
-  // that message is the name of the state.
+  // When there is no pull progress, reset the status message to its default. In the "preparing" and "starting" states,
+  // where pulls happen, the default is the name of the state.
   const message = progress ?? last.state;
   if (message === last.message && warning === imageWarning) return undefined;
   return { ...unchanged, message, ...(warning !== undefined && { imageWarning: warning }) };

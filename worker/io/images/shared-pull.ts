@@ -32,7 +32,7 @@ const reportMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
  */
 const abandonMs = 60_000;
 
-/** A pull that any number of tasks wait for. */
+/** An image pull that is shared by all tasks that are waiting for the image. */
 export class SharedPull {
   readonly done: Promise<void>;
   readonly #cancel = new AbortController();

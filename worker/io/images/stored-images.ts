@@ -16,11 +16,16 @@ export interface StoredImageReference {
   readonly digest: string;
 }
 
-/** The limit doubles with each stalled pull, because some engines report no progress while they extract a large layer. */
+/**
+ * How long a pull may go without progress. The limit doubles after each stalled pull, because some engines report no
+ * progress while they extract a large layer.
+ */
 const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 const retryMs = { first: 250, max: 10_000 } as const;
 
-/** Makes the engine pull images from the cluster's image store, and gives them the name from `getEngineImageName`. */
+/**
+ * Makes the engine pull images from the cluster's image store, and tags them with the name from `getEngineImageName`.
+ */
 export class StoredImagePuller {
   readonly #engine: Engine;
   readonly #store: Pick<NodeImageStore, "serve">;
@@ -34,8 +39,8 @@ export class StoredImagePuller {
   }
 
   /**
-   * Pulls the image, and retries for as long as a node that has the image is unreachable. Throws EngineError "refused" if
-   * the image is lost or the disk is full.
+   * Pulls the image. Keeps retrying while a node that stores the image is unreachable. Throws EngineError "refused" if
+   * no node has an intact copy or the disk is full.
    */
   async pull(
     reference: StoredImageReference,
@@ -54,7 +59,7 @@ export class StoredImagePuller {
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         const reason = getErrorMessage(error);
-        // The message starts like Docker's own, which clients match on.
+        // Start the message with Docker's "No such image", because clients match on that text.
         if (!isTemporary(error))
           throw new EngineError("refused", `No such image: ${reference.image} (image store: ${reason})`, error);
         if (error instanceof PullTimeout) stalls += 1;
@@ -80,7 +85,8 @@ export class StoredImagePuller {
   async #run({ image, digest }: StoredImageReference, request: Omit<PullRequest, "registryAuth">): Promise<void> {
     const [repository, name] = [getEngineRepository(image), getEngineImageName(image, digest)];
     const onDownload: Parameters<NodeImageStore["serve"]>[0]["onDownload"] = (blob, current) => {
-      // The engine receives a layer only when the download is complete, so it cannot report this progress itself.
+      // Report the download from the other node here. The engine cannot report this progress, because it receives a
+      // layer only after that download is complete.
       if (!blob.mediaType.endsWith("+json"))
         request.onProgress?.({ id: getLayerId(blob.digest), status: "Downloading", current, total: blob.size });
     };
@@ -94,15 +100,16 @@ export class StoredImagePuller {
     });
     const id = await this.#engine.imageId(name);
     if (id !== undefined) this.#onNewImage(id);
-    // Also removes the names with an earlier port, which a crash may have left behind.
+    // Remove the image's loopback registry names. This includes names with an old registry port, which a crash may have
+    // left behind.
     for (const other of await this.#engine.imageNames(name))
       if (isEngineImageName(other) && other.endsWith(`/${repository}@${digest}`)) await this.#engine.untagImage(other);
   }
 }
 
 /**
- * Throws EngineError "refused" if the reference selects an image that the engine has pulled from the image store. Call
- * it for tasks that have no access to a stored image, because the engine's images are shared by all stacks.
+ * Throws EngineError "refused" if the reference resolves to an image that the engine pulled from the image store. All
+ * stacks share the engine's images, so call this for every task that has not been given access to a stored image.
  */
 export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, image: string): Promise<void> {
   const mayBeId = /^(sha256:)?[0-9a-f]+$/.test(image);
@@ -114,7 +121,8 @@ export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, imag
 
 function isTemporary(error: unknown): boolean {
   if (error instanceof SourcesUnavailableError || error instanceof PullTimeout) return true;
-  // The engine shares a layer's download between pulls, and keeps using the first pull's token after that pull has failed.
+  // Authentication errors are temporary. The engine shares a layer's download between pulls, and keeps using the first
+  // pull's token even after that pull has failed and its token has expired.
   return error instanceof EngineError && /authentication required|401 Unauthorized/.test(error.message);
 }
 

@@ -15,8 +15,8 @@ export type ContainerLookup = (task: TaskId) => string | undefined;
 
 const maxChunkBytes = 256 * 1024;
 /**
- * The size of a log line's timestamp and protobuf field headers. It is counted because it dominates the message size
- * when lines are empty.
+ * The size of a log line's timestamp and protobuf field headers. This overhead must be counted, because it dominates
+ * the message size for empty lines.
  */
 const lineOverheadBytes = 48;
 

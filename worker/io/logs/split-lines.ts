@@ -2,9 +2,9 @@ import { limits } from "../../../base/limit.ts";
 import type { LogLine } from "../../engine/engine.ts";
 
 /**
- * Splits the engine's log lines into parts for the leader, because gRPC messages have a size limit. Parts never end
- * inside a UTF-8 character, because clients decode each part separately. The engine splits long lines at 16 KiB,
- * possibly inside a character, and such characters are rejoined here. The bytes of each stream are unchanged.
+ * Splits the engine's log lines into parts that fit into gRPC messages to the leader. A part never ends in the middle
+ * of a UTF-8 character, because clients decode each part separately. If the engine has split a character (it splits
+ * long lines at 16 KiB), that character is rejoined. The bytes of each stream are not otherwise changed.
  */
 export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
   /** For each stream, the leading bytes of a character that continues in the next line. */

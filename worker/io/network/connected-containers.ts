@@ -60,13 +60,15 @@ export class ConnectedContainerWatcher {
   }
 }
 
-/** Whether the task represents this standalone container and is not being removed. */
+/** Returns whether the task represents this standalone container and is not being removed. */
 export function isTaskOf({ id, spec, desiredState }: TaskItem, container: StandaloneContainer): boolean {
   if (spec.Runtime !== "attachment" || desiredState !== "running") return false;
   return id === container.taskId || getConnectedContainerId(spec) === container.id;
 }
 
-/** A change to a standalone container's task that the leader has committed. */
+/**
+ * Describes a committed change to a standalone container's task, which the caller is waiting for this node to receive.
+ */
 export interface AwaitedChange {
   /** All of the task's networks, each as a name or an ID prefix. */
   readonly targets: readonly string[];

@@ -35,12 +35,12 @@ const periodMs = 5_000;
  */
 const fullCheckMs = 30_000;
 /**
- * How many consecutive checks must fail before the task is replaced, for each kind of fault. A single failure is not
- * enough, because the check may coincide with a change in progress.
+ * The number of consecutive failed checks after which the task is replaced, for each kind of fault. A single failure is
+ * not enough, because a check may run while the network is being reconfigured.
  */
 const maxFailures = { inside: 2, outside: 4, reconnect: 3 } as const;
 
-/** A container's state at the last check in which all its endpoints worked. */
+/** A container's state as of the last check in which all its endpoints worked. */
 interface HealthyState {
   readonly routes: string;
   readonly at: MonotonicTime;
@@ -183,8 +183,8 @@ export class EndpointMonitor {
 }
 
 /**
- * Returns undefined unless the task's container is running and should keep running. Users manage the networks of
- * standalone containers themselves.
+ * Returns the task if its container is running and should keep running. Standalone containers are excluded, because
+ * users manage their networks.
  */
 function getRunningTask({
   context: { item, container, report, isUnassigned, stop },

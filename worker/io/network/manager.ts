@@ -50,7 +50,8 @@ export class NetworkManager {
     for (const { name } of await this.#engine.networks(label.managed)) {
       if (isNeeded(name)) continue;
       await this.#serialize(name, async () => {
-        if (isNeeded(name)) return; // Checks again, because a task may have arrived while this operation was queued.
+        // Check again, because a new task may have been assigned while this operation was queued.
+        if (isNeeded(name)) return;
         this.#knownFingerprints.delete(name);
         await this.#engine.removeNetwork(name);
       }).catch((error: unknown) => {

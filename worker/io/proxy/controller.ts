@@ -28,9 +28,9 @@ export type ProxyDriver = Pick<
   "apply" | "isHealthy" | "listBusyAddresses" | "getStatistics" | "getAccessLog" | "remove"
 >;
 
-/** Provides the node's proxy. A node without routes never loads it. */
+/** Loads the node's ingress proxy on demand. A node without routes never loads it. */
 export interface ProxyLoader {
-  /** Whether an earlier process may have left a proxy running. */
+  /** Returns whether a previous skeind process may have left a proxy running. */
   hasLeftovers(): boolean;
   load(): Promise<ProxyDriver>;
 }
@@ -42,24 +42,27 @@ export interface ProxyControllerOptions {
   readonly onHealth: (health: ProxyHealth) => void;
 }
 
-/** How often a proxy with routes is checked, and a failed update is repeated. */
+/** How often the proxy's health is checked while it has routes, and how often a failed update is retried. */
 const checkMs = 2_000;
-/** These limits keep the node's description well below its maximum size. */
+/** These limits keep the node description that is sent to the leader well below its maximum size. */
 const rejectionsMax = 32;
 const reasonLengthMax = 300;
 
-/** Keeps the node's proxy in line with the assignments. Its failures are reported, and never affect tasks. */
+/** Keeps the node's ingress proxy in sync with the assignments. Proxy failures are reported, but never affect tasks. */
 export class ProxyController {
   readonly #options: ProxyControllerOptions;
   readonly #job = new CoalescedJob(() => this.#reconcile());
   #driver: ProxyDriver | undefined;
   #assignments: Assignments = new Map();
-  /** False while the assignments are only the saved state, which may be older than the running proxy's. */
+  /**
+   * False until a leader has sent assignments. Until then, `#assignments` holds the saved state, which may be older
+   * than the running proxy's configuration.
+   */
   #isFromLeader = false;
   #hasRoutes = false;
   #isOutdated = false;
   #unresponsive: ReadonlySet<string> = new Set();
-  /** The assignments of the last update, even if it failed. */
+  /** The assignments that the most recent update tried to apply, even if that update failed. */
   #attempted: Assignments | undefined;
   #acmeThumbprint: string | undefined;
   #health: ProxyHealth = {};
@@ -76,14 +79,20 @@ export class ProxyController {
     this.#options = options;
   }
 
-  /** Adds the proxy's health to the description. The proxy's ports do not count as those of a host process. */
+  /**
+   * Adds the proxy's health to the node description. Also removes the proxy's own ports from the list of ports that
+   * host processes are listening on.
+   */
   describe(description: NodeDescription): NodeDescription {
     const own: readonly number[] = this.#hasRoutes && this.#health.error === undefined ? Object.values(proxyPorts) : [];
     const listening = description.listening?.filter((port) => !own.includes(port));
     return { ...description, ...(listening !== undefined && { listening }), proxy: this.#health };
   }
 
-  /** Adopts a running proxy as it is. If none runs, as after a reboot, starts a proxy with the saved assignments. */
+  /**
+   * Takes over a running proxy without reconfiguring it. If no proxy is running, for example after a reboot, starts one
+   * with the saved assignments.
+   */
   restore(assignments: Assignments): void {
     this.#assignments = assignments;
     this.#hasRoutes = hasRoutes(assignments);
@@ -107,7 +116,7 @@ export class ProxyController {
     this.#request();
   }
 
-  /** Call after the signal has aborted. The proxy keeps serving. */
+  /** Stops the controller, but leaves the proxy running. Call this after the signal has aborted. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer);
     await this.#job.idle();
@@ -195,7 +204,10 @@ export class ProxyController {
     return entries.slice(Math.max(0, entries.length - limit));
   }
 
-  /** A task is busy while the proxy may still select it, because the query can arrive before the assignments. */
+  /**
+   * Returns the tasks that still have requests in progress, or that the proxy may still route to. The second case
+   * occurs if the drain request arrives before the assignments that remove the task.
+   */
   async #listBusyTasks({ tasks }: ProxyDrainRequest): Promise<readonly TaskId[]> {
     await withTimeout(drainTimeoutMs, this.#options.signal, (signal) => abortable(this.#job.request(), signal));
     if (!this.#isFromLeader || this.#attempted === undefined) return tasks.map(({ id }) => id);

@@ -3,9 +3,8 @@ import type { Assignments } from "../../../model/task/assignment.ts";
 import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../../../model/task/assignment-bucket.ts";
 
 /**
- * Returns the shared assignment buckets with their digests. The digests are computed from the items instead of being
- * stored. If disk corruption or an older Skein version altered an item, its bucket's digest changes and the leader
- * detects the mismatch.
+ * Returns the digest of each bucket of shared assignments. The digests are recomputed from the items instead of being
+ * stored. If disk corruption or an older Skein version has altered an item, the leader therefore detects a mismatch.
  */
 export function digestSharedBuckets(assignments: Assignments): readonly AssignmentBucket[] {
   const known = digestCache.get(assignments) ?? computeDigests(assignments);

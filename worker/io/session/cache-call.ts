@@ -7,12 +7,12 @@ import { type CacheRequest, type CacheResponse, cacheTimes } from "../../../mode
 import { fromServiceError, getRedirect, isServiceError } from "../../../proto/grpc-error.ts";
 import { dispatcher } from "../../../proto/rpc.ts";
 
-/** Covers a held claim and an election. */
+/** Long enough for the leader to hold a long-poll request, plus a leader election. */
 const timeoutMs = cacheTimes.pollMs + 15_000;
 const retryMs = 250;
 const leaderChangeCodes: readonly grpc.status[] = [grpc.status.UNAVAILABLE, grpc.status.CANCELLED];
 
-/** Calls the RPC `CacheImage` on the connection of the current session. Repeats the call after a leader change. */
+/** Calls the `CacheImage` RPC on the current session's connection. Retries the call after a leader change. */
 export function callImageCache(
   getClient: () => grpc.Client | undefined,
   request: CacheRequest,

@@ -13,28 +13,35 @@ import {
 import type { Topics } from "./reply.ts";
 
 /**
- * Handlers for incoming channels, by kind. When a handler resolves, its side of the stream is ended. When it throws, the
- * other end's stream fails with the error. The signal aborts when the session ends.
+ * Handlers for incoming channels, by kind. When a handler resolves, its side of the stream is closed for writing. If a
+ * handler throws, the peer's stream fails with that error. The signal aborts when the session ends.
  */
 export type ChannelHandlers = Readonly<
   Record<string, (request: IncomingChannel, stream: Duplex, signal: AbortSignal) => Promise<void>>
 >;
 
 export interface ChannelOpener {
-  /** Resolves once the target's handler is connected. The signal also destroys the stream. Throws SkeinError. */
+  /**
+   * Opens a channel to another node, and resolves once that node's handler is connected. Aborting the signal destroys
+   * the stream, even after it has been opened. Throws SkeinError.
+   */
   open(target: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
 }
 
 export interface ChannelsOptions {
-  /** Opens a TLS connection to a manager. Undefined on a locked manager, whose certificate allows no channels. */
+  /**
+   * Opens a TLS connection to a manager. Undefined on a locked manager (autolock), whose certificate is not allowed to
+   * open channels.
+   */
   readonly connect: ((address: string) => Socket) | undefined;
-  /** Returns the current session, if there is one. Its signal aborts when it ends. */
+  /** Returns the current session, if there is one. The returned signal aborts when the session ends. */
   readonly session: () => { readonly address: string; readonly signal: AbortSignal } | undefined;
 }
 
 /**
- * This node's end of node channels (model/node/channel.ts). A channel ends with the session during which it was opened,
- * so the session's heartbeats also detect a failed relay.
+ * Opens and accepts node channels, which are byte streams between nodes that the leader relays (see
+ * model/node/channel.ts). A channel is closed when its session ends, so the session's heartbeats also detect a failed
+ * relay.
  */
 export class Channels implements ChannelOpener {
   readonly #options: ChannelsOptions;
@@ -44,7 +51,7 @@ export class Channels implements ChannelOpener {
     this.#options = options;
   }
 
-  /** The query topics of the handlers that have been registered so far. */
+  /** The request handlers, by topic, for the channel kinds that have been registered so far. */
   get topics(): Topics {
     return this.#options.connect === undefined ? {} : this.#topics;
   }

@@ -107,8 +107,8 @@ export class LeaderStream {
   }
 
   /**
-   * The time window over which workers spread their reconnects after losing this leader. Read this value after the
-   * stream has ended. The value is 0 if this worker closed the session.
+   * After losing this leader, workers reconnect at random times within a window of this length. Read this value after
+   * the stream has ended. The value is 0 if this worker closed the session.
    */
   get spreadMs(): number {
     return this.#spreadMs;
@@ -130,8 +130,8 @@ export class LeaderStream {
   }
 
   /**
-   * Sends a hello message that reports that this node cannot run tasks. The leader acknowledges the report with a
-   * welcome message.
+   * Sends a hello message to report that this node cannot run tasks. The leader acknowledges the report with a welcome
+   * message.
    */
   helloNotReady(reason: string): void {
     this.#send({ hello: { unable: reason } });

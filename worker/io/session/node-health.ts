@@ -1,6 +1,6 @@
 import type { Session } from "./session.ts";
 
-/** A dependency of all tasks on a node. */
+/** A component that all tasks on a node depend on. */
 type Dependency = "engine" | "network";
 
 /**

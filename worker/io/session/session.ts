@@ -55,7 +55,7 @@ interface Attempt {
   readonly address: string;
   readonly client: grpc.Client;
   readonly stream: LeaderStream;
-  /** The node description sent to the manager. Undefined if the node reported that it cannot run tasks. */
+  /** The node description that was sent to the manager. Undefined if the node reported that it cannot run tasks. */
   readonly description: NodeDescription | undefined;
   readonly abortController: AbortController;
 }
@@ -64,16 +64,13 @@ const describeMs = 20_000;
 const describeRetryMs = 500;
 const maxSleepMs = 60_000;
 /**
- * How long task reports are batched before they are sent. Each message costs a Raft entry on every manager.
- *
- * `awaited`: reports that managers are waiting for.
- *
- * `started`: a container has started. If it opens its ports within this time, one report is enough instead of two.
- *
- * `together`: a task is running while one other task is starting.
- *
- * `all`: a task is running while several other tasks are starting, or a task is in an intermediate state. Intermediate
- * states are therefore reported only if they last.
+ * How long task status reports are batched before they are sent. Batching matters because each message adds a Raft
+ * entry on every manager. The delay depends on the kind of report:
+ * - `awaited`: managers are waiting for the report.
+ * - `started`: a container has started. If it opens its ports within this time, one report is enough instead of two.
+ * - `together`: a task is running, and one other task is still starting.
+ * - `all`: a task is running and several other tasks are still starting, or a task is in an intermediate state.
+ *   Short-lived intermediate states are therefore never reported.
  */
 const flushMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
 type Flush = keyof typeof flushMs;
@@ -92,14 +89,19 @@ export class Session {
   /** Open connections to followers that rejected a session. They can be reused without another handshake. */
   readonly #idleClients = new Map<string, grpc.Client>();
   #currentAttempt: Attempt | undefined;
-  /** The assignment reader of the current or last session. It holds the items from an incomplete transfer. */
+  /**
+   * The assignment reader of the current or previous session. It holds the items that were received during an
+   * interrupted transfer.
+   */
   #reader: AssignmentReader | undefined;
   #lastDescription: { readonly description: NodeDescription; readonly at: number } | undefined;
   /** The description last sent to the leader, as JSON. */
   #sentDescription = "";
-  /** The kinds of report flush that currently have a timer. */
+  /** The kinds of report batches (see `flushMs`) whose timer is currently running. */
   readonly #flushes = new Set<Flush>();
-  /** The time window for spreading reconnects, as set by the previous session's leader. */
+  /**
+   * The length of the window in which workers reconnect at random times. The previous session's leader sets this value.
+   */
   #spreadMs = 0;
   /**
    * Set while this node cannot run tasks. It then has no session, and contacts the leader only to report the reason.
@@ -133,11 +135,11 @@ export class Session {
     return this.#search.known;
   }
 
-  /** Moves the session to `leader` immediately. Called when this node's own Raft reports a new leader. */
+  /** Moves the session to `leader` immediately. Called when the Raft member on this node reports a new leader. */
   switchLeader(leader: string): void {
     if (this.#currentAttempt?.address === leader) return;
-    // Also add the address to the list of managers, so that a failed attempt is retried. A leader hint is tried only
-    // once, and after `swarm reconnect` no other manager can redirect to this address.
+    // Also add the address to the list of managers, so that a failed attempt is retried. A leader hint alone is tried
+    // only once, and after `swarm reconnect` no other manager can redirect the worker to this address.
     this.#search.setManagers([...new Set([...this.#search.known, leader])]);
     this.#search.hint(leader);
     this.#currentAttempt?.stream.close(`${leader} is the leader`);
@@ -230,7 +232,7 @@ export class Session {
     );
   }
 
-  /** Connects to every manager that is due for an attempt, and returns the time at which to check again. */
+  /** Connects to every manager that is due for a connection attempt, and returns the time at which to check again. */
   #dial(): number {
     for (;;) {
       const { dial, wakeAt } = this.#search.next(performance.now());
@@ -419,9 +421,8 @@ export class Session {
 }
 
 /**
- * Returns whether managers are waiting for this report. Managers wait for reports that a task is running, has
- * terminated, or is ready to replace another task. They also wait for the report that a container has started, so that
- * they can publish its DNS records.
+ * Returns whether managers are waiting for this report. That is the case if the task is running, has terminated, or is
+ * ready to replace another task. Managers also wait for a container to start, so that they can publish its DNS records.
  */
 function isAwaited({ state, isStarted }: TaskReport): boolean {
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;

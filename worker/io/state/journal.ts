@@ -13,15 +13,14 @@ interface StoredEntry {
 /** The line that marks the end of a save. Lines that are not followed by a commit line are ignored. */
 const commitLine = '"commit"';
 /**
- * The file is rewritten when its obsolete lines take up more than the size of the current entries plus this many bytes.
+ * The file is rewritten when the size of its obsolete lines exceeds the size of the current entries by this many bytes.
  */
 const slackBytes = 1024 * 1024;
 
 /**
  * A map of JSON values that is stored in an append-only file. Each line is `[key, value]` for a new value, or `[key]`
- * for a removed entry. After a power loss, the file contains a complete save that is at least as new as the last save
- * that finished. The file is rewritten when more than half of it is obsolete, so the bytes written stay proportional to
- * the changes. Calls must not overlap.
+ * for a removed entry. Saves are atomic, and a finished save survives a power loss. The file is rewritten when more
+ * than half of it is obsolete, so the bytes written stay proportional to the changes. Calls must not overlap.
  */
 export class Journal {
   readonly #path: string;
@@ -94,7 +93,8 @@ export class Journal {
   async #rewrite(entries: Entries): Promise<void> {
     const { lines, changes } = diffEntries(new Map(), entries);
     const content = formatSave(lines);
-    // Forget the file's content first, because after a failure the path may refer to either the old or the new file.
+    // Clear the cached state of the file first, because after a failure the path may refer to either the old or the new
+    // file.
     this.#reset();
     await replaceFile(this.#path, content);
     this.#apply(changes);

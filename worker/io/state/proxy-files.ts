@@ -4,8 +4,8 @@ import type { ProxyFileItem } from "../../../model/http/proxy-items.ts";
 import { Journal } from "./journal.ts";
 
 /**
- * Stores the proxy's keys and passwords in a directory in memory. A restarted worker can then update or restart its
- * proxy without a leader. The directory exists only while there is something to store.
+ * Stores the ingress proxy's keys and passwords in a memory-backed directory, so that a restarted worker can update or
+ * restart its proxy without a leader. The directory exists only while there is something to store.
  */
 export class ProxyFileStore {
   readonly #directory: string;

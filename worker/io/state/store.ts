@@ -37,16 +37,19 @@ interface StateFile {
 }
 
 /**
- * The largest state that is moved to worker.json on stop. A larger state stays in the journal, because worker.json is
- * read as one string and strings are limited to 512 MiB.
+ * The maximum size of the state that is written to worker.json when the worker stops. A larger state stays in the
+ * journal, because worker.json is read as one string, and strings are limited to 512 MiB.
  */
 const fileBytesMax = 256 * 1024 * 1024;
 
 /**
- * Stores the worker's state. While the worker runs, the state is in worker.journal, and a save appends only the
- * changes. worker.json then contains only the managers' addresses, so that an older version that starts after a crash
- * waits for the leader instead of acting on stale assignments. A stop moves the state back into worker.json, which
- * every version reads. Secrets and the proxy's keys are never written to disk.
+ * Persists the worker's state. Secrets and the proxy's keys are never written to disk.
+ *
+ * While the worker runs, the state is in worker.journal, and each save appends only the changes. worker.json then
+ * contains only the managers' addresses. If an older Skein version starts after a crash, it therefore waits for the
+ * leader instead of acting on stale assignments.
+ *
+ * When the worker stops, the state is moved back into worker.json, which every version can read.
  */
 export class StateStore {
   readonly #path: string;
@@ -57,14 +60,14 @@ export class StateStore {
   readonly #writer = new CoalescedJob(() => this.#write());
   #collect: () => SavedState = () => emptyState;
   /**
-   * The content that this process last wrote to worker.json to refer to the journal. Undefined until the first such
-   * write.
+   * The content that this process last wrote to worker.json, which points to the journal. Undefined until the first
+   * such write.
    */
   #reference: string | undefined;
   #isClosing = false;
   #isCompacted = false;
 
-  /** `proxyFileDirectory` must be in memory. Without it, the proxy's keys are not stored. */
+  /** `proxyFileDirectory` must be on a memory-backed file system. If it is omitted, the proxy's keys are not stored. */
   constructor(stateDir: string, nodeId: NodeId, proxyFileDirectory?: string) {
     this.#proxyFiles = proxyFileDirectory === undefined ? undefined : new ProxyFileStore(proxyFileDirectory);
     this.#directory = stateDir;
@@ -107,7 +110,7 @@ export class StateStore {
     try {
       await this.save();
     } catch (error) {
-      if (this.#isCompacted) throw error; // Only the proxy's keys were not saved.
+      if (this.#isCompacted) throw error; // The state was saved, and only the proxy's keys failed.
       // Fall back to the journal, because a nearly full disk may still have enough space to append the last changes.
       this.#isClosing = false;
       if (this.#reference !== undefined) await this.save();
@@ -115,7 +118,10 @@ export class StateStore {
     }
   }
 
-  /** The two parts are on different file systems, so each is saved even if the other fails. */
+  /**
+   * Saves the worker's state and the proxy's keys. They are on different file systems, so each is saved even if the
+   * other fails.
+   */
   async #write(): Promise<void> {
     const state = this.#collect();
     try {
@@ -155,7 +161,8 @@ const emptyState: SavedState = { assignments: new Map(), reports: [], managers: 
 type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">> & Pick<StateFile, "proxyItems">;
 
 function toStoredItem(item: AssignmentItem): readonly AssignmentItem[] {
-  // The leader resends these items in every session, and older versions do not support them.
+  // Do not save image store assignments. The leader resends them in every session, and older versions do not support
+  // them.
   if (item.kind === "image" || item.kind === "blob") return [];
   if (item.kind === "secret" || item.kind === "proxyFile") return [];
   return [item.kind === "self" ? withoutSecret(item) : item];

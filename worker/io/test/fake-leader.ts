@@ -22,13 +22,13 @@ export class FakeLeader {
   heartbeats = 0;
   /** The reasons that workers sent when they closed their sessions. */
   readonly leaveReasons: (string | null | undefined)[] = [];
-  /** The buckets that a connecting worker already had, and that were therefore not sent. */
+  /** The assignment buckets that were not sent, because the connecting worker already had them. */
   readonly kept: string[] = [];
   /** The number of sessions that this manager has rejected. */
   rejections = 0;
   /** The heartbeat period for every worker. It is short, so that tests with an unresponsive leader are fast. */
   heartbeatMs = 1_000;
-  /** The time window over which workers spread their reconnects after losing this leader. */
+  /** After losing this leader, workers reconnect at random times within a window of this length. */
   spreadMs = 0;
   /** Undefined while this manager is the leader. Otherwise it rejects sessions, and redirects to `to` if set. */
   redirect: { readonly to?: string } | undefined;

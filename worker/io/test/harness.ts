@@ -23,7 +23,7 @@ export class WorkerHarness {
   readonly clock = new AdjustableClock();
   /** The warnings that the worker has logged. */
   readonly warnings: string[] = [];
-  /** A directory that replaces /proc, for an engine whose containers have no processes. */
+  /** A directory that replaces /proc, because the fake engine's containers have no real processes. */
   processes: string | undefined;
   readonly #engine: Engine;
   readonly #dataplane: DataPlane;

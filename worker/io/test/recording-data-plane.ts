@@ -3,7 +3,7 @@ import type { EngineNetwork } from "../../../model/network/container-networking.
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { DataPlane } from "../../data-plane.ts";
 
-/** A network as overlay-net would request it. */
+/** A sample network, like the networks that overlay-net requests. */
 export const sampleNetwork: EngineNetwork = {
   name: "blue",
   driver: "skein",

@@ -44,7 +44,8 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
     `${sys}/fs/cgroup${isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`}`;
   const text = (controller: string, file: string): string =>
     readKernelFile(`${getCgroupDirectory(controller)}/${file}`);
-  // A container on the host network would otherwise be charged with all of the host's traffic.
+  // Count traffic only if the container has its own network namespace. Otherwise all of the host's traffic would be
+  // attributed to it.
   const hasOwnNetwork = readNetworkNamespace(`${proc}/${pid}`) !== readNetworkNamespace(`${proc}/self`);
   const readProcessIo = createProcessIoCounter(proc);
   return {
@@ -77,7 +78,7 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
 
 /**
  * Returns a function that sums the disk I/O of the given processes and their exited children. The totals never
- * decrease. This holds even for an exited `docker exec` process, which has no parent in the container to inherit its
+ * decrease, even when a `docker exec` process exits, although it has no parent in the container to inherit its
  * counters.
  */
 function createProcessIoCounter(proc: string): (pids: string) => { readonly read: number; readonly written: number } {

@@ -33,7 +33,7 @@ export class DiskMonitor {
     this.#options = options;
   }
 
-  /** The node description field that lists the exhausted disks. */
+  /** The field of the node description that lists the disks that are out of space or inodes. */
   get descriptionFields(): Pick<NodeDescription, "exhaustedDisks"> {
     return this.#exhaustedDirectories.length > 0 ? { exhaustedDisks: this.#exhaustedDirectories } : {};
   }

@@ -30,15 +30,15 @@ export function isFull({ used, size, inodes }: DiskSpace, wasFull: boolean): boo
 }
 
 /**
- * The minimum free space, which is about what a container and the next Raft log files need. On a disk smaller than 2.5
- * GiB, the minimum is the disk size multiplied by `share`.
+ * The minimum free space, which is roughly enough for one container and the next Raft log files. On a disk smaller than
+ * 2.5 GiB, the minimum is the disk size multiplied by `share`.
  */
 const reserve = { bytes: 128 * 1024 * 1024, inodes: 1_000, share: 0.05 } as const;
 
 /**
  * Returns whether there is too little space to start a task. The minimum is an absolute amount instead of a percentage,
- * because 1% of a large disk is still a lot of space. An exhausted disk counts as recovered only when it has twice the
- * minimum free, so that the node's status does not flap.
+ * because 1% of a large disk is still a lot of space. To prevent flapping, an exhausted disk is considered recovered
+ * only when it has twice the minimum free space.
  */
 export function isExhausted({ used, size, inodes, freeInodes }: DiskSpace, wasExhausted: boolean): boolean {
   const factor = wasExhausted ? 2 : 1;

@@ -32,8 +32,8 @@ export interface RecorderOptions {
  */
 const saveIntervalMinutes = 30;
 /**
- * Bounds for the time since the previous usage request. Within these bounds, current usage is the average since that
- * request. If more time has passed, usage is measured over the next second instead.
+ * The current usage is reported as the average since the previous usage request, if the time since that request is
+ * within these bounds. If more time has passed, usage is measured over the next second instead.
  */
 const currentMs = { least: 1_000, most: 20_000 } as const;
 
@@ -82,7 +82,7 @@ export class UsageRecorder {
     await this.#loaded;
     const before = this.#snapshot;
     this.#snapshot = await this.#takeSnapshot();
-    // Not awaited, because a hanging engine or disk must not block shutdown.
+    // Do not await this check, because a hanging engine or disk must not block shutdown.
     void this.#checkDisks();
     if (before === undefined) return;
     const { machine, tasks } = computeIntervalUsage(before, this.#snapshot);
@@ -150,7 +150,8 @@ export class UsageRecorder {
     const { engineDirectory, stateDir, imageStore, spaceOf = getDiskSpace, log } = this.#options;
     const check = async (): Promise<void> => {
       const directories = [await engineDirectory(), stateDir];
-      // The store may have its own disk, and with autolock `stateDir` is in memory.
+      // Check the image store's directory separately. It may be on its own disk, and with autolock, `stateDir` is in
+      // memory.
       if (imageStore !== undefined && imageStore.bytes() > 0) directories.push(imageStore.directory);
       const disks = await Promise.all(
         directories.map(async (directory) => ({ directory, ...(await spaceOf(directory)) })),

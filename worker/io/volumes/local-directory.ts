@@ -3,7 +3,10 @@ import { basename, dirname, isAbsolute } from "node:path";
 import { SkeinError } from "../../../base/error.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 
-/* The only way in which a volume's files reach an external program such as rsync or restic. */
+/*
+ * Validates and confines volume directories. External programs such as rsync and restic must access a volume's files
+ * only through this module.
+ */
 
 declare const checked: unique symbol;
 /** The canonical path of a volume's mount point, as checked by `requireLocalVolume`. */
@@ -46,10 +49,10 @@ echo "the nosymfollow mount option is not supported: Linux 5.10 and util-linux 2
 exit 125`;
 
 /**
- * Returns a command line that runs `command` in the volume's directory, in private mount and PID namespaces. The kernel
- * follows no symbolic link and opens no device there, so a running container cannot redirect the command to the host's
- * files. File systems that are mounted below the directory are hidden. All of the command's processes are killed when
- * the returned command or skeind exits. Requires root.
+ * Returns a command line that runs `command` in the volume's directory, in private mount and PID namespaces. Symbolic
+ * links and device files are disabled in that directory, so a running container cannot redirect the command to the
+ * host's files. File systems that are mounted below the directory are hidden. All of the command's processes are killed
+ * when the returned command or skeind exits. Requires root.
  */
 export function confineToVolume(
   directory: VolumeDirectory,

@@ -65,8 +65,8 @@ export class VolumeManager {
   }
 
   /**
-   * Checks a task that is pinned to the node with its volume data. Throws PRECONDITION if the task would start without
-   * that data, or could corrupt it.
+   * Checks the volumes of a task that is pinned to this node because its data is here. Throws PRECONDITION if the task
+   * would start without that data, or could corrupt it.
    */
   async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
@@ -74,7 +74,7 @@ export class VolumeManager {
         `the Docker data directory on node ${hostname} is not the one that holds the task's volume data`,
       );
     }
-    // A host that lost its state and rejoined still runs the containers of its previous node ID.
+    // If a host lost its state and rejoined the swarm, containers from its previous node ID may still be running.
     const isLeftOver = ({ state, labels }: VolumeUser): boolean =>
       state === "running" &&
       label.managed in labels &&
@@ -116,8 +116,8 @@ function isFinished({ state, labels }: VolumeUser, assignments: Assignments): bo
 }
 
 /**
- * Whether the container belongs to the task that the planned task replaces: the same service, and the same slot or
- * node.
+ * Returns whether the container belongs to the task that the new task replaces. Such a task has the same service, and
+ * the same slot or node.
  */
 function isPredecessor({ labels }: VolumeUser, plan: ContainerPlan): boolean {
   const isSameService = labels[label.serviceId] === plan.labels[label.serviceId];

@@ -23,8 +23,9 @@ const retryMs = 1_000;
 const measureTimeoutMs = 8_000;
 
 /**
- * Responds to the leader's requests about volumes. `volumes` is a long poll: the reply is sent as soon as the inventory
- * differs from the version in the request, so an idle node sends nothing. The first request starts watching the engine.
+ * Handles the leader's requests about volumes. The `volumes` request is a long poll: the reply is sent as soon as the
+ * list of volumes differs from the version in the request, so an idle node sends nothing. The reporter starts watching
+ * the engine on the first request.
  */
 export class VolumeReporter {
   readonly topics: Topics = {
@@ -49,7 +50,8 @@ export class VolumeReporter {
   async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
     this.#watching ??= this.#watch();
     const poll = ++this.#polls;
-    this.#notify(); // Wakes up any long poll from an earlier session, which then fails as superseded.
+    // Wake up any long poll from an earlier session. That poll then fails, because this request replaces it.
+    this.#notify();
     while (this.#inventory === undefined || known === this.#version) {
       await this.#changed.promise;
       if (poll !== this.#polls) throw new Error("superseded by a newer request");

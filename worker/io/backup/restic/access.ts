@@ -1,7 +1,10 @@
 import { join } from "node:path";
 import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
 
-/** restic's settings for one repository. Credentials are only in `files`, because `ps` can show arguments and variables. */
+/**
+ * The restic settings for one repository. Credentials are passed only in `files`, because `ps` can show arguments and
+ * environment variables.
+ */
 export interface AccessSettings {
   /** File contents by path. */
   readonly files: Readonly<Record<string, string>>;
@@ -9,7 +12,10 @@ export interface AccessSettings {
   readonly flags: readonly string[];
 }
 
-/** `directory` is the private directory in which the caller writes the files. */
+/**
+ * Builds the restic settings for a repository. The caller must write the returned files into `directory`, which must be
+ * private.
+ */
 export function buildAccessSettings(access: RepositoryAccess, directory: string): AccessSettings {
   const kind = getTargetKind(access.targetUrl);
   const { files, env, flags } =
@@ -24,14 +30,14 @@ export function buildAccessSettings(access: RepositoryAccess, directory: string)
 
 function forS3({ credentials }: RepositoryAccess, directory: string): AccessSettings {
   const { accessKeyId = "", secretAccessKey = "", region, caCertificate } = credentials;
-  // Without keys, restic would request the credentials of the host from a cloud metadata service.
+  // Require explicit keys. Without them, restic would fetch the host's credentials from a cloud metadata service.
   if (![accessKeyId, secretAccessKey].every((key) => /^[ -~]+$/.test(key) && !key.includes('"""')))
     throw new Error("the S3 target needs an access key ID and a secret access key of printable ASCII characters");
   const keyFile = join(directory, "aws-credentials");
   const caFile = join(directory, "ca.pem");
   return {
     files: {
-      // Without the quotes, # and ; would start a comment.
+      // Quote the values, because # and ; would otherwise start a comment.
       [keyFile]: `[default]\naws_access_key_id = """${accessKeyId}"""\naws_secret_access_key = """${secretAccessKey}"""\n`,
       ...(caCertificate !== undefined && { [caFile]: caCertificate }),
     },
@@ -43,7 +49,10 @@ function forS3({ credentials }: RepositoryAccess, directory: string): AccessSett
 const sftpUrl = /^sftp:\/\/(?:([\w.-]+)@)?(\w[\w.-]*|\[[\da-f:.]+\])(?::(\d+))?\//i;
 const shortSftpUrl = /^sftp:(?:([\w.-]+)@)?(\w[\w.-]*):/;
 
-/** ssh reads none of the host's own settings, keys or known hosts. */
+/**
+ * Builds the settings for an SFTP target. ssh uses only the generated files, and ignores the host's configuration, keys
+ * and known hosts.
+ */
 function forSftp(
   { targetUrl, credentials: { sshKey, knownHosts } }: RepositoryAccess,
   directory: string,
@@ -78,8 +87,8 @@ function forSftp(
       [knownHostsFile]: `${knownHosts.trim()}\n`,
     },
     env: {},
-    // Some servers close the session without an exit status, and restic 0.14 then fails to create a repository. The exit
-    // code of ssh adds nothing, because the server acknowledges every SFTP request.
+    // Ignore the exit code of ssh. Some servers close the session without an exit status, which makes restic 0.14 fail
+    // to create a repository. No errors are hidden, because the server acknowledges every SFTP request.
     flags: [`--option=sftp.command=sh -c 'IFS=; ssh -F $0 target -s sftp; exit 0' '${configFile}'`],
   };
 }

@@ -10,12 +10,13 @@ interface Lock {
   readonly pid: number;
 }
 
-/** restic's own limit. A running restic refreshes its lock every five minutes. */
+/** The age at which restic considers a lock stale. A running restic process refreshes its lock every five minutes. */
 const staleMs = 30 * 60_000;
 
 /**
- * Removes the repository's locks if all of them are stale. Otherwise, returns a description of a valid lock. A recent
- * lock of another host is always valid, because that host may only be partitioned from the cluster.
+ * Removes the repository's locks if all of them are stale. Otherwise, returns a description of a lock that is still
+ * valid. A recent lock from another host is always treated as valid, because that host may still be running even if the
+ * cluster cannot reach it.
  */
 export async function removeStaleLocks(restic: Restic, now: Instant, signal: AbortSignal): Promise<string | undefined> {
   const ids = (await restic.run({ args: ["list", "locks", "--no-lock"], signal })).match(/^[0-9a-f]{64}$/gm) ?? [];
@@ -31,7 +32,8 @@ export async function removeStaleLocks(restic: Restic, now: Instant, signal: Abo
       return `process ${lock.pid} on ${lock.hostname} has locked the repository since ${lock.time.replace(/\.\d+/, "")}`;
     isPidReused ||= commandLine !== undefined;
   }
-  // After a reboot, another process may have the PID. Plain `restic unlock` would send it SIGHUP and keep the lock.
+  // Use --remove-all if an unrelated process has reused a lock's PID, as can happen after a reboot. Plain `restic
+  // unlock` would send SIGHUP to that process and keep the lock.
   if (ids.length > 0) await restic.run({ args: ["unlock", ...(isPidReused ? ["--remove-all"] : [])], signal });
   return undefined;
 }

@@ -11,7 +11,7 @@ export interface ResticMessage {
   readonly snapshot_id?: string;
   /** The file that could not be read. */
   readonly item?: string;
-  /** Version 0.14 prints Go's error value, which has either an error number or no fields. */
+  /** restic 0.14 prints Go's raw error value, which contains either an error number or no fields at all. */
   readonly error?: { readonly message?: string; readonly Err?: unknown };
   readonly message?: string;
 }
@@ -21,11 +21,13 @@ export function parseMessage(line: string): ResticMessage | undefined {
   try {
     return JSON.parse(line) as ResticMessage;
   } catch {
-    return undefined; // restic was killed in the middle of the line.
+    return undefined; // The line is incomplete, because restic was killed.
   }
 }
 
-/** Returns a line of standard error as text for users, or "" if the line adds nothing. */
+/**
+ * Converts a line of restic's standard error to a message for users. Returns "" if the line has no useful information.
+ */
 export function formatErrorLine(line: string): string {
   const { message, error, item } = parseMessage(line) ?? {};
   if (item !== undefined) return error?.message ?? `failed to read ${item}`;
@@ -49,7 +51,10 @@ export class ResticError extends Error {
   }
 }
 
-/** Version 0.14 has one exit code for all errors, and asks "Is there a repository" after connection errors too. */
+/**
+ * Returns whether restic failed because the repository does not exist. This matches the specific error text, because
+ * restic 0.14 uses one exit code for all errors, and also prints "Is there a repository" after connection errors.
+ */
 export function isMissingRepository(error: unknown): boolean {
   const missing = /unable to open config file: .*(no such file or directory|(file|key|bucket) does not exist)/i;
   return error instanceof ResticError && (error.exitCode === 10 || missing.test(error.message));

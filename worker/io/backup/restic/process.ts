@@ -10,9 +10,12 @@ export interface ProcessRequest {
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
-  /** The process reaches the end of its input only if `produce` resolves. `fifo` is an unused path in a private directory. */
+  /**
+   * Supplies the standard input. The process receives EOF only if `produce` resolves. `fifo` must be an unused path in
+   * a private directory.
+   */
   readonly input?: { readonly fifo: string; produce(write: Write, signal: AbortSignal): Promise<void> };
-  /** Receives standard output, in place of `onLine`. It is ended only if the process exits with 0. */
+  /** If set, receives the standard output instead of `onLine`. The stream is ended only if the process exits with 0. */
   readonly output?: Writable;
   onLine(line: string): void;
   onErrorLine(line: string): void;
@@ -20,13 +23,15 @@ export interface ProcessRequest {
 }
 
 /**
- * Descriptor 3 closes when skeind cancels the command or is killed. The command then gets SIGINT, so that restic removes
- * its lock. `$$` is the command's PID, because the shell replaces itself with the command.
+ * A shell snippet that stops the command when file descriptor 3 is closed, which happens when skeind cancels the
+ * command or is killed. It sends SIGINT first, so that restic can remove its lock. `$$` is the command's PID, because
+ * the shell starts the command with `exec`.
  */
 const stopWithParent = "{ read -r _ <&3; kill -INT $$; sleep 5; kill -KILL 0; } >/dev/null 2>&1 &";
 /**
- * restic stores its input as a snapshot as soon as the input ends, and version 0.14 cannot run a dump command itself. A
- * helper therefore keeps the input open until skeind confirms on descriptor 4 that the data is complete.
+ * A shell snippet that keeps restic's input open until skeind confirms on file descriptor 4 that the data is complete.
+ * Without it, an interrupted dump would be stored, because restic creates a snapshot as soon as its input ends. restic
+ * 0.14 cannot run the dump command itself.
  */
 const holdInputOpen = [
   'fifo=$1; shift; mkfifo "$fifo" || exit; exec 5<&0',
@@ -34,7 +39,10 @@ const holdInputOpen = [
   'exec <"$fifo" 4<&- 5<&-; rm "$fifo"',
 ].join("\n");
 
-/** Runs a command that does not outlive skeind, and returns its exit code. Throws the signal's reason or the error of `produce`. */
+/**
+ * Runs a command and returns its exit code. The command is stopped if skeind exits. Throws the signal's abort reason,
+ * or the error from `produce`.
+ */
 export async function runSupervised(request: ProcessRequest): Promise<number> {
   const { argv, env, cwd, input, output, signal } = request;
   signal.throwIfAborted();
@@ -55,7 +63,7 @@ export async function runSupervised(request: ProcessRequest): Promise<number> {
     exited.abort(new Error("restic has exited"));
     killGroup(child.pid);
   });
-  // These pipes break when the command exits, and the exit code then describes the failure.
+  // Ignore pipe errors. The pipes break when the command exits, and its exit code then describes the failure.
   for (const pipe of [stdin, control, confirmation]) pipe.on("error", () => undefined);
   if (output === undefined) createInterface({ input: stdout }).on("line", request.onLine);
   else stdout.pipe(output, { end: false });
@@ -68,7 +76,8 @@ export async function runSupervised(request: ProcessRequest): Promise<number> {
   let failure: { readonly error: unknown } | undefined;
   const feed = async (): Promise<void> => {
     const feeding = AbortSignal.any([signal, exited.signal]);
-    // A write fails only if the command has stopped reading. Waiting for its exit reports restic's error instead.
+    // A write fails only if the command has stopped reading. In that case, wait for the command to exit, so that
+    // restic's error is reported instead of the write error.
     const write: Write = (chunk) =>
       abortable(new Promise((resolve) => stdin.write(chunk, (error) => error || resolve())), feeding);
     await input?.produce(write, feeding);
@@ -94,11 +103,14 @@ export async function runSupervised(request: ProcessRequest): Promise<number> {
   }
 }
 
-/** Kills the helpers. They keep the process group alive, so its ID cannot have been reused. */
+/**
+ * Kills the helper processes that remain in the command's process group. The group ID cannot have been reused, because
+ * these processes keep the group alive.
+ */
 function killGroup(pid: number | undefined): void {
   try {
     if (pid !== undefined) process.kill(-pid, "SIGKILL");
   } catch {
-    // The helpers have already killed the group.
+    // The helper processes have already killed the process group.
   }
 }

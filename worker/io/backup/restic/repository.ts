@@ -28,9 +28,12 @@ export type OnProgress = (bytes: number, totalBytes: number | undefined) => void
 export interface VolumeBackup {
   readonly directory: VolumeDirectory;
   readonly tags: readonly string[];
-  /** restic does not read files whose metadata is the same in this snapshot. Without a parent, restic reads all files. */
+  /**
+   * The parent snapshot. restic skips files whose metadata is unchanged since that snapshot. Without a parent, restic
+   * reads all files.
+   */
   readonly parent: string | undefined;
-  /** The unreadable files that do not fail the backup. */
+  /** Which unreadable files are tolerated without failing the backup. */
   readonly tolerates: "none" | "deleted" | "all";
   readonly onProgress: OnProgress;
   readonly signal: AbortSignal;
@@ -47,10 +50,13 @@ export interface RepositoryOptions {
 /** The exit code with which restic reports that it stored a snapshot without some of the files. */
 const incompleteExitCode = 3;
 const lockRetryMs = 10_000;
-/** Retention in stock restic groups snapshots by host, so the name must not change when a volume moves. */
+/**
+ * Use a fixed host name that stays the same when a volume moves to another node, because restic's own retention
+ * policies group snapshots by host.
+ */
 const hostFlag = "--host=skein";
 
-/** The operations on one restic repository. Operations that only read take no lock, so they need no write access. */
+/** The operations on one restic repository. Read-only operations take no lock, so they work without write access. */
 export class Repository {
   readonly #options: RepositoryOptions;
 
@@ -82,8 +88,8 @@ export class Repository {
   }
 
   /**
-   * The snapshot contains the mount point itself, so restic stores the owner, mode and extended attributes of the
-   * volume's root. This method does not wait for a lock, because the task may be paused.
+   * Backs up a volume. The snapshot includes the mount point directory itself, so that restic stores its owner, mode
+   * and extended attributes. This method does not wait for a repository lock, because the task may be paused.
    */
   async backUpVolume({ directory, tags, parent, tolerates, onProgress, signal }: VolumeBackup): Promise<BackupResult> {
     const startedAt = this.#options.clock.now();
@@ -100,7 +106,10 @@ export class Repository {
     });
   }
 
-  /** Stores the data as one file. No snapshot is stored unless `produce` resolves. `produce` may be called again. */
+  /**
+   * Backs up a stream as a single file. A snapshot is stored only if `produce` resolves. `produce` is called again if
+   * the backup is retried.
+   */
   backUpStream(
     {
       fileName,
@@ -121,10 +130,10 @@ export class Repository {
   }
 
   async commit(ids: readonly string[]): Promise<void> {
-    // Without IDs, restic would tag every snapshot.
+    // Without snapshot IDs, `restic tag` would tag every snapshot in the repository.
     if (ids.length === 0) throw new Error("the backup has no snapshots");
     await this.whenUnlocked(() => this.#run(["tag", `--add=${completeTag}`, ...ids.map(checkId)]));
-    // restic ignores IDs that do not exist.
+    // Verify the result, because `restic tag` ignores IDs that do not exist.
     const complete = (await this.list([completeTag])) ?? [];
     const missing = ids.find((id) => !complete.some((one) => one.id.startsWith(id) || one.original?.startsWith(id)));
     if (missing !== undefined) throw new Error(`snapshot ${missing} is missing from the repository`);
@@ -151,7 +160,7 @@ export class Repository {
     await this.#options.restic.run({ args: ["dump", "--no-lock", checkId(id), `/${fileName}`], output, signal });
   }
 
-  /** Repeats `work` until it does not fail because of a lock. */
+  /** Runs `work`, and retries for as long as it fails because the repository is locked. */
   async whenUnlocked<Result>(work: () => Promise<Result>): Promise<Result> {
     const { restic, clock, signal, onWait } = this.#options;
     for (let attempt = 0; ; attempt += 1) {
@@ -210,7 +219,7 @@ function checkId(id: string): string {
 async function wasDeleted({ item, error }: ResticMessage, cwd: string, startedAt: Instant): Promise<boolean> {
   if (error?.message !== undefined) return error.message.includes("no such file or directory");
   if (typeof error?.Err === "number") return error.Err === 2;
-  // restic 0.14 omits the cause of most errors.
+  // restic 0.14 omits the cause of most errors, so check whether the file is now missing or was recreated.
   if (item === undefined) return false;
   return await lstat(resolve(cwd, item)).then(
     ({ birthtimeMs }) => birthtimeMs >= startedAt,

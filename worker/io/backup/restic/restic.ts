@@ -12,16 +12,19 @@ import { formatErrorLine, parseMessage, ResticError, type ResticMessage } from "
 import { runSupervised, type Write } from "./process.ts";
 
 export interface ResticOptions {
-  /** A directory in memory, for credentials. */
+  /** A directory on a memory-backed file system, for credential files. */
   readonly secretDirectory: string;
   readonly cacheDirectory: string;
-  /** The environment of skeind. restic receives only the search path, and the proxy and CA settings. */
+  /** The environment variables of skeind. Only PATH, TMPDIR and the proxy and CA settings are passed on to restic. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
 export interface ResticCommand {
   readonly args: readonly string[];
-  /** A volume's mount point. restic runs in its parent directory, and cannot follow symbolic links inside the volume. */
+  /**
+   * The mount point of the volume to operate on. restic runs in the parent directory, and is prevented from following
+   * symbolic links inside the volume.
+   */
   readonly volume?: VolumeDirectory;
   readonly input?: (write: Write, signal: AbortSignal) => Promise<void>;
   readonly output?: Writable;
@@ -35,9 +38,10 @@ const oldestMinorVersion = 14;
 const errorLinesMax = 8;
 
 /**
- * restic stores symbolic links without following them, but it opens files by path. A running container could replace a
- * directory with a link between two of those calls. The `nosymfollow` mount prevents that, in restic's own mount
- * namespace. Unlike with `confineToVolume`, restic keeps its PID, which identifies the owner of a repository lock.
+ * Runs restic in its own mount namespace, with the volume mounted `nosymfollow`. restic does not normally follow
+ * symbolic links, but it opens files by path, so a running container could replace a directory with a link in between
+ * two system calls. Unlike `confineToVolume`, this uses no PID namespace, because restic's PID identifies the owner of
+ * a repository lock.
  */
 const confineScript = `set -e
 mount --no-mtab --bind "$1" "$1"
@@ -48,14 +52,14 @@ esac
 echo "the nosymfollow mount option is not supported: Linux 5.10 and util-linux 2.37 or later are required" >&2
 exit 125`;
 
-/** The host's restic, with the credentials for one repository. */
+/** Runs the restic binary on this host with the credentials for one repository. */
 export class Restic {
   readonly minorVersion: number;
   readonly #directory: string;
   readonly #settings: AccessSettings;
   readonly #secrets: readonly string[];
 
-  /** The caller must call `close`, which removes the credentials. */
+  /** Writes the credential files. The caller must call `close` to remove them. */
   static async open(access: RepositoryAccess, options: ResticOptions): Promise<Restic> {
     const inherited = Object.fromEntries(
       Object.entries(options.environment).filter(
@@ -95,12 +99,16 @@ export class Restic {
     this.#secrets = [password, credentials.secretAccessKey, credentials.accessKeyId].flatMap((secret) => secret || []);
   }
 
-  /** Returns the lines of standard output that are not messages. Throws ResticError unless restic exits with 0. */
+  /**
+   * Runs restic and returns its standard output, without the JSON status messages. Throws ResticError unless restic
+   * exits with 0.
+   */
   async run({ args, volume, input, output, onMessage, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
     const details = (): string => this.#redact(errors.join("; "));
-    // Only root can mount. skeind always runs as root, but unit tests may not.
+    // Confining restic to the volume needs a mount, which requires root. skeind always runs as root, but unit tests may
+    // not.
     const isConfined = volume !== undefined && process.getuid?.() === 0;
     const confine = isConfined ? ["unshare", "--mount", "sh", "-c", confineScript, "sh", volume] : [];
     const exitCode = await runSupervised({
@@ -123,7 +131,8 @@ export class Restic {
       },
       signal,
     }).catch((error: unknown) => {
-      // restic retries connection errors for minutes, so its warnings are the only explanation of a timeout.
+      // Add restic's warnings to a timeout error. restic retries connection errors for minutes, so only those warnings
+      // show the cause.
       if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
       throw new Error(`restic ${args[0]} timed out: ${details() || "the target did not respond"}`);
     });
@@ -140,7 +149,10 @@ export class Restic {
   }
 }
 
-/** Returns restic's minor version. */
+/**
+ * Checks that restic and the target's other requirements are available on this host, and returns restic's minor
+ * version.
+ */
 async function checkRequirements(targetUrl: string, env: Readonly<Record<string, string>>): Promise<number> {
   const readVersion = async (program: string, flag: string, packages: string): Promise<string> => {
     try {

@@ -2,8 +2,9 @@ import { createCipheriv, hash, randomBytes, scryptSync } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 
 /**
- * Creates an empty restic repository whose key derivation is cheap. `restic init` chooses parameters that cost every
- * later command half a second of CPU time. The format is described in restic's design document.
+ * Creates an empty restic repository with a cheap key derivation function. With the parameters that `restic init`
+ * chooses, every command would take half a second of CPU time. restic's design document describes the repository
+ * format.
  */
 export function createFastRepository(path: string, password: string): void {
   for (const name of ["data", "index", "keys", "locks", "snapshots"]) mkdirSync(`${path}/${name}`, { recursive: true });

@@ -61,13 +61,16 @@ export class BackupNode {
     return id;
   }
 
-  /** Runs a shell script before each restic command. The script has restic's arguments, and `$restic` is the real restic. */
+  /**
+   * Runs a shell script before each restic command. The script receives restic's arguments, and `$restic` is the path
+   * of the real binary.
+   */
   wrapRestic(script: string): void {
     const text = `#!/bin/sh\nrestic=$(PATH='${process.env["PATH"]}' command -v restic)\n${script}\nexec "$restic" "$@"\n`;
     writeFileSync(`${this.directory}/bin/restic`, text, { mode: 0o755 });
   }
 
-  /** Assigns the job in place of the previous job, and returns its ID. */
+  /** Replaces the assigned job with this job, and returns its ID. */
   assign(job: BackupJob): string {
     this.#jobs += 1;
     const id = `job-${this.#jobs}`;
@@ -91,7 +94,7 @@ export class BackupNode {
     return (await this.query<{ readonly snapshots: readonly Snapshot[] }>("backupList", { tags })).snapshots;
   }
 
-  /** Runs stock restic on the repository. */
+  /** Runs restic directly on the repository. */
   async restic(...args: readonly string[]): Promise<string> {
     const env = { PATH: process.env["PATH"], RESTIC_PASSWORD: this.access.password };
     return (await promisify(execFile)("restic", ["--no-cache", "--no-lock", "-r", this.repository, ...args], { env }))

@@ -76,7 +76,7 @@ export class TestNode {
   readonly warnings: string[] = [];
   readonly statuses: PullStatus[] = [];
   monotonic = 0;
-  /** The number of bytes that fit on the disk, besides the space that the store leaves free. */
+  /** The disk space in bytes that is available for blobs, in addition to the reserve that the store leaves free. */
   capacity = 1e9;
   isReachable = true;
   /** Replaces the handler of the next incoming channel. */
@@ -96,7 +96,7 @@ export class TestNode {
     TestNode.#nodes.clear();
   }
 
-  /** Restarts skeind. The engine and the files stay. */
+  /** Restarts skeind. The engine and the files are preserved. */
   async restart(): Promise<void> {
     await this.#stop();
     this.#abort = new AbortController();
@@ -114,7 +114,7 @@ export class TestNode {
     return await sendBlob(stream, Buffer.isBuffer(source) ? Readable.from([source]) : source);
   }
 
-  /** Makes this node a holder of the image. */
+  /** Assigns the image to this node for storage. */
   async hold(image: SampleImage, sources: readonly TestNode[] = []): Promise<void> {
     for (const content of image.contents) await this.upload(content);
     this.assign(image.item(sources, { isTarget: true }));
@@ -130,7 +130,7 @@ export class TestNode {
     return assertPresent(this.store.topics[imageStoreTopic], "the topic")(query) as Promise<ImageStoreReport>;
   }
 
-  /** Polls as the leader does, until every target has the state. */
+  /** Polls the report like the leader does, until every assigned image has the given state. */
   async awaitState(state: string): Promise<ImageStoreReport> {
     let report = await this.report();
     while (report.images.length === 0 || report.images.some((copy) => copy.state !== state))

@@ -3,13 +3,13 @@ import { assertPresent } from "../../../../base/assert.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
 import { exitError, spawnInVolume } from "./process.ts";
 
-/** File names are bytes, so they are kept as Latin-1 strings, which preserve every byte. */
+/** File names are arbitrary bytes, so they are stored as Latin-1 strings, which preserve every byte. */
 export const pathEncoding = "latin1";
 
 interface ListedFile {
   /** Relative to the volume's root. */
   readonly path: string;
-  /** Includes the path, the inode and the change time. It differs after every change to the file. */
+  /** A string that changes whenever the file changes. It includes the path, the inode and the change time. */
   readonly version: string;
   readonly changedAtMs: number;
   readonly bytes: number;
@@ -17,9 +17,12 @@ interface ListedFile {
 }
 
 export interface Listing {
-  /** Differs after any file, link or directory in the volume has changed. */
+  /** A hash that changes whenever any file, link or directory in the volume changes. */
   readonly fingerprint: string;
-  /** The size of the regular files, and the disk space of all entries. A file with several links is counted once. */
+  /**
+   * `bytes` is the total size of the regular files, and `diskBytes` is the disk usage of all entries. A file with
+   * several hard links is counted once.
+   */
   readonly bytes: number;
   readonly diskBytes: number;
 }
@@ -34,7 +37,10 @@ interface ListOptions {
 
 const recordPattern = /^(\d+) ((.) \d+ (\S+) (\d+) (\d+) (.*))$/s;
 
-/** Walks the volume. `find` is several times faster than Node.js at this, and the walk adds to the downtime. */
+/**
+ * Lists all files in the volume. This uses `find`, which is several times faster than Node.js, because the time adds to
+ * the task's downtime.
+ */
 export async function listVolume(
   directory: VolumeDirectory,
   { isLive, signal, onFile }: ListOptions,
@@ -44,9 +50,10 @@ export async function listVolume(
   const hash = createHash("sha256");
   let [bytes, diskBytes] = [0, 0];
   for await (const record of splitRecords(assertPresent(child.stdout, "the output of find"))) {
-    // The number of blocks is not part of the version, because it can change when the kernel writes cached data.
+    // Exclude the block count from the file's version, because it can change when the kernel writes back cached data.
     const [, blocks, version = "", type, changedAt, size, links, path = ""] = recordPattern.exec(record) ?? [];
-    // Docker Engine changes the owner of the root directory when it creates a container.
+    // For the root directory, hash only the type and inode, because Docker Engine changes its owner when it creates a
+    // container.
     hash.update(path === "" ? version.split(" ", 2).join() : version, pathEncoding).update("\0");
     const share = type === "f" ? Math.max(1, Number(links)) : 1;
     diskBytes += (Number(blocks) * 512) / share;

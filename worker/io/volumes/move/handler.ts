@@ -22,7 +22,9 @@ interface MoveHandlerOptions {
   readonly pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>;
 }
 
-/** The source is not notified when a move ends, so it frees the move's memory after this time without an operation. */
+/**
+ * The source node is not notified when a volume move ends, so it discards the move's state after this much idle time.
+ */
 const idleMs = 10 * 60_000;
 
 /** Runs this node's part of volume moves (see model/volume/move-protocol.ts). */
@@ -40,7 +42,8 @@ export class VolumeMoveHandler {
       stream.write(JSON.stringify(await this.#runExclusively(key, closed, () => this.#run(operation, closed))));
     },
     [moveDataChannel]: ({ body }, stream, signal) => {
-      // The leader has checked `moveId` and `name`. All other fields are only compared with constants.
+      // The leader has validated `moveId` and `name`. The other fields need no validation, because they are only
+      // compared with constants.
       const request = body as DataRequest;
       const closed = AbortSignal.any([signal, onClose(stream)]);
       return this.#runExclusively(request.moveId, closed, () => this.#target.receive(request, stream, closed));
@@ -56,7 +59,7 @@ export class VolumeMoveHandler {
     this.#target = new MoveTarget(options.engine, options.pullImage);
   }
 
-  /** Resolves when all operations have ended. The end of the session cancels them. */
+  /** Resolves when all operations have finished. Operations are canceled when the session ends. */
   async idle(): Promise<void> {
     await Promise.all(this.#queues.values());
   }
@@ -95,7 +98,10 @@ export class VolumeMoveHandler {
     }
   }
 
-  /** A canceled operation may still have a running rsync, which must exit before the next operation touches the files. */
+  /**
+   * Runs operations with the same key one at a time. The rsync process of a canceled operation may still be running,
+   * and must exit before the next operation touches the files.
+   */
   #runExclusively<Result>(key: string, signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
     const result = (this.#queues.get(key) ?? Promise.resolve()).then(() => {
       signal.throwIfAborted();

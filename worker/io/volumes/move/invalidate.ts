@@ -8,8 +8,8 @@ import { rejection } from "./process.ts";
 const invalidTime = 1.234_567;
 
 /**
- * Makes the next rsync pass compare these files of a staging volume by content. The paths come from another node, and
- * the volume may contain symbolic links, so a path is ignored unless it is the canonical path of a regular file.
+ * Forces the next rsync pass to compare these files in a staging volume by content. The paths come from another node,
+ * and the volume may contain symbolic links, so only canonical paths of regular files are accepted.
  */
 export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIterable<string>): Promise<void> {
   const root = Buffer.from(directory).toString(pathEncoding);
@@ -25,7 +25,8 @@ export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIt
     }
     const stats = parent.isCanonical ? await lstat(encode(path)).catch(ignoreMissing) : undefined;
     if (stats?.isFile() !== true) continue;
-    // The source may have replaced one of the links, and an update in place would also change the other links.
+    // Delete a file that has several hard links. The source may have replaced just one link, but an in-place update
+    // would change all of them.
     if (stats.nlink > 1) await unlink(encode(path));
     else await lutimes(encode(path), invalidTime, invalidTime);
   }

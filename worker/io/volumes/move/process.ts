@@ -16,7 +16,7 @@ export interface ConfinedProcess {
 
 interface SpawnOptions {
   readonly access: "ro" | "rw";
-  /** Kills the command. */
+  /** Aborting this signal kills the command. */
   readonly signal: AbortSignal;
   readonly stdio?: StdioOptions;
 }
@@ -31,7 +31,7 @@ export function spawnInVolume(
 ): ConfinedProcess {
   signal.throwIfAborted();
   const [program, ...args] = confineToVolume(directory, access, command);
-  // The environment is minimal, because rsync reads options from variables and from ~/.popt.
+  // Pass a minimal environment, because rsync reads options from environment variables and from ~/.popt.
   const env = { PATH: process.env["PATH"], LC_ALL: "C" };
   const child = spawn(program, args, { stdio, env, signal, killSignal: "SIGKILL" });
   let errors = "";
@@ -40,7 +40,7 @@ export function spawnInVolume(
   };
   child.stderr?.setEncoding("utf8").on("data", append);
   child.on("error", (error) => append(error.message));
-  // A command that exits early closes its pipes, and its exit code reports the cause.
+  // Ignore pipe errors. They occur if the command exits early, and its exit code then shows the cause.
   for (const pipe of child.stdio) pipe?.on("error", () => undefined);
   const exit = new Promise<Exit>((resolve) => {
     child.once("close", (code) =>
@@ -50,7 +50,7 @@ export function spawnInVolume(
   return { child, exit };
 }
 
-/** Runs a command to its end and returns its output. Throws PRECONDITION unless the command succeeds. */
+/** Runs a command to completion and returns its output. Throws PRECONDITION if the command fails. */
 export async function runInVolume(
   directory: VolumeDirectory,
   command: readonly string[],
@@ -67,7 +67,7 @@ export async function runInVolume(
   return output;
 }
 
-/** Writes the file system that contains the volume to disk. */
+/** Flushes the file system that contains the volume. */
 export async function flushVolume(directory: VolumeDirectory, signal: AbortSignal): Promise<void> {
   await runInVolume(directory, ["sync", "--file-system", "."], signal);
 }

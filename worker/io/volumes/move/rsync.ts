@@ -8,8 +8,8 @@ import type { VolumeDirectory } from "../local-directory.ts";
 import { type Exit, exitError, rejection, runInVolume, spawnInVolume } from "./process.ts";
 
 /*
- * Both ends run rsync with arguments that their own node has chosen, and with "." as the only path. The command line that
- * the sending rsync builds for its remote shell is discarded.
+ * Each node builds its own rsync arguments, with "." as the only path, and never runs a command line from the other
+ * node. The command line that the sending rsync passes to its remote shell is discarded.
  */
 
 const commonOptions = [
@@ -21,9 +21,15 @@ const commonOptions = [
   "--modify-window=-1",
   "--timeout=600",
 ];
-/** The protocol features of rsync 3.2, which the client normally passes to the server. Incremental recursion is off. */
+/**
+ * The rsync 3.2 protocol features, which the rsync client would normally pass to the server. Incremental recursion is
+ * disabled.
+ */
 const protocolFeatures = "-e.LsfxCIv";
-/** A "remote shell" that connects rsync to file descriptor 3, and exits when the peer has finished. */
+/**
+ * A stand-in for rsync's remote shell (--rsh). It connects rsync to file descriptor 3, and exits when the peer has
+ * finished.
+ */
 const bridge = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3' sh";
 
 /** Exit codes 23 and 24 mean that some files were skipped, which is normal while the application removes and truncates files. */
@@ -44,7 +50,10 @@ interface SendOptions {
   readonly onProgress: (bytes: number) => void;
 }
 
-/** Sends the volume. Returns false if a pass other than the final pass failed to read some files. */
+/**
+ * Sends the volume's files with rsync. Returns false if some files could not be read, which is tolerated in every pass
+ * except the final pass.
+ */
 export async function sendVolume(directory: VolumeDirectory, stream: Duplex, options: SendOptions): Promise<boolean> {
   const { isFinal, signal, onProgress } = options;
   const transport = ["--no-inc-recursive", "--info=progress2", "--blocking-io", "--rsh", bridge];
@@ -57,7 +66,7 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
     const bytes = [...text.matchAll(/\r +([\d,]+) +\d+%/g)].at(-1)?.[1];
     if (bytes !== undefined) onProgress(Number(bytes.replaceAll(",", "")));
   });
-  const socket = assertPresent(child.stdio[3], "rsync's connection") as Duplex; // Extra pipes are sockets.
+  const socket = assertPresent(child.stdio[3], "rsync's connection") as Duplex; // Extra stdio pipes are sockets.
   const stopForwarding = forward(socket, stream);
   const endStream = (): void => void stream.end();
   const stopSending = (): Duplex => {
@@ -65,7 +74,7 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
     return socket.off("end", endStream).resume();
   };
   stream.pipe(socket.once("end", endStream));
-  // The target ends the stream only after it has written the data to disk.
+  // The target node closes the stream only after it has flushed the data to disk.
   const received = finished(stream, { writable: false }).then(
     () => undefined,
     (error: unknown) => {
@@ -81,7 +90,7 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
   const targetFailure = await received;
   const hasFailed = result.code !== 0 && (isFinal || !hasSkippedFiles(result));
   if (targetFailure instanceof SkeinError && targetFailure.code === "UNAVAILABLE") throw targetFailure;
-  // A failure of either rsync also ends the other rsync, so both messages are needed to show the cause.
+  // If rsync fails on one node, it also exits on the other node, so report both errors to show the cause.
   const causes = [
     ...(targetFailure === undefined ? [] : [`on the target, ${getErrorMessage(targetFailure)}`]),
     ...(hasFailed ? [`on the source, ${exitError("rsync", result).message}`] : []),
@@ -91,7 +100,10 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
   return result.code !== 23;
 }
 
-/** Receives the volume. The request only selects between options that are fixed here. */
+/**
+ * Receives the volume's files with rsync. The request cannot pass arbitrary options, and can only turn the options
+ * below on or off.
+ */
 export async function receiveVolume(
   directory: VolumeDirectory,
   stream: Duplex,
@@ -99,9 +111,11 @@ export async function receiveVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const options = [
-    // Searching for holes is slow, and would also turn preallocated files into sparse files.
+    // Use --sparse only if the volume has sparse files. It is slow, and would also turn preallocated files into sparse
+    // files.
     ...(hasHoles === true ? ["--sparse"] : []),
-    // Matches the page size of databases. The checksums of a huge file would need too much memory at this size.
+    // Use a block size that matches the page size of databases, except for huge files, whose block checksums would need
+    // too much memory.
     ...(hasHugeFile === true ? [] : ["--block-size=8192"]),
   ];
   const command = ["rsync", "--server", "--msgs2stderr", protocolFeatures, ...commonOptions, ...options, ".", "."];
@@ -114,7 +128,7 @@ export async function receiveVolume(
   stream.once("close", () => child.stdout?.unpipe(stream).resume());
   const result = await exit;
   signal.throwIfAborted();
-  // These errors would also fail the final pass, so they end the move before the task stops.
+  // These errors would also occur in the final pass, so fail the move now, before the task is stopped.
   const isPermanent = /No space|quota|not supported|not permitted/.test(result.errors);
   if (result.code !== 0 && (isFinal === true || isPermanent || !hasSkippedFiles(result)))
     throw exitError("rsync", result);

@@ -20,37 +20,41 @@ import { requireRsync, sendVolume } from "./rsync.ts";
 
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
 
-/** The files of one volume that a pass has to send, whatever their size and modification time are. */
+/** The files in one volume that an rsync pass must send, even if their size and modification time are unchanged. */
 interface Changes {
   readonly paths: string[];
   bytes: number;
   hasHoles: boolean;
   hasHugeFile: boolean;
-  /** The versions of the files that the target has once the pass has succeeded. */
+  /** The file versions that the target node will have once the pass has succeeded. */
   readonly versions: Set<string>;
 }
 
 /**
- * A file that changed this shortly before a pass may change again without getting a new change time, because file
- * timestamps are coarse and a write sets them before it stores its data.
+ * A file that changed within this time before a pass is not treated as copied, because it may change again without
+ * getting a new change time. File timestamps are coarse, and a write updates them before it stores its data.
  */
 const settleMs = 2_000;
-/** Limits the memory for one volume. Further files are compared by content in every pass. */
+/**
+ * The maximum number of file versions that are tracked per volume, which limits memory usage. Any further files are
+ * compared by content in every pass.
+ */
 const maxVersions = 500_000;
 const hugeFileBytes = 8 * 1024 ** 3;
 
 /**
- * The sending side of one move. rsync skips a file whose size and modification time match, which would miss a write
- * during the previous pass. This class therefore remembers each file's inode and change time, which a container cannot
- * set, and makes the target compare every other file by content. After a restart, that applies to all files.
+ * The sending side of one volume move. rsync skips a file whose size and modification time match, so it could miss a
+ * write that happened during the previous pass. This class therefore records each file's inode and change time, which a
+ * container cannot set. The target node compares all changed or unrecorded files by content. After a restart of skeind,
+ * no files are recorded.
  */
 export class MoveSource {
   progress: MoveProgress = noProgress;
   readonly #engine: Engine;
   readonly #channels: ChannelOpener;
-  /** For each volume, the versions of the files that the target is known to have. */
+  /** For each volume, the file versions that the target node is known to have. */
   readonly #sent = new Map<string, ReadonlySet<string>>();
-  /** For each volume, its fingerprint at the start of a final pass that has succeeded. */
+  /** The fingerprint of each volume at the start of its successful final pass. */
   readonly #finalFingerprints = new Map<string, string>();
 
   constructor(engine: Engine, channels: ChannelOpener) {
@@ -122,7 +126,10 @@ export class MoveSource {
     return fingerprints;
   }
 
-  /** Throws if a container is using the volume, other than a task of the service `allowed`. */
+  /**
+   * Returns the volume. Throws if a running container uses it, unless the container belongs to the service with the ID
+   * `allowed`.
+   */
   async #open(name: string, allowed: string | undefined): Promise<LocalVolume> {
     const volume = await requireLocalVolume(this.#engine, name);
     const isAllowed = (labels: LocalVolume["labels"]): boolean =>
@@ -135,8 +142,8 @@ export class MoveSource {
   }
 
   async #findChanges(name: string, { directory }: LocalVolume, isFinal: boolean, signal: AbortSignal) {
-    // A write through a memory mapping updates the change time only if the page is clean. The flush cleans all pages,
-    // except on tmpfs, where no file is ever considered settled.
+    // A write through a memory mapping updates the change time only if the page is clean, so flush the volume to clean
+    // all pages. That does not work on tmpfs, so files there are never treated as unchanged.
     const settledBefore = isInMemory(directory) ? 0 : realClock.now() - settleMs;
     if (!isFinal) await flushVolume(directory, signal);
     const sent = this.#sent.get(name);

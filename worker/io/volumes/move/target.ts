@@ -25,14 +25,18 @@ import { describeRemappedRoot } from "./source.ts";
 
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
 
-/** The volume may grow during the move, and a node with a full disk accepts no tasks. */
+/**
+ * The extra disk space that a move requires, because the volume may grow during the move, and a node with a full disk
+ * accepts no tasks.
+ */
 const spaceMargin = { factor: 1.1, bytes: 64 * 1024 * 1024 } as const;
 
 const flushIntervalMs = 1_000;
 
 /**
- * The receiving side of moves. Data arrives in a staging volume, which the node does not report. A volume with the real
- * name appears only when the copy is complete and on disk. All state is in the engine's volumes, so it survives a restart.
+ * The receiving side of volume moves. Data is copied into a staging volume, which the node does not report to the
+ * leader. The volume with the final name is created only when the copy is complete and on disk. All state is kept in
+ * the engine's volumes, so it survives a restart.
  */
 export class MoveTarget {
   readonly #engine: Engine;
@@ -50,7 +54,7 @@ export class MoveTarget {
     if (source.remappedRoot !== (await describeRemappedRoot(this.#engine)))
       throw rejection("Docker's userns-remap setting differs from the source, so the files would have the wrong owner");
     for (const name of names) await this.#requireReplaceable(name, replaceable, signal);
-    // The image is pulled first, because it uses the same disk.
+    // Pull the image before checking the free space, because the image is stored on the same disk.
     await this.#pullImage(task, signal);
     let needed =
       source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0) * spaceMargin.factor + spaceMargin.bytes;
@@ -103,7 +107,8 @@ export class MoveTarget {
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";
     if (found.labels[movedByLabel] !== moveId) return "unrelated";
-    // After a restore of the cluster state, the leader may consider a move failed that was in fact completed.
+    // Keep the volume if it is in use or was modified. After the cluster state is restored from a backup, the leader
+    // may treat a completed move as failed.
     const { directory, users } = await requireLocalVolume(this.#engine, name);
     const findChange = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
     if (users.length > 0 || (await runInVolume(directory, findChange, signal)) !== "") return "modified";
@@ -129,7 +134,10 @@ export class MoveTarget {
     return volume;
   }
 
-  /** Returns the existing volume of that name, if any. Throws unless it is empty or an unchanged old copy. */
+  /**
+   * Returns the existing volume with this name, if any. Throws unless that volume is empty or is an unmodified copy
+   * left by an earlier move.
+   */
   async #requireReplaceable(
     name: string,
     fingerprints: readonly string[],
@@ -155,8 +163,8 @@ export class MoveTarget {
 }
 
 /**
- * Writes received data to disk while more data arrives, and once more after `done` has aborted. The kernel would
- * otherwise start only after gigabytes, and the last flush would take long.
+ * Flushes the volume periodically while data arrives, and once more after `done` has aborted. Otherwise the kernel
+ * could buffer gigabytes, and the final flush would take a long time.
  */
 async function flushUntil(done: AbortSignal, directory: LocalVolume["directory"], signal: AbortSignal): Promise<void> {
   for (let isLast = false; !isLast; ) {
