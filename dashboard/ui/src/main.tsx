@@ -1,8 +1,9 @@
+// The shared styles come first, so that the styles of components can override them.
+import "./style.css";
 import { createRoot } from "react-dom/client";
 import { App } from "./app.tsx";
 import { live } from "./data/live.ts";
 import { redeemLink } from "./data/session.ts";
-import "./style.css";
 
 void redeemLink().then(() => live.follow());
 const root = document.getElementById("root");

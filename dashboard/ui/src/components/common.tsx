@@ -1,10 +1,12 @@
+import { Check, Copy, SearchX } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { LiveTask } from "../../../../model/api/live.ts";
 import type { Task } from "../../../../model/api/responses.ts";
 import { useClusterSelector } from "../data/live.ts";
-import { getStackPath } from "../data/navigation.ts";
+import { getNodePath, getStackPath } from "../data/navigation.ts";
 import { useRelativeTime } from "../data/time.ts";
+import { EmptyState } from "./ui/layout.tsx";
 
 export type Tone = "good" | "busy" | "bad" | "off";
 
@@ -14,9 +16,10 @@ export function Badge({ tone, children }: { readonly tone: Tone; readonly childr
 }
 
 export function getTaskTone({ state, isAway }: Pick<LiveTask, "state" | "isAway">): Tone {
-  if (isAway) return "off";
-  if (state === "running" || state === "complete") return "good";
-  return state === "failed" || state === "rejected" || state === "orphaned" ? "bad" : "busy";
+  if (state === "failed" || state === "rejected" || state === "orphaned") return "bad";
+  if (state === "shutdown") return "off";
+  if (isAway) return "bad";
+  return state === "running" || state === "complete" ? "good" : "busy";
 }
 
 /**
@@ -25,9 +28,9 @@ export function getTaskTone({ state, isAway }: Pick<LiveTask, "state" | "isAway"
 export function TaskState({ task: { ID, Status, DesiredState } }: { readonly task: Task }): ReactNode {
   const isAway = useClusterSelector(({ tables }) => tables.task.get(ID)?.isAway === true);
   const { State: state } = Status;
-  if (state === "running" && isAway) return <Badge tone="off">unknown</Badge>;
+  if (state === "running" && isAway) return <Badge tone="bad">unknown</Badge>;
   if (state === "running" && ["shutdown", "remove"].includes(DesiredState)) return <Badge tone="busy">stopping</Badge>;
-  return <Badge tone={getTaskTone({ state, isAway: isAway || state === "shutdown" })}>{state}</Badge>;
+  return <Badge tone={getTaskTone({ state, isAway })}>{state}</Badge>;
 }
 
 /** Shows one small square per task, in slot order. */
@@ -74,6 +77,7 @@ export function CopyButton({ text, label }: { readonly text: string; readonly la
   };
   return (
     <button type="button" onClick={copy} aria-label={label ?? `Copy: ${text}`}>
+      {copied === text ? <Check /> : <Copy />}
       {copied === text ? "Copied" : (label ?? "Copy")}
     </button>
   );
@@ -84,15 +88,23 @@ export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode
   return node === undefined ? (
     <span className="soft">unassigned</span>
   ) : (
-    <Link href={`/nodes/${node.id}`} className="node" title={node.name}>
+    <Link href={getNodePath(node)} className="node" title={node.name}>
       {node.name}
     </Link>
   );
 }
 
 export function NotFound({ kind }: { readonly kind: string }): ReactNode {
-  const isLoaded = useClusterSelector((cluster) => cluster.isLoaded);
-  return <p className="empty">{isLoaded ? `This ${kind} does not exist or has been removed.` : "Loading…"}</p>;
+  const action = (
+    <Link href="/" className="button">
+      Go to the overview
+    </Link>
+  );
+  return (
+    <EmptyState icon={SearchX} title={`This ${kind} does not exist or has been removed.`} action={action}>
+      Check the address, or press <kbd>/</kbd> to search the cluster.
+    </EmptyState>
+  );
 }
 
 export function StackLink({ name }: { readonly name: string }): ReactNode {

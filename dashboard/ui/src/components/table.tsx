@@ -1,8 +1,9 @@
-import type { CSSProperties, ReactNode } from "react";
+import { type CSSProperties, isValidElement, type ReactNode } from "react";
 import { splitIntoSections, TableSection } from "./table-section.tsx";
+import { EmptyState } from "./ui/layout.tsx";
 
 interface TableProps<Row> {
-  /** Maps column titles to CSS grid widths. */
+  /** Maps column titles to CSS grid widths. The title "Actions" is visible only to screen readers. */
   readonly columns: Readonly<Record<string, string>>;
   readonly rows: readonly Row[];
   /** Renders a keyed `tr`. */
@@ -12,14 +13,15 @@ interface TableProps<Row> {
 }
 
 export function Table<Row>({ columns, rows, renderRow, empty }: TableProps<Row>): ReactNode {
-  if (rows.length === 0) return <p className="empty">{empty}</p>;
+  if (rows.length === 0)
+    return isValidElement(empty) && empty.type === EmptyState ? empty : <div className="empty">{empty}</div>;
   return (
     <table style={{ "--columns": Object.values(columns).join(" ") } as CSSProperties}>
       <thead>
         <tr>
           {Object.keys(columns).map((title) => (
             <th key={title} scope="col">
-              {title}
+              {title === "Actions" ? <span className="hidden">{title}</span> : title}
             </th>
           ))}
         </tr>

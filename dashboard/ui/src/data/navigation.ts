@@ -1,20 +1,6 @@
 import { type AccessRole, isAtLeast } from "../../../../model/cluster/access.ts";
 import { live, useClusterSelector } from "./live.ts";
 
-/** The pages in the navigation bar. */
-export const navigationLinks = [
-  ["/", "Overview"],
-  ["/services", "Services"],
-  ["/routes", "Routes"],
-  ["/jobs", "Jobs"],
-  ["/nodes", "Nodes"],
-  ["/networks", "Networks"],
-  ["/secrets", "Secrets"],
-  ["/configs", "Configs"],
-  ["/activity", "Activity"],
-  ["/access", "Access"],
-] as const;
-
 export function getStackPath(name: string): string {
   return `/stacks/${encodeURIComponent(name)}`;
 }

@@ -1,8 +1,10 @@
 import type { Grant } from "../../../../model/api/responses.ts";
 import { formatLabels } from "../components/format.ts";
-import { getStackNames, isJob } from "./derive.ts";
-import type { Cluster } from "./live.ts";
-import { getStackPath, navigationLinks } from "./navigation.ts";
+import { getStackNames, isJob } from "../data/derive.ts";
+import type { Cluster } from "../data/live.ts";
+import { getNodePath, getResourcePath, getServicePath, getStackPath, getVolumePath } from "../data/navigation.ts";
+import { hasPermission } from "../data/permission.ts";
+import { sections } from "./sections.ts";
 
 export interface SearchResult {
   readonly kind: string;
@@ -32,26 +34,36 @@ export function searchCluster(cluster: Cluster, grants: readonly Grant[], text: 
 }
 
 function* listSearchables(cluster: Cluster): Generator<SearchResult> {
-  const { tables, caller } = cluster;
-  for (const [href, name] of navigationLinks) yield { kind: "page", name, href };
-  yield { kind: "page", name: "Events", href: "/activity/events" };
-  if (caller?.role !== "view") yield { kind: "page", name: "Deploy a stack", href: "/deploy", keywords: "compose" };
+  const { tables } = cluster;
+  yield* listPages(cluster);
   for (const name of getStackNames(cluster)) yield { kind: "stack", name, href: getStackPath(name) };
   for (const service of tables.service.values()) {
     const { id, name, image, ports, volumes } = service;
     yield {
       kind: isJob(service) ? "job" : "service",
       name,
-      href: `/services/${id}`,
+      href: getServicePath(service),
       keywords: [id, image, ...ports, ...volumes].join(" "),
     };
   }
   for (const { id, name, address, labels } of tables.node.values())
-    yield { kind: "node", name, href: `/nodes/${id}`, keywords: `${id} ${address} ${formatLabels(labels)}` };
+    yield { kind: "node", name, href: getNodePath({ id, name }), keywords: `${id} ${address} ${formatLabels(labels)}` };
   for (const kind of ["network", "secret", "config"] as const) {
-    for (const { id, name } of tables[kind].values()) yield { kind, name, href: `/${kind}s/${id}`, keywords: id };
+    for (const { id, name } of tables[kind].values())
+      yield { kind, name, href: getResourcePath(kind, { id, name }), keywords: id };
   }
+  // Names with a Go template stand for one volume per task, and are not the names of actual volumes.
+  for (const name of new Set([...tables.service.values()].flatMap(({ volumes }) => volumes)))
+    if (!name.includes("{{")) yield { kind: "volume", name, href: getVolumePath(name) };
   yield* listTaskResults(cluster);
+}
+
+function* listPages({ caller }: Cluster): Generator<SearchResult> {
+  for (const { links } of sections) for (const link of links) yield { kind: "page", ...link };
+  yield { kind: "page", name: "Events", href: "/activity/events" };
+  if (!hasPermission(caller, "deploy")) return;
+  yield { kind: "page", name: "Deploy a stack", href: "/deploy", keywords: "compose" };
+  yield { kind: "page", name: "Create service", href: "/services/new", keywords: "new add" };
 }
 
 function* listTaskResults({ tables }: Cluster): Generator<SearchResult> {
