@@ -8,6 +8,7 @@ import type { SeedCommand } from "../../model/cluster/command.ts";
 import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { NotLeaderError } from "../../proto/grpc-error.ts";
+import { managers } from "../../proto/rpc.ts";
 import { RaftError } from "../../raft/io/errors.ts";
 import { addRaftService, startRaft } from "../../raft/io/raft-node.ts";
 import type { Log, RaftNode, RaftStatus, ReadOptions } from "../../raft/io/types.ts";
@@ -18,9 +19,12 @@ import { leaderTimeoutMs, RequestForwarder } from "./forwarding/request-forwarde
 import { StatusChanges } from "./forwarding/status-changes.ts";
 import { Leader } from "./leader/leader.ts";
 import { describeFullManagers, lacksQuorumForSpace } from "./membership/full-disks.ts";
+import { QuorumAlertFile } from "./monitoring/quorum-alert-file.ts";
+import { QuorumAlerts } from "./monitoring/quorum-alerts.ts";
+import { post } from "./monitoring/webhook.ts";
 import { buildRaftOptions } from "./raft-options.ts";
 import { ApiRelayHandler } from "./rpc/api-relay.ts";
-import { channelOptions } from "./rpc/calls.ts";
+import { callOnce, channelOptions } from "./rpc/calls.ts";
 import { serveChannelConnection } from "./rpc/channel-connection.ts";
 import { type CallerKind, ManagerListener, serverOptions } from "./rpc/listener.ts";
 import { addServices } from "./rpc/services.ts";
@@ -41,6 +45,8 @@ export interface ManagerOptions {
   readonly address: string;
   /** The directory of the Raft log. */
   readonly directory: string;
+  /** The file that records a loss of quorum alert until it is resolved. */
+  readonly quorumAlertPath: string;
   readonly raftKey: Uint8Array;
   /** Previous keys that files in the Raft directory may still be encrypted with. */
   readonly olderRaftKeys?: readonly Uint8Array[];
@@ -68,6 +74,7 @@ export interface ManagerOptions {
  */
 const minLeaderTimeoutMs = 5_000;
 const transferTimeoutMs = 2_000;
+const pingTimeoutMs = 3_000;
 
 /**
  * A manager, whether leader or follower: a Raft member with the committed state, and the gRPC services for other nodes.
@@ -75,6 +82,7 @@ const transferTimeoutMs = 2_000;
 export class Manager {
   readonly store: Store;
   readonly raft: RaftNode;
+  readonly quorumAlerts: QuorumAlerts;
   readonly #options: ManagerOptions;
   readonly #listener: ManagerListener;
   #leader: Leader | undefined;
@@ -164,6 +172,21 @@ export class Manager {
       view: () => this.store.state,
       requestReadIndex: () => this.#forwarder.requestReadIndex(),
       stopped: this.#stopped.signal,
+    });
+    this.quorumAlerts = new QuorumAlerts({
+      view: () => this.store.state,
+      status: () => this.raft.status(),
+      leaderlessSince: () => this.#leaderlessSince,
+      ping: (address, signal) =>
+        callOnce(
+          managers.ping,
+          {},
+          { address, credentials: options.trust.channel(), signal, timeoutMs: pingTimeoutMs },
+        ),
+      post,
+      file: new QuorumAlertFile(options.quorumAlertPath, options.clusterId),
+      clock: options.clock,
+      log: options.log,
     });
   }
 
@@ -324,6 +347,7 @@ export class Manager {
     this.raft.on("status", (status) => this.#onRaftStatus(status));
     this.raft.on("removed", () => this.#options.onRemoved());
     this.#onRaftStatus(this.raft.status());
+    this.quorumAlerts.run(this.#stopped.signal).catch(this.#options.onFatal);
   }
 
   /** Starts or stops the leader's components to match the Raft status. */

@@ -177,6 +177,7 @@ export class Member {
       onListening: (server) => clampControlSegments(server, advertiseAddress),
       address: advertiseAddress,
       directory: statePaths(stateDir).raft,
+      quorumAlertPath: statePaths(stateDir).quorumAlert,
       bootstrap,
       trust: this.trust,
       clock,

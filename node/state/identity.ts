@@ -106,6 +106,7 @@ export function statePaths(stateDir: string): {
   readonly formerWorker: string;
   readonly network: string;
   readonly images: string;
+  readonly quorumAlert: string;
 } {
   const path = (name: string): string => join(stateDir, name);
   return {
@@ -115,6 +116,7 @@ export function statePaths(stateDir: string): {
     formerWorker: path("worker.former"),
     network: path("network"),
     images: path("images"),
+    quorumAlert: path("quorum-alert.json"),
   };
 }
 
@@ -166,7 +168,7 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
 
 /** Durably removes all membership state. The identity is removed last, so that an interrupted leave can be repeated. */
 export async function removeState(stateDir: string): Promise<void> {
-  const { identity, raft, worker, formerWorker, images } = statePaths(stateDir);
+  const { identity, raft, worker, formerWorker, images, quorumAlert } = statePaths(stateDir);
   const workerPaths = [
     join(images, "blobs"),
     join(images, "tmp"),
@@ -183,7 +185,7 @@ export async function removeState(stateDir: string): Promise<void> {
     .then(() => syncDirectory(stateDir))
     .catch(() => undefined); // The rename fails if there is no log or no disk space for the new name. The log is then deleted in place.
   // Also remove the temporary identity file that a crash may have left behind, because it contains a private key.
-  for (const path of [removedRaft, raft, ...workerPaths, getTemporaryPath(identity), identity])
+  for (const path of [removedRaft, raft, quorumAlert, ...workerPaths, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
   await rmdir(images).catch(() => undefined); // The directory may be missing, or may be the mount point of a separate disk.
   // Sync the directory, because otherwise a power loss could bring the identity file back.

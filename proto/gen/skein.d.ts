@@ -1148,6 +1148,9 @@ export namespace skein {
             /** PingResponse leaderAddress. */
             leaderAddress: string;
 
+            /** PingResponse quorumAlertIds. */
+            quorumAlertIds: string[];
+
             /**
              * Creates a new PingResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -1192,6 +1195,9 @@ export namespace skein {
 
                 /** PingResponse leaderAddress */
                 leaderAddress?: (string|null);
+
+                /** PingResponse quorumAlertIds */
+                quorumAlertIds?: (string[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

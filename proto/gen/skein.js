@@ -2711,6 +2711,7 @@ export const skein = $root.skein = (() => {
              * @typedef {Object} skein.v1.PingResponse.$Properties
              * @property {string|null} [nodeId] PingResponse nodeId
              * @property {string|null} [leaderAddress] PingResponse leaderAddress
+             * @property {Array.<string>|null} [quorumAlertIds] PingResponse quorumAlertIds
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -2736,6 +2737,7 @@ export const skein = $root.skein = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const PingResponse = function (properties) {
+                this.quorumAlertIds = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -2757,6 +2759,14 @@ export const skein = $root.skein = (() => {
              * @instance
              */
             PingResponse.prototype.leaderAddress = "";
+
+            /**
+             * PingResponse quorumAlertIds.
+             * @member {Array.<string>} quorumAlertIds
+             * @memberof skein.v1.PingResponse
+             * @instance
+             */
+            PingResponse.prototype.quorumAlertIds = $util.emptyArray;
 
             /**
              * Creates a new PingResponse instance using the specified properties.
@@ -2794,6 +2804,9 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 1, wireType 2 =*/10).string(message.nodeId);
                 if (message.leaderAddress != null && $Object.hasOwnProperty.call(message, "leaderAddress") && message.leaderAddress !== "")
                     writer.uint32(/* id 2, wireType 2 =*/18).string(message.leaderAddress);
+                if (message.quorumAlertIds != null && message.quorumAlertIds.length)
+                    for (let i = 0; i < message.quorumAlertIds.length; ++i)
+                        writer.uint32(/* id 3, wireType 2 =*/26).string(message.quorumAlertIds[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2854,6 +2867,14 @@ export const skein = $root.skein = (() => {
                                 message.leaderAddress = value;
                             else
                                 delete message.leaderAddress;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.quorumAlertIds && message.quorumAlertIds.length))
+                                message.quorumAlertIds = [];
+                            message.quorumAlertIds.push(reader.stringVerify());
                             continue;
                         }
                     }

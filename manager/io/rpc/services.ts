@@ -3,6 +3,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { parseAttachmentJson } from "../../../model/parse/node-message.ts";
+import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../../proto/rpc.ts";
 import { attach, detach } from "../../api/standalone/attachment.ts";
@@ -116,8 +117,9 @@ function startStream(call: SessionCall | TunnelCall, start: () => void): void {
   }
 }
 
-function buildPingResponse(manager: Manager): { nodeId: string; leaderAddress: string } {
-  return { nodeId: manager.self, leaderAddress: manager.raft.status().leaderAddress ?? "" };
+function buildPingResponse(manager: Manager): skein.v1.PingResponse.$Properties {
+  const { leaderAddress = "" } = manager.raft.status();
+  return { nodeId: manager.self, leaderAddress, quorumAlertIds: [...manager.quorumAlerts.notifiedIds] };
 }
 
 /**

@@ -87,6 +87,7 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
     listenAddress: address,
     address,
     directory,
+    quorumAlertPath: join(directory, "quorum-alert.json"),
     bootstrap: true,
     trust: new Trust(createCredentials("m1", "manager")),
     clock: realClock,

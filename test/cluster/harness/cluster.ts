@@ -2,6 +2,7 @@ import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { type OutgoingHttpHeaders, type RequestOptions, request } from "node:http";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import type { Clock } from "../../../base/clock.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { configureGarbageCollector } from "../../../daemon/garbage-collector.ts";
@@ -73,6 +74,9 @@ export class TestCluster {
   readonly #ports = new Map<string, number>();
   readonly #logs: string[] = [];
 
+  #skippedMs = 0;
+  readonly #clock: Clock = { ...realClock, monotonic: () => realClock.monotonic() + this.#skippedMs };
+
   readonly #customize: Customize;
   readonly #options: ClusterOptions;
   readonly #proxies = new Map<string, ProxyLoader>();
@@ -113,7 +117,7 @@ export class TestCluster {
       stateDir,
       engineSocket,
       log,
-      clock: realClock,
+      clock: this.#clock,
       random: realRandom,
       onFatal,
       describe: async () => this.#customize(name, await describe(engine)),
@@ -155,6 +159,11 @@ export class TestCluster {
     };
     this.#machines.set(name, testNode);
     return testNode;
+  }
+
+  /** Advances the monotonic clock of all nodes, so that a test need not wait for a long grace period. */
+  skipTime(ms: number): void {
+    this.#skippedMs += ms;
   }
 
   /** Adds a marker line to the cluster's log. */

@@ -1,0 +1,36 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { Problem } from "../../../model/api/live.ts";
+
+/** The managers that can vote, from the point of view of a manager that has no leader. */
+export interface QuorumLoss {
+  readonly since: Instant;
+  readonly self: string;
+  readonly voters: readonly { readonly name: string; readonly isReachable: boolean }[];
+  /** Describes the managers that have no disk space for the Raft log. */
+  readonly fullDisks: string | undefined;
+}
+
+export const quorumLoss = { id: "quorum-lost", title: "The cluster has lost quorum" } as const;
+
+export function describeQuorumLoss({ since, self, voters, fullDisks }: QuorumLoss): Problem {
+  const unreachable = voters.filter(({ isReachable }) => !isReachable).map(({ name }) => name);
+  const reachable = voters.length - unreachable.length;
+  const quorum = Math.floor(voters.length / 2) + 1;
+  const sentences = [
+    `Manager ${self} has no leader. It can reach ${reachable} of ${voters.length} managers, including itself, and quorum requires ${quorum}.`,
+    unreachable.length > 0 && `Unreachable: ${unreachable.sort().join(", ")}.`,
+    fullDisks !== undefined && `There is ${fullDisks}.`,
+    "Tasks keep running, but services cannot be updated or rescheduled.",
+    // An isolated manager cannot distinguish the failure of the other managers from its own.
+    unreachable.length >= quorum && `If the unreachable managers are running, only ${self} may be disconnected.`,
+    "On each manager, run:",
+  ];
+  return {
+    ...quorumLoss,
+    level: "error",
+    about: { kind: "swarm", id: "", name: "managers" },
+    cause: sentences.filter((sentence) => sentence !== false).join(" "),
+    since,
+    command: "systemctl status skeind",
+  };
+}
