@@ -111,6 +111,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Continue a canary or blue-green update",
         async () => (await import("./service/commands/promote.ts")).promote,
       ),
+      dismiss: entry(
+        "Dismiss the warning about an automatic rollback",
+        async () => (await import("./service/commands/dismiss.ts")).dismiss,
+      ),
       move: entry(
         "Move a service and its volumes to another node",
         async () => (await import("./service/commands/move.ts")).move,

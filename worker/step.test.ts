@@ -206,8 +206,23 @@ describe("termination", () => {
     [
       "out of memory",
       { state: "running", container: exited(137, { outOfMemory: true }) },
-      "failed: started (task: non-zero exit (137): out of memory)",
+      "failed: started (task: non-zero exit (137): out of memory (no memory limit is set))",
     ],
+    ...(
+      [
+        [2 ** 31, "2 GiB"],
+        [1.5 * 2 ** 30, "1536 MiB"],
+        [50_000_000, "47.7 MiB"],
+      ] as const
+    ).map(([MemoryBytes, limit]): [string, Case, string] => [
+      `names the memory limit of ${limit} after an OOM kill`,
+      {
+        state: "running",
+        item: sampleTask("t1", { spec: { ...sampleTask("t1").spec, Resources: { Limits: { MemoryBytes } } } }),
+        container: exited(137, { outOfMemory: true }),
+      },
+      `failed: started (task: non-zero exit (137): out of memory (memory limit: ${limit}))`,
+    ]),
     [
       "completes on exit code 0 even if a child process was OOM-killed",
       { state: "running", container: exited(0, { outOfMemory: true }) },

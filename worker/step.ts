@@ -3,6 +3,7 @@ import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { drainTimeoutMs, proxyDrainTimeoutMs } from "../model/task/drain.ts";
+import { describeOutOfMemory } from "../model/task/out-of-memory.ts";
 import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
@@ -278,7 +279,7 @@ function getExitCause(context: TaskContext, container: ContainerStatus): string 
   if (context.stop?.because === "unhealthy") return context.stop.cause ?? "dockerexec: unhealthy container";
   // The engine sets this flag if any process in the container was OOM-killed. Exit code 0 means that the container
   // recovered.
-  return container.outOfMemory && container.exitCode !== 0 ? "out of memory" : container.error;
+  return container.outOfMemory && container.exitCode !== 0 ? describeOutOfMemory(context.item?.spec) : container.error;
 }
 
 function reportMissingContainer(context: TaskContext): Step {

@@ -25,7 +25,7 @@ import { autoscaleService } from "./service/autoscale.ts";
 import { followTag } from "./service/follow.ts";
 import { failCanary, promoteService } from "./service/held-update.ts";
 import { rebalanceService } from "./service/rebalance.ts";
-import { rollBackTo } from "./service/revision.ts";
+import { dismissRollback, rollBackTo } from "./service/revision.ts";
 import { createService, removeService, updateService } from "./service/service.ts";
 import { restartService, stopService } from "./service/stop.ts";
 import { enforceSizeLimits } from "./size-limits.ts";
@@ -76,6 +76,8 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return followTag(draft, command, context);
     case "restartService":
       return restartService(draft, command, context);
+    case "dismissRollback":
+      return dismissRollback(draft, command);
     case "promoteService":
       return promoteService(draft, command);
     case "failCanary":

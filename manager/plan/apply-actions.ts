@@ -7,10 +7,10 @@ import { newMeta } from "../../model/cluster/meta.ts";
 import { keepCurrentReplicas } from "../../model/labels/autoscale.ts";
 import { getStartedAt } from "../../model/labels/stopped.ts";
 import type { Network } from "../../model/network/network.ts";
-import { isHeld, isReplica } from "../../model/release/hold.ts";
+import { isCanaryPhase, isHeld, isReplica } from "../../model/release/hold.ts";
 import { withUpdateStatus } from "../../model/release/transitions.ts";
 import { withRollbackAuth } from "../../model/service/registry-auth.ts";
-import { reviseForRollback } from "../../model/service/revision.ts";
+import { getCurrentRevision, reviseForRollback } from "../../model/service/revision.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
@@ -213,16 +213,28 @@ function rollBack(
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
   const target = keepCurrentReplicas(previousSpec, service);
+  const failed = { ...service, updateStatus: paused };
+  const { number: revision, failure = { cause: message } } = getCurrentRevision(failed);
   const obstacle = findRollbackObstacle(draft, target, service);
   if (obstacle !== undefined) {
-    const updateStatus = { ...paused, message: `${paused.message}; failed to roll back: ${obstacle}` };
+    const suffix = `; failed to roll back: ${obstacle}`;
+    const cause = failure.cause + suffix;
+    const updateStatus = { ...paused, message: paused.message + suffix, failure: { ...failure, cause } };
     draft.put("service", { ...service, updateStatus });
     return;
   }
   draft.put("service", {
     ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
-    ...reviseForRollback(service, { spec: target, specVersion: previousSpecVersion }, { now }),
+    ...reviseForRollback(failed, { spec: target, specVersion: previousSpecVersion }, { now }),
     ...getStartedAt(service.spec, target, now),
+    automaticRollback: {
+      ...failure,
+      at: now,
+      revision,
+      image: service.spec.TaskTemplate.ContainerSpec.Image,
+      ...(paused.hold && { stage: isCanaryPhase(paused.hold) ? "canary" : "release" }),
+      restoredSpecVersion: previousSpecVersion,
+    },
     updateStatus: {
       state: "rollback_started",
       startedAt: now,

@@ -115,7 +115,15 @@ export interface Problem {
   readonly cause: string;
   readonly since: Instant;
   readonly command: string;
+  /** The failed task whose log may explain the problem. Log lines are fetched separately, with the caller's permissions. */
+  readonly task?: string | undefined;
+  /** The most useful next step. Without it, the dashboard links to the affected object. */
+  readonly action?: ProblemAction | undefined;
 }
+
+export type ProblemAction =
+  | { readonly kind: "rollback" | "promote" | "dismiss" | "edit" | "logs" | "explain" }
+  | { readonly kind: "activate"; readonly node: string };
 
 export interface LiveManager {
   readonly NodeID: string;

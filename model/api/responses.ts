@@ -306,6 +306,8 @@ export interface Revision {
   readonly By?: string;
   readonly Running: boolean;
   readonly Changes: readonly string[];
+  /** Set if the last update to this revision failed. `TaskID` is set if the failed task had a container. */
+  readonly Failure?: { readonly Cause: string; readonly TaskID?: string };
   readonly Spec: ServiceSpec;
 }
 

@@ -76,6 +76,7 @@ type CommandKind =
   /** Sets or clears the label `skein.stopped`. */
   | { readonly kind: "stopService"; readonly id: ServiceId; readonly stopped: boolean }
   | { readonly kind: "rollBackService"; readonly id: ServiceId; readonly revision: number }
+  | { readonly kind: "dismissRollback"; readonly id: ServiceId }
   | { readonly kind: "rebalanceService"; readonly id: ServiceId }
   | {
       /** Sent by the autoscaler. Has no effect if the replica count is no longer `from`. */

@@ -1,4 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
+import type { TaskId } from "../../base/id.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { hasSameTasks } from "../service/canonical-spec.ts";
 import { getMode, type Service, type UpdateStatus } from "../service/service.ts";
@@ -53,10 +54,12 @@ export function withUpdateStatus(service: Service, updateStatus: UpdateStatus | 
 }
 
 /** Returns the status of a canary update that has failed. The planner then stops the canary tasks. */
-export function failCanaries({ spec, updateStatus }: HeldService, cause: string): HeldStatus {
+export function failCanaries({ spec, updateStatus }: HeldService, reason: string, taskId?: TaskId): HeldStatus {
+  const cause = `canary failed: ${reason}`;
   return {
     ...updateStatus,
-    message: `canary failed: ${cause}${formatRetryHint(spec)}`,
+    message: `${cause}${formatRetryHint(spec)}`,
+    failure: { cause, ...(taskId !== undefined && { taskId }) },
     hold: { phase: "canary_failed" },
   };
 }

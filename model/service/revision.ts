@@ -7,6 +7,7 @@ import { recordRollback } from "./follow.ts";
 import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 import { isSame } from "./spec-equality.ts";
+import { getUpdateFailure, type UpdateFailure } from "./update-failure.ts";
 
 /** A current or previous spec of a service. Revision numbers start at 1 and are never reused. */
 export interface Revision {
@@ -19,6 +20,8 @@ export interface Revision {
   readonly specVersion: number;
   /** Set if the revision was replaced while its update was held. No replica has run it, so it is no rollback target. */
   readonly wasHeld?: true;
+  /** Set if the last update to this revision failed. */
+  readonly failure?: UpdateFailure;
 }
 
 /** The time and author of a change. */
@@ -33,7 +36,8 @@ type RevisionFields = Pick<Service, "spec" | "specVersion" | "revision" | "revis
 /** Returns the service's current revision. */
 export function getCurrentRevision(service: Service): Revision {
   const { spec, specVersion, meta, revision = { number: 1, at: meta.createdAt } } = service;
-  return { ...revision, spec, specVersion };
+  const failure = getUpdateFailure(service);
+  return { ...revision, spec, specVersion, ...(failure && { failure }) };
 }
 
 /** Returns all stored revisions of a service, including the current revision, sorted by number. */
@@ -89,7 +93,7 @@ function restoreRevision(service: Service, to: Target, origin: Origin): Revision
   const history = revisions.filter((revision) => revision !== matchingRevision);
   return {
     ...to,
-    revision: omit(matchingRevision, ["spec", "specVersion"]),
+    revision: omit(matchingRevision, ["spec", "specVersion", "failure"]),
     revisions: archiveRevision(history, service),
   };
 }

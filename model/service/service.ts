@@ -11,6 +11,7 @@ import type { JobRuns } from "./job-run.ts";
 import type { RebalanceStatus } from "./rebalance.ts";
 import type { Revision } from "./revision.ts";
 import type { PortConfig, ServiceMode, ServiceSpec } from "./spec.ts";
+import type { AutomaticRollback, UpdateFailure } from "./update-failure.ts";
 
 export interface Service {
   readonly id: ServiceId;
@@ -30,6 +31,11 @@ export interface Service {
   readonly revisions?: readonly Revision[];
   readonly endpoint: ServiceEndpoint;
   readonly updateStatus?: UpdateStatus;
+  /**
+   * The last automatic rollback, until a user dismisses it or changes the service's tasks again. It is not part of
+   * `updateStatus`, which scaling resets. Read it with `getAutomaticRollback`.
+   */
+  readonly automaticRollback?: AutomaticRollback;
   /** Incremented for each job run. A run is started by a service update or by the job's schedule. */
   readonly jobIteration?: number;
   readonly jobLastExecution?: Instant;
@@ -87,6 +93,8 @@ export interface UpdateStatus {
   readonly startedAt: Instant;
   readonly completedAt?: Instant;
   readonly message: string;
+  /** The root cause of a paused update, because `message` is Docker's and names only a task. See `getUpdateFailure`. */
+  readonly failure?: UpdateFailure;
   /** Set while the update waits for its release command or for the promotion of its canary tasks. */
   readonly hold?: UpdateHold;
   /** Set in the status of an automatic rollback that a failed release command or canary has caused. */

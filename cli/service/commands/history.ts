@@ -10,7 +10,8 @@ export const history = command({
   summary: "List the revisions of a service",
   about:
     "List a service's revisions, newest first, with the time, author and changed fields. An asterisk marks the current " +
-    "revision. Up to ten other revisions are kept. Restarting, stopping or starting a service does not create a revision.",
+    "revision. If the update to a revision failed, the ERROR column shows the cause. " +
+    "Up to ten other revisions are kept. Restarting, stopping or starting a service does not create a revision.",
   examples: [
     ["skein service history web", "List all stored revisions"],
     ["skein service history --format '{{.Revision}} {{.Image}}' web", "Show the image of each revision"],
@@ -29,6 +30,7 @@ export const history = command({
 });
 
 function buildRevisionListing(revisions: readonly Revision[], now: number): Listing {
+  const errorColumn = revisions.some(({ Failure }) => Failure !== undefined) ? "\t{{.Error}}" : "";
   return {
     titles: {
       ID: "ID",
@@ -38,9 +40,10 @@ function buildRevisionListing(revisions: readonly Revision[], now: number): List
       By: "BY",
       Image: "IMAGE",
       Changes: "CHANGES",
+      Error: "ERROR",
     },
-    table: "{{.Revision}} {{if .Running}}*{{else}} {{end}}\t{{.Created}}\t{{.By}}\t{{.Image}}\t{{.Changes}}",
-    rows: revisions.map(({ Revision: number, CreatedAt, By = "", Running, Changes, Spec }) => ({
+    table: `{{.Revision}} {{if .Running}}*{{else}} {{end}}\t{{.Created}}\t{{.By}}\t{{.Image}}\t{{.Changes}}${errorColumn}`,
+    rows: revisions.map(({ Revision: number, CreatedAt, By = "", Running, Changes, Failure, Spec }) => ({
       ID: number,
       Revision: number,
       Running,
@@ -48,6 +51,7 @@ function buildRevisionListing(revisions: readonly Revision[], now: number): List
       By,
       Image: withoutDigest(Spec.TaskTemplate.ContainerSpec.Image),
       Changes: Changes.join(", "),
+      Error: Failure === undefined ? "" : `update failed: ${Failure.Cause.replaceAll(/\s+/g, " ")}`,
     })),
   };
 }

@@ -44,6 +44,7 @@ const changes: readonly (readonly [string, unknown?])[] = [
   ["POST /skein/v1/services/web/start"],
   ["POST /skein/v1/services/web/restart"],
   ["POST /skein/v1/services/web/promote"],
+  ["POST /skein/v1/services/web/dismiss"],
   ["POST /skein/v1/services/web/rebalance"],
   ["POST /skein/v1/services/web/move?node=one"],
   ["DELETE /skein/v1/services/web/move"],

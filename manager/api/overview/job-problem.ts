@@ -1,9 +1,15 @@
 import type { Problem } from "../../../model/api/live.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
 /** Reports a task of the job's current run that is unschedulable, or that failed without a successful retry. */
-export function findJobProblems({ id, spec, jobIteration, runs }: Service, tasks: readonly Task[]): readonly Problem[] {
+export function findJobProblems(
+  view: View,
+  { id, spec, jobIteration, runs }: Service,
+  tasks: readonly Task[],
+): readonly Problem[] {
   const current = tasks.filter((task) => task.jobIteration === jobIteration);
   const slots = Map.groupBy(current, ({ slot, nodeId }) => (spec.Mode.GlobalJob === undefined ? slot : nodeId));
   const unfinishedTasks = [...slots.values()]
@@ -21,6 +27,7 @@ export function findJobProblems({ id, spec, jobIteration, runs }: Service, tasks
   const problemTask = waitingTask ?? failedTask;
   if (problemTask === undefined) return [];
   const name = spec.Name;
+  const failed = findLastFailedTask([problemTask]);
   return [
     {
       id: `run/${id}`,
@@ -30,6 +37,8 @@ export function findJobProblems({ id, spec, jobIteration, runs }: Service, tasks
       cause: problemTask.status.error ?? "a task failed",
       since: problemTask.status.timestamp,
       command: `skein service ${problemTask === waitingTask ? "explain" : "logs"} ${name}`,
+      task: failed?.id,
+      action: suggestAction(view, problemTask, failed),
     },
   ];
 }

@@ -76,7 +76,9 @@ describe("service problems", () => {
     ["rollback_paused", "The rollback of web is paused", "skein service ps --no-trunc web"],
   ])("reflect the update state %s", (state, title, command) => {
     const updateStatus = { state, startedAt: sample.at, message: "task failed" };
-    const problems = found((manager) => manager.put("service", { ...web, updateStatus } as never));
+    const problems = found((manager) =>
+      manager.put("service", { ...web, previousSpec: web.spec, updateStatus } as never),
+    );
     expect(problems).toEqual([{ level: "error", title, cause: "task failed", command }]);
   });
 });

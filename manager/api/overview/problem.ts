@@ -17,7 +17,9 @@ import { findJobProblems } from "./job-problem.ts";
 import { findControllerProblems, findDiskProblems } from "./node-problem.ts";
 import { findPreviousEntryProblems } from "./previous-entry.ts";
 import { findProxyProblems, findSiteCertificateProblems } from "./route-problem.ts";
+import { findLastFailedTask } from "./task-action.ts";
 import { findTaskProblems } from "./task-problem.ts";
+import { findPausedUpdateProblem, findRollbackProblems } from "./update-problem.ts";
 
 /** Returns the problems in the given view, most severe first. */
 export function findProblems(view: View, now: Instant): readonly Problem[] {
@@ -131,6 +133,7 @@ export function findServiceProblems(view: View, service: Service, now: Instant):
   return [
     ...findHoldProblems(service, now),
     ...findWorkloadProblems(view, service, now),
+    ...findRollbackProblems(service),
     ...findFollowProblems(service),
     ...findSiteCertificateProblems(view, service, now),
     ...findServiceBackupProblems(view, service, now),
@@ -138,18 +141,12 @@ export function findServiceProblems(view: View, service: Service, now: Instant):
 }
 
 function findWorkloadProblems(view: View, service: Service, now: Instant): readonly Problem[] {
-  const { id, spec, updateStatus, runs } = service;
+  const { id, spec, runs } = service;
   const name = spec.Name;
   const about = { kind: "service", id, name } as const;
   if (isHeld(service)) return findTaskProblems(view, getServingService(service), now);
-  const update = updateStatus?.state;
-  if (update === "paused" || update === "rollback_paused") {
-    const title = update === "paused" ? `The update of ${name} is paused` : `The rollback of ${name} is paused`;
-    const { message: cause = "", startedAt: since = now } = updateStatus ?? {};
-    // Do not suggest a rollback if the rollback itself is paused, because that would restore the spec that failed.
-    const command = `skein service ${update === "paused" ? "rollback" : "ps --no-trunc"} ${name}`;
-    return [{ id: `update/${id}`, level: "error", about, title, cause, since, command }];
-  }
+  const pausedUpdate = findPausedUpdateProblem(service);
+  if (pausedUpdate !== undefined) return [pausedUpdate];
   const last = runs && findLastRun(runs);
   if (last?.outcome === "failed") {
     const since = last.endedAt ?? last.due;
@@ -163,10 +160,12 @@ function findWorkloadProblems(view: View, service: Service, now: Instant): reado
         cause,
         since,
         command: `skein service logs ${name}`,
+        task: findLastFailedTask([...view.tasksOfService(id)])?.id,
+        action: { kind: "logs" },
       },
     ];
   }
-  if (getMode(spec.Mode).kind.endsWith("job")) return findJobProblems(service, [...view.tasksOfService(id)]);
+  if (getMode(spec.Mode).kind.endsWith("job")) return findJobProblems(view, service, [...view.tasksOfService(id)]);
   return findTaskProblems(view, service, now);
 }
 

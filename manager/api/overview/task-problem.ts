@@ -7,6 +7,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert/service.ts";
+import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
 /**
  * How long a task may take to start before it is reported as a problem. A task that has an error is reported
@@ -25,8 +26,8 @@ export function findTaskProblems(view: View, service: Service, now: Instant): re
   const tasks = [...view.tasksOfService(id)].filter(isReplica);
   const found =
     checkMissingTasks(view, service, tasks, now) ??
-    checkPendingSuccessors(spec.Name, tasks, now) ??
-    checkCrashLoop(spec.Name, tasks, now);
+    checkPendingSuccessors(view, spec.Name, tasks, now) ??
+    checkCrashLoop(view, spec.Name, tasks, now);
   return found === undefined ? [] : [{ id: `tasks/${id}`, about: { kind: "service", id, name: spec.Name }, ...found }];
 }
 
@@ -62,6 +63,7 @@ function checkMissingTasks(view: View, service: Service, tasks: readonly Task[],
     cause,
     since: task.away ?? (isDesiredAlive(task) ? getFailureStartTime(task, tasks) : task.status.timestamp),
     command: `skein service ${suggestCommand(task)} ${name}`,
+    ...getNextStep(view, task, tasks),
   };
 }
 
@@ -92,6 +94,13 @@ function findCause(
   const filledSlots = new Set(onLiveNodes.map(getSlotKey));
   const unreplacedTask = desiredTasks.find((task) => !filledSlots.has(getSlotKey(task)));
   return unreplacedTask && { task: unreplacedTask, cause: "the service is waiting for a node that is down" };
+}
+
+/** A task that waits for its restart has no log yet, so the cause is in the log of the slot's last failed task. */
+function getNextStep(view: View, task: Task, tasks: readonly Task[]): Pick<Problem, "task" | "action"> {
+  const hasFailure = task.status.state !== "pending" && getError(task) !== "";
+  const failed = hasFailure ? findLastFailedTask([task, ...getPreviousTasks(task, tasks)]) : undefined;
+  return { task: failed?.id, action: suggestAction(view, task, failed) };
 }
 
 function getError({ status, restart }: Task): string {
@@ -126,7 +135,7 @@ function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[
 }
 
 /** Reports an update or rebalance that is stuck: all current tasks are running, but the next task is unschedulable. */
-function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
+function checkPendingSuccessors(view: View, name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const stuckTask = tasks.find(
     (task) => task.status.state === "pending" && isDesiredAlive(task) && now - task.meta.createdAt > startTimeoutMs,
   );
@@ -137,6 +146,7 @@ function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Insta
     cause: stuckTask.status.error,
     since: stuckTask.meta.createdAt,
     command: `skein service explain ${name}`,
+    action: suggestAction(view, stuckTask, undefined),
   };
 }
 
@@ -144,7 +154,7 @@ function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Insta
  * Reports a crash loop. After two consecutive crashes, the current task is still considered unstable until it has run
  * one minute longer than the previous task did.
  */
-function checkCrashLoop(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
+function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const unstableTask = tasks.find((task) => {
     if (!isAvailable(task) || (task.restart?.attempt ?? 0) < 2) return false;
     const ranMs = now - (task.status.runningAt ?? task.status.timestamp);
@@ -158,6 +168,7 @@ function checkCrashLoop(name: string, tasks: readonly Task[], now: Instant): Fin
       cause: getError(unstableTask),
       since: getFailureStartTime(unstableTask, tasks),
       command: `skein service logs ${name}`,
+      ...getNextStep(view, unstableTask, tasks),
     }
   );
 }

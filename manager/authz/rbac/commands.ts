@@ -53,6 +53,7 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
     case "stopService":
     case "restartService":
     case "promoteService":
+    case "dismissRollback":
     case "rebalanceService":
       requireService(rows, command.id);
       break;

@@ -65,6 +65,7 @@ const routesByRole = {
     "POST /skein/v1/services/:id/start",
     "POST /skein/v1/services/:id/restart",
     "POST /skein/v1/services/:id/promote",
+    "POST /skein/v1/services/:id/dismiss",
     "POST /skein/v1/services/:id/port-forward",
     "POST /skein/v1/services/:id/rebalance",
     "POST /skein/v1/services/:id/move",

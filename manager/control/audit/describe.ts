@@ -24,6 +24,7 @@ const auditedCommands = {
   stopService: { table: "service", cliCommand: "service stop" },
   restartService: { table: "service", cliCommand: "service restart" },
   rollBackService: { table: "service", cliCommand: "service rollback" },
+  dismissRollback: { table: "service", cliCommand: "service dismiss" },
   rebalanceService: { table: "service", cliCommand: "service rebalance" },
   promoteService: { table: "service", cliCommand: "service promote" },
   failCanary: { table: "service", cliCommand: "canary abort" },

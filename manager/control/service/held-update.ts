@@ -135,12 +135,13 @@ function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
 }
 
 /**
- * Finishes the row of a rollback. The spec of an aborted held update is not kept as the previous spec, because a second
+ * Finishes the row of a manual rollback. The spec of an aborted held update is not kept as the previous spec, because a second
  * rollback would deploy it without its release command and its canary tasks.
  */
 export function afterRollback(before: Service, rolledBack: Service): Service {
-  if (!isHeld(before)) return rolledBack;
-  return omit(rolledBack, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
+  const next = rolledBack.specVersion === before.specVersion ? rolledBack : omit(rolledBack, ["automaticRollback"]);
+  if (!isHeld(before)) return next;
+  return omit(next, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
 }
 
 /** Call after a restore from a backup. A release command without a result may have run after the backup was taken. */

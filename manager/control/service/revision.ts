@@ -1,11 +1,13 @@
+import { omit } from "../../../base/collections.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
 import { isStopped, withStopped } from "../../../model/labels/stopped.ts";
 import { withRollbackAuth } from "../../../model/service/registry-auth.ts";
 import { getCurrentRevision, listRevisions, reviseForRollback } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 import type { Draft } from "../../store/draft.ts";
-import { precondition, requireRow } from "../check.ts";
+import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { afterRollback } from "./held-update.ts";
 import { getRolledBackJobFields } from "./job.ts";
@@ -45,6 +47,15 @@ export function rollBackTo(
   };
   draft.put("service", afterRollback(service, rolledBack));
   return { warnings };
+}
+
+/** Stops reporting an automatic rollback as a problem. The failed revision stays marked in the history. */
+export function dismissRollback(draft: Draft, { id }: Command & { kind: "dismissRollback" }): CommandResult {
+  const service = requireRow(draft, "service", id);
+  if (getAutomaticRollback(service) === undefined)
+    throw precondition(`service ${service.spec.Name} has no automatic rollback to dismiss`);
+  draft.put("service", omit(service, ["automaticRollback"]));
+  return done;
 }
 
 function formatAvailableRevisions(service: Service): string {

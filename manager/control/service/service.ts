@@ -148,7 +148,9 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   const spec = keepsTasks ? withTaskFieldsFrom(service.spec, requested) : requested;
   const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
   // A new update cancels any running update.
-  const rest = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
+  const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
+  // Scaling does not deploy the release that failed, so its rollback is still reported.
+  const rest = keepsTasks ? kept : omit(kept, ["automaticRollback"]);
   const updated: Service = {
     ...rest,
     ...reviseForUpdate(service, { spec, specVersion }, { now: context.now, by: command.by }),

@@ -104,7 +104,7 @@ test("rolls back before the period ends when many responses are errors", async (
   expect(fixture.audit).toEqual(["skein.canary: canary abort web: 10 of 100 responses had a 5xx status (limit: 5%)"]);
   const titles = (now: number) => findProblems(fixture.world.state, now).map(({ title }) => title);
   expect(titles(fixture.world.now)).toEqual(["The canary of web failed, and the update was rolled back"]);
-  expect(titles(fixture.world.now + 3_600_000)).toEqual([]);
+  expect(titles(fixture.world.now + 3_600_000)).toEqual(titles(fixture.world.now));
 });
 
 test("fails at the end of the period when the few responses were errors", async () => {

@@ -6,6 +6,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { Service, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
+import { describeTaskFailure } from "../../../model/service/update-failure.ts";
 import {
   compareStates,
   exitedOnItsOwn,
@@ -297,12 +298,13 @@ function failedEarly(task: Task, config: UpdateConfig): boolean {
   return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);
 }
 
-function handleFailure(service: Service, status: UpdateStatus, config: UpdateConfig, { id }: Task): Action {
-  const cause = `due to failure or early termination of task ${id}`;
+function handleFailure(service: Service, status: UpdateStatus, config: UpdateConfig, task: Task): Action {
+  const cause = `due to failure or early termination of task ${task.id}`;
   const wantsRollback = config.FailureAction === "rollback";
   const isRollingBack = status.state === "rollback_started";
   const message = `${wantsRollback && isRollingBack ? "rollback" : "update"} paused ${cause}`;
-  const paused: UpdateStatus = { ...status, state: isRollingBack ? "rollback_paused" : "paused", message };
+  const state = isRollingBack ? "rollback_paused" : "paused";
+  const paused: UpdateStatus = { ...status, state, message, failure: describeTaskFailure(task) };
   if (wantsRollback && !isRollingBack && service.previousSpec !== undefined) {
     return { kind: "rollBack", message: `${rolledBack} ${cause}`, paused };
   }

@@ -72,7 +72,7 @@ function handleExits(exited: readonly Task[], { maxRestarts }: Canary, service: 
     );
   const status =
     restarts > maxRestarts
-      ? failCanaries(service, last ?? "")
+      ? failCanaries(service, last ?? "", exited.findLast((task) => task.status.containerId !== undefined)?.id)
       : { ...updateStatus, hold: { ...updateStatus.hold, restarts } };
   return { actions: [{ kind: "updateStatus", status }, ...setDesiredStates(exited, "shutdown")], wakeAt: never };
 }

@@ -12,6 +12,7 @@ export function serviceActionRoutes(): readonly ClusterRoute[] {
     action("stop", (id) => ({ kind: "stopService", id, stopped: true })),
     action("start", (id) => ({ kind: "stopService", id, stopped: false })),
     action("restart", (id) => ({ kind: "restartService", id })),
+    action("dismiss", (id) => ({ kind: "dismissRollback", id })),
     action("promote", (id, { query }) => ({ kind: "promoteService", id, force: parseStrictBoolean(query, "force") })),
   ];
 }

@@ -35,7 +35,7 @@ async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiRespons
 function convertHistory(service: Service): readonly answer.Revision[] {
   const { number: running } = getCurrentRevision(service);
   const revisions = listRevisions(service);
-  const rows = revisions.map(({ number, at, by, spec }, index): answer.Revision => {
+  const rows = revisions.map(({ number, at, by, spec, failure }, index): answer.Revision => {
     const before = revisions[index - 1];
     const changes = before === undefined ? [] : describeChanges(before.spec, spec);
     return {
@@ -44,6 +44,7 @@ function convertHistory(service: Service): readonly answer.Revision[] {
       ...(by !== undefined && { By: by }),
       Running: number === running,
       Changes: number === 1 ? ["created"] : changes,
+      ...(failure && { Failure: { Cause: failure.cause, ...(failure.taskId && { TaskID: failure.taskId }) } }),
       Spec: spec,
     };
   });

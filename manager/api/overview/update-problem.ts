@@ -1,0 +1,52 @@
+import type { Problem } from "../../../model/api/live.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { getAutomaticRollback, getUpdateFailure } from "../../../model/service/update-failure.ts";
+
+/** Reports a rolling update or a rollback that a failed task has paused. The update must not be held. */
+export function findPausedUpdateProblem(service: Service): Problem | undefined {
+  const { id, spec, updateStatus, previousSpec } = service;
+  const failure = getUpdateFailure(service);
+  if (updateStatus === undefined || failure === undefined) return undefined;
+  const { Name: name } = spec;
+  const isRollback = updateStatus.state === "rollback_paused";
+  // Do not suggest a rollback if the rollback itself is paused, because that would restore the spec that failed.
+  const canRollBack = !isRollback && previousSpec !== undefined;
+  return {
+    id: `update/${id}`,
+    level: "error",
+    about: { kind: "service", id, name },
+    title: `The ${isRollback ? "rollback" : "update"} of ${name} is paused`,
+    cause: failure.cause,
+    since: updateStatus.startedAt,
+    command: `skein service ${canRollBack ? "rollback" : "ps --no-trunc"} ${name}`,
+    task: failure.taskId,
+    action: { kind: canRollBack ? "rollback" : "edit" },
+  };
+}
+
+const stageNames = { release: "release command", canary: "canary" } as const;
+
+/** Reports an automatic rollback. The service is healthy afterwards, so the failed release would otherwise look deployed. */
+export function findRollbackProblems(service: Service): readonly Problem[] {
+  const rollback = getAutomaticRollback(service);
+  if (rollback === undefined) return [];
+  const { at, revision, image, stage, cause, taskId } = rollback;
+  const { Name: name } = service.spec;
+  return [
+    {
+      // Each rollback has its own ID, so that webhooks get an alert if the next release fails too.
+      id: `rollback/${service.id}/${at}`,
+      level: "warning",
+      about: { kind: "service", id: service.id, name },
+      title:
+        stage === undefined
+          ? `The update of ${name} failed and was rolled back`
+          : `The ${stageNames[stage]} of ${name} failed, and the update was rolled back`,
+      cause: `${cause} (revision ${revision}, image ${image.replace(/(@sha256:\w{12})\w+$/, "$1")})`,
+      since: at,
+      command: taskId === undefined ? `skein service history ${name}` : `skein service logs ${taskId}`,
+      task: taskId,
+      action: { kind: "dismiss" },
+    },
+  ];
+}
