@@ -57,8 +57,8 @@ function findFillLevel(bins: readonly Bin[], total: number): number {
 }
 
 /**
- * Returns 1 if raising this bin's target by one task would let an existing task stay in the bin instead of moving.
- * Otherwise returns 0.
+ * Returns 1 if giving this bin one more task would let an existing task stay in the bin instead of moving, and 0
+ * otherwise.
  */
 function getGain(bin: Bin, level: number): number {
   return countKeptTasks(bin, level + 1) - countKeptTasks(bin, level);

@@ -56,8 +56,8 @@ export interface Filter {
 }
 
 /**
- * Creates a filter that depends only on the node row. The filter receives only the value of `cacheKey`, so nothing else
- * can affect its result.
+ * Creates a filter that depends only on the stored node, not on its load. The filter receives only the value of
+ * `cacheKey`, so no other requirement can affect its result.
  */
 function createNodeFilter<Key>(filter: {
   readonly name: FilterName;
@@ -217,14 +217,16 @@ const viewSocket = createNodeFilter({
 });
 
 /**
- * Uses support for CA rotation as a version check, because every version that supports it also has the read-only
- * socket.
+ * Whether the node supports the read-only Docker socket. Support for CA rotation serves as the version check, because
+ * every version with that feature also has the read-only socket.
  */
 function hasViewSocket({ description }: Node): boolean {
   return description?.followsRoot === true;
 }
 
-/** Older versions would reject such a task, so it is placed on an upgraded node instead. */
+/**
+ * Keeps tasks that use secrets as environment variables off nodes with older versions, which would reject such tasks.
+ */
 const secretEnv = createNodeFilter({
   name: "secretEnv",
   cacheKey: ({ spec }) => listSecretEnvNames(spec.ContainerSpec).length > 0,

@@ -13,7 +13,7 @@ export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();
   readonly #records = new Map<NodeId, NodeRecord>();
   readonly #ranking = new Ranking();
-  /** Caches the eligible hosts for each requirements key. Cleared whenever a node row is written. */
+  /** Caches the eligible hosts for each set of requirements. Cleared whenever a node changes. */
   readonly #eligibleCache = new Map<string, readonly Host[]>();
   #nextHostNumber = 0;
 
@@ -51,7 +51,7 @@ export class Fleet {
     return hosts;
   }
 
-  /** Updates a node's row, or removes the host if the row is undefined. Returns whether the set of hosts changed. */
+  /** Updates a host's node, or removes the host if `node` is undefined. Returns whether the set of hosts changed. */
   setNode(id: NodeId, node: Node | undefined): boolean {
     this.#eligibleCache.clear();
     const host = this.#hosts.get(id);
@@ -78,8 +78,8 @@ export class Fleet {
   }
 
   /**
-   * Counts a task and its successor as one task (see Load.pair). `colocated` is the successor if it is on the same
-   * node.
+   * Counts a task and its waiting replacement as one task (see Load.pair). `colocated` is the replacement if it is on
+   * the same node.
    */
   pair(id: NodeId, predecessor: Task, colocated: Task | undefined, by: 1 | -1): Host | undefined {
     const record = this.#getRecord(id);

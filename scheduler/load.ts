@@ -29,7 +29,7 @@ export class Load {
     this.#countTask(task, 1);
   }
 
-  /** Must be called with the same row that was added. */
+  /** Subtracts a task from the load. Must be called with the same version of the task that was added. */
   remove(task: Task): void {
     this.#countTask(task, -1);
   }

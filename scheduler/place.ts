@@ -38,7 +38,8 @@ export interface Group {
 }
 
 /**
- * Selects hosts for a group's tasks, one at a time. The caller writes the rows and updates the loads after each task.
+ * Selects hosts for a group's tasks, one at a time. After each selection, the caller stores the task and updates the
+ * loads.
  */
 export interface HostSelector {
   /** Returns the best host for the next task, or undefined if no host is eligible. */
@@ -64,7 +65,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
       ? own
       : { ...own, unmet: countUnmetPreferences(neighbours, id), byReserved: neighbours.byReserved };
   };
-  // Filters on the node row run first, because they are cheaper than filters on the load.
+  // Filters that depend only on the node run first, because they are cheaper than filters that depend on its load.
   const staticFilters = active.filter(({ dependsOnLoad }) => !dependsOnLoad);
   const loadFilters = active.filter(({ dependsOnLoad }) => dependsOnLoad);
   const isEligible = (host: Host): boolean => findRejectingFilter(staticFilters, requirements, host) === undefined;

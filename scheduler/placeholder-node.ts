@@ -2,7 +2,7 @@ import type { Node } from "../model/node/node.ts";
 
 /**
  * A placeholder that replaces a quarantined node during planning. It accepts no new tasks and keeps its current tasks.
- * It omits all other fields of the node's row, which may be corrupt. It is never stored.
+ * It omits all other fields of the stored node, which may be corrupt. The placeholder itself is never stored.
  */
 interface PlaceholderNode extends Node {
   readonly quarantineReason: string;
@@ -10,7 +10,7 @@ interface PlaceholderNode extends Node {
 
 export function createPlaceholderNode(node: Node, quarantineReason: string): Node {
   const { id, meta, slice, status, spec } = node;
-  const isDown = status?.state === "down"; // A corrupt row may lack any field.
+  const isDown = status?.state === "down"; // A corrupt node may lack any field.
   const placeholder: PlaceholderNode = {
     id,
     meta,

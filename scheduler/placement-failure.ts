@@ -29,7 +29,7 @@ export class PlacementFailure {
     return explain(counts);
   }
 
-  /** Whether the result depends on other services' tasks. */
+  /** Whether the result depends on other services' tasks because of affinity rules. */
   get hasNeighbours(): boolean {
     return this.#requirements.neighbours !== undefined;
   }

@@ -27,7 +27,7 @@ export function describeShortages(demand: Demand, left: FreeResources): readonly
   );
   const generic = [...demand.generic].map(([kind, requested]) => {
     const free = left.generic(kind);
-    // Naming the missing resource is more useful than giving a count.
+    // Report a missing named resource by its name, which is more useful than a count.
     const isReportedByName = missing.some((name) => name.startsWith(`${kind}=`));
     return requested <= free || isReportedByName ? "" : `needs ${requested} ${kind}, ${Math.max(0, free)} free`;
   });

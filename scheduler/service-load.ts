@@ -38,8 +38,8 @@ export class ServiceLoad {
   }
 
   /**
-   * Adjusts the counts for a successor that starts only after its predecessor stops. On the same node, the two count as
-   * one task.
+   * Adjusts the counts for a replacement task that starts only after its predecessor stops. If both tasks are on the
+   * same node, they are counted as one task.
    */
   pair({ predecessor, successor }: SuccessorPair, by: 1 | -1): void {
     const { nodeId } = predecessor;

@@ -5,7 +5,7 @@ import type { Ingress } from "../../model/http/ingress.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { type CertificateState, dayMs, getDirectory, hourMs, isFromFuture, minuteMs } from "./state.ts";
 
-/** Why an attempt ended without a certificate. */
+/** The reason why an attempt to obtain a certificate failed. */
 export type Setback = Diagnosis &
   (
     | /** The CA was not contacted, because the HTTP probe failed. */ { readonly kind: "probe" }
@@ -20,13 +20,19 @@ export type Setback = Diagnosis &
 
 type Settings = Pick<Ingress, "settings" | "settingsChangedAt">;
 
-/** The probe can fail although the CA reaches the cluster, for example behind NAT. It delays an order by this long. */
+/**
+ * The maximum time for which a failing HTTP probe delays an order. The delay is limited because the probe can fail even
+ * though the CA can reach the cluster, for example behind NAT.
+ */
 export const probeDelayMs = 10 * minuteMs;
 const errorBackoff = { first: 5_000, max: hourMs } as const;
 const proxyBackoff = { first: 5_000, max: 2 * minuteMs } as const;
 const rejectionBackoff = { first: 2 * minuteMs, max: dayMs } as const;
 
-/** Returns the row's backoff, unless it concerns another CA or the clock has been set back. */
+/**
+ * Returns the certificate's stored backoff. Returns undefined if the backoff was recorded for another CA, or if the
+ * clock has been set back since.
+ */
 function getBackoff({ backoff }: CertificateState, ingress: Settings, now: number): OrderBackoff | undefined {
   const isCurrent = backoff?.directory === getDirectory(ingress.settings) && !isFromFuture(backoff.failedAt, now);
   return isCurrent ? backoff : undefined;
@@ -75,7 +81,8 @@ function schedule(
 ): Partial<OrderBackoff> & Pick<OrderBackoff, "retryAt"> {
   const { errors = 0, rejections = 0, probe } = before ?? {};
   const failingSince = probe?.failingSince ?? now;
-  // The probe costs nothing at the CA, so it continues during the backoff. A fix then takes effect within minutes.
+  // Keep probing during the backoff, because probes do not count against the CA's rate limits. If the user fixes the
+  // problem, the fix then takes effect within minutes.
   const probeUntil = (orderAt: number): Pick<OrderBackoff, "retryAt" | "probe"> => {
     const intervalMs = Math.min(Math.max((now - failingSince) / 4, 5_000), 5 * minuteMs);
     return { retryAt: Math.min(now + Math.ceil(intervalMs), orderAt), probe: { failingSince, orderAt } };
@@ -91,7 +98,7 @@ function schedule(
     const delayMs = Math.min(Math.max(setback.retryAfterMs ?? hourMs, minuteMs), 7 * dayMs);
     return { retryAt: now + delayMs, isRateLimited: true, ...(probe && { probe }) };
   }
-  // A short-lived certificate needs several attempts before it expires.
+  // Cap the delay for a short-lived certificate, so that several attempts can be made before it expires.
   const maxMs = issued === undefined ? dayMs : Math.max((issued.notAfter - issued.notBefore) / 20, hourMs);
   const orderAt = now + Math.min(backoffDelay(rejectionBackoff, rejections), Math.ceil(maxMs));
   return {

@@ -9,7 +9,7 @@ interface Limit {
   readonly windowMs: number;
   /** Absent if the limit applies to every CA. */
   readonly directories?: readonly string[];
-  /** Attempts for hosts with the same scope share the limit. */
+  /** Returns the key under which attempts for this host are counted. Hosts with the same key share the limit. */
   readonly getScope: (host: string) => string;
   readonly describe: (scope: string) => string;
 }
@@ -17,14 +17,15 @@ interface Limit {
 export const historyMs = 7 * dayMs;
 
 /**
- * The limits of Let's Encrypt, as sliding windows. These are stricter than its token buckets. Other CAs have other
- * limits or none, and private CAs often issue certificates that must be renewed daily.
+ * The rate limits of Let's Encrypt. They are modeled as sliding windows, which are stricter than the token buckets that
+ * Let's Encrypt uses. Most of these limits are not applied to other CAs, which have different limits or none. Private
+ * CAs in particular often issue certificates that must be renewed daily.
  */
 const limits: readonly Limit[] = [
   {
     name: "validations",
     kinds: ["validation"],
-    max: 4, // One less than allowed, so that an administrator can still test with another client.
+    max: 4, // This is one less than the CA allows, so that an administrator can still test with another ACME client.
     windowMs: hourMs,
     getScope: getValidatedName,
     describe: (name) => `4 validations of ${name} failed within an hour; Skein retries automatically`,
@@ -65,7 +66,10 @@ export interface ExhaustedLimit {
   readonly until: number;
 }
 
-/** The remaining requests to one ACME directory, according to the attempts in all certificate rows. */
+/**
+ * Tracks how many more requests the rate limits of one ACME directory allow, based on the attempts stored with all
+ * certificates.
+ */
 export class Budget {
   readonly #directory: string;
   readonly #limits: readonly Limit[];
@@ -87,7 +91,7 @@ export class Budget {
     }
   }
 
-  /** Returns the limit that delays the row's remaining requests the longest. */
+  /** Returns the exhausted rate limit that delays this certificate's order the longest, if any. */
   findExhausted(row: CertificateState): ExhaustedLimit | undefined {
     const exhausted = this.#getLimits(row).flatMap((limit) => {
       const times = this.#used.get(getKey(limit, row.host)) ?? [];
@@ -98,7 +102,10 @@ export class Budget {
     return exhausted.toSorted((left, right) => right.until - left.until)[0];
   }
 
-  /** Whether the row's remaining requests fit, even if every running order uses its reservation. */
+  /**
+   * Whether the rate limits allow the rest of this certificate's order, even if every running order sends all the
+   * requests that it has reserved.
+   */
   canReserve(row: CertificateState): boolean {
     return this.#getLimits(row).every((limit) => {
       const key = getKey(limit, row.host);
@@ -125,7 +132,7 @@ export function getIssuanceKind({ issued }: CertificateState, directory: string)
 
 const attemptsMax = 200;
 
-/** Appends an attempt, and drops the attempts that no limit depends on any longer. */
+/** Appends an attempt, and drops old attempts that are outside the time window of every rate limit. */
 export function addAttempt({ attempts = [] }: CertificateState, attempt: Attempt): readonly Attempt[] {
   const isRelevant = ({ kind, at }: Attempt): boolean =>
     limits.some(({ kinds, windowMs }) => kinds.includes(kind) && at + windowMs > attempt.at);
@@ -133,8 +140,8 @@ export function addAttempt({ attempts = [] }: CertificateState, attempt: Attempt
 }
 
 /**
- * Approximates the Public Suffix List. An unknown suffix such as duckdns.org counts as one domain, which only makes the
- * budget stricter.
+ * Returns the host's registered domain, using an approximation of the Public Suffix List. All hosts under an unknown
+ * suffix, such as duckdns.org, are treated as one domain, which only makes the rate limits stricter.
  */
 export function getRegisteredDomain(host: string): string {
   const hasLongSuffix = /\.(ac|co|com|edu|go|gov|ne|net|or|org)\.[a-z]{2}$/.test(host);

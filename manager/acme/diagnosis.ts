@@ -13,7 +13,7 @@ export type Diagnosis = Pick<CertificateFailure, "code" | "message">;
 /** The result of fetching a probe token from one address of a host. */
 export type AddressProbe = { readonly address: string } & (
   | { readonly outcome: "ok" | "unreachable" | "unusable" }
-  /** The leader has no route to the address, which proves nothing about the CA's route. */
+  /** The leader has no route to the address. The CA may still be able to reach it. */
   | { readonly outcome: "unknown" }
   | { readonly outcome: "other-server"; readonly status: number }
 );
@@ -30,7 +30,7 @@ export interface Problem {
 const privateName =
   /^[^.]+$|(^|\.)example\.(com|net|org)$|\.(example|test|invalid|localhost|local|internal|lan|home|corp|arpa)$/;
 
-/** Returns the reason why ordering the certificate is pointless with these settings. */
+/** Returns the reason why the certificate cannot be obtained with these settings, if there is such a reason. */
 export function diagnoseSettings(host: string, settings: IngressSettings): Diagnosis | undefined {
   if (isWildcard(host) && settings.dnsProvider === undefined) {
     const fix = 'ask an admin to run "skein ingress update --dns-provider", or set tls to internal or secret:NAME';
@@ -76,7 +76,10 @@ export function diagnoseProbes(
       };
 }
 
-/** A public IPv4 address may be the NAT gateway of nodes that have only private addresses. */
+/**
+ * Whether the address could lead to a node. If the nodes have only private addresses, any public IPv4 address may be
+ * their NAT gateway.
+ */
 function mayBeNode(address: string, nodeAddresses: readonly string[]): boolean {
   if (nodeAddresses.includes(address)) return true;
   const isPublic = (candidate: string): boolean => getFamily(candidate) === 4 && !privateIpv4.test(candidate);
@@ -92,7 +95,10 @@ export function isValidationProblem({ type }: Problem): boolean {
   return validationTypes.includes(type);
 }
 
-/** Explains a failed validation. `check` is the result of Skein's own check, which is more precise if it failed too. */
+/**
+ * Explains why the CA's validation failed. `check` is the result of Skein's own check of the challenge. If that check
+ * also failed, its diagnosis is more precise than the CA's error.
+ */
 export function diagnoseValidation(
   host: string,
   challenge: ChallengeType,

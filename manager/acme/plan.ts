@@ -13,9 +13,12 @@ export interface PlanInput {
   readonly ingress: Pick<Ingress, "settings" | "settingsChangedAt">;
   readonly required: readonly RequiredCertificate[];
   readonly rows: readonly CertificateState[];
-  /** True after a restore, until `skein swarm resume`. The original cluster may still be running. */
+  /**
+   * True from the restore of a cluster backup until `skein swarm resume`, because the original cluster may still be
+   * running.
+   */
   readonly isSuspended: boolean;
-  /** The running jobs by certificate ID. A job is the only writer of its row. */
+  /** The running jobs, keyed by certificate ID. While a job runs, nothing else may modify its certificate. */
   readonly running: ReadonlyMap<string, Job>;
 }
 
@@ -31,12 +34,15 @@ export interface CertificatePlan {
   readonly internal: readonly RequiredCertificate[];
   readonly saved: readonly CertificateState[];
   readonly removed: readonly string[];
-  /** When the plan changes, if no row changes and no job finishes before then. */
+  /** The time at which the plan must be recomputed, unless a state change or a finished job triggers that earlier. */
   readonly wakeAt: number;
 }
 
 export const jobsMax = 16;
-/** Retries and maintenance leave the other slots free, so that failing hosts cannot delay new hosts. */
+/**
+ * The maximum number of concurrent retry and maintenance jobs. It is lower than `jobsMax`, so that failing hosts cannot
+ * delay certificates for new hosts.
+ */
 export const backgroundJobsMax = 8;
 
 /** Decides which certificates to order, renew, retry and remove. */
@@ -96,7 +102,8 @@ class Planner {
       else if (this.#isDue(getRetryTime(row, ingress, now))) this.#planOrder(row);
       else if (!isValidating(row)) this.#planRecordRemoval(row);
     } else if (row.failure !== undefined || row.order !== undefined) {
-      // The order is obsolete, for example because the directory was changed back.
+      // Discard the order and its failure, which are no longer needed. This happens, for example, if the user switched
+      // back to the previous ACME directory.
       const { failure: _failure, backoff: _backoff, order: _order, ...rest } = row;
       this.#saved.push(rest);
     } else if (!isSuspended && !this.#planRecordRemoval(row)) {
@@ -112,13 +119,17 @@ class Planner {
       return;
     }
     this.#isDue(limit.until);
-    // The cause of the failed validations is more useful than the limit.
+    // If the limit on failed validations was reached, keep showing why they failed. That is more useful than a rate
+    // limit message.
     const cause = limit.name === "validations" ? row.failure : undefined;
     const failure = cause ?? { code: "rate-limited", message: limit.message, at: this.#input.now };
     this.#saveFailure(row, { ...failure, retryAt: limit.until });
   }
 
-  /** Keeps a row as long as its certificate, its attempts or its backoff matter if the route returns. */
+  /**
+   * Handles a certificate that no route uses. Its record is kept for as long as the certificate, the recorded attempts
+   * or the backoff would still apply if the route were added again.
+   */
   #planUnused(row: CertificateState): void {
     const { issuer, issued, attempts = [], backoff, challengeRecord } = row;
     if (challengeRecord !== undefined) {
@@ -144,7 +155,7 @@ class Planner {
     if (!isStored) this.#saved.push({ ...row, failure });
   }
 
-  /** Jobs that do not fit are planned again when a running job finishes. */
+  /** Selects the jobs to start now. Jobs beyond the concurrency limits are reconsidered when a running job finishes. */
   #selectJobs(): readonly Job[] {
     const running = [...this.#input.running.values()];
     let free = jobsMax - running.length;
@@ -164,7 +175,7 @@ class Planner {
     return jobs;
   }
 
-  /** Schedules a wake-up if the time has not come yet. */
+  /** Whether the time has been reached. If not, schedules a wake-up for that time. */
   #isDue(time: number): boolean {
     if (time > this.#input.now) this.#wakeAt = Math.min(this.#wakeAt, time);
     return time <= this.#input.now;

@@ -9,12 +9,16 @@ export interface RenewalInfo {
 
 const defaultCheckMs = 6 * hourMs;
 
-/** Returns the time that was chosen in the CA's suggested window, or else two thirds of the lifetime. */
+/**
+ * Returns the renewal time: the time chosen within the CA's suggested window if there is one, and otherwise two thirds
+ * into the certificate's lifetime.
+ */
 export function getRenewalTime(issued: IssuedCertificate, schedule: RenewalSchedule | undefined, now: number): number {
   const { notBefore, notAfter, obtainedAt = notBefore } = issued;
   const lifetimeMs = notAfter - notBefore;
   const preferred = Math.min(schedule?.window?.renewAt ?? notBefore + (lifetimeMs * 2) / 3, notAfter - lifetimeMs / 10);
-  // A certificate that is due on arrival, because of a wrong clock or window, must not be ordered in a tight loop.
+  // Enforce a minimum delay before renewal. With a wrong clock or renewal window, a new certificate could be due
+  // immediately and would be reordered in a tight loop.
   const earliest = isFromFuture(obtainedAt, now) ? 0 : obtainedAt + Math.min(lifetimeMs / 10, hourMs);
   return Math.max(preferred, earliest);
 }

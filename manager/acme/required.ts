@@ -10,7 +10,10 @@ export function listClusterCertificates(view: View): readonly RequiredCertificat
   return [...new Map(all.map((required) => [required.id, required])).values()];
 }
 
-/** Whether a committed change can affect the certificate plan. The loop itself is the only writer of certificates. */
+/**
+ * Whether a committed change can affect the certificate plan. Changes to certificates are ignored, because only the
+ * certificate loop itself makes them.
+ */
 export function affectsCertificates(change: Change, before: unknown): boolean {
   if (change.table !== "service") return change.table === "ingress" || change.table === "cluster";
   // The cast is safe because both rows are from the service table.

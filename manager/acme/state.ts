@@ -1,7 +1,7 @@
 import type { SiteCertificate } from "../../model/http/certificate.ts";
 import { type ChallengeType, defaultAcmeDirectory, type IngressSettings } from "../../model/http/ingress.ts";
 
-/** A certificate row without the metadata that the store maintains. */
+/** A stored certificate without the metadata that the store maintains. */
 export type CertificateState = Omit<SiteCertificate, "meta">;
 
 export const minuteMs = 60_000;
@@ -25,7 +25,10 @@ export function getChallengeType(host: string, { acmeChallenge = "http-01" }: In
   return isWildcard(host) ? "dns-01" : acmeChallenge;
 }
 
-/** Whether a stored time is so far ahead that the clock has been set back since. Delays based on that time are void. */
+/**
+ * Whether a stored time is so far in the future that the clock must have been set back. Delays based on such a time are
+ * ignored.
+ */
 export function isFromFuture(time: number, now: number): boolean {
   return time > now + hourMs;
 }
@@ -36,7 +39,7 @@ export function listZoneCandidates(name: string): readonly string[] {
   return labels.slice(0, -1).map((_, index) => labels.slice(index).join("."));
 }
 
-/** Whether the CA may still be validating the row's order, so that its TXT record must stay. */
+/** Whether the CA may still be validating the certificate's order. If so, the TXT record must not be removed yet. */
 export function isValidating({ order }: CertificateState): boolean {
   return order?.recorded.includes("validation") === true;
 }

@@ -83,9 +83,9 @@ export interface Api {
    */
   listen(socket: ApiSocket, authenticate?: Authenticator): Promise<Server>;
   /**
-   * Serves a request that a follower forwarded, and never forwards it again. Throws NO_LEADER if this manager is not
-   * the leader and did nothing, or OUTCOME_UNKNOWN. The call is canceled when `signal` aborts or the caller stops
-   * reading the response body.
+   * Serves a request that a follower forwarded. The request is never forwarded again. Throws NO_LEADER if this manager
+   * is not the leader and the request had no effect, and OUTCOME_UNKNOWN if it may have had an effect. The call is
+   * canceled when `signal` aborts or the caller stops reading the response body.
    */
   handle(request: ForwardedRequest, signal?: AbortSignal): Promise<ForwardedResponse>;
   /** Cancels all calls and closes all connections. */
@@ -114,8 +114,8 @@ export function createApi(options: ApiOptions): Api {
     const local = matchLocalRoute(call.method, call.path);
     requireRole(call.caller, (local ?? matchClusterRoute(call.method, call.path))?.route, call);
     if (local === undefined) return context.cluster(call);
-    // If a retried request with an idempotency key gets NOT_FOUND locally, its first attempt may have removed the
-    // object. Ask the managers then, because they store the result of that attempt.
+    // A retried request with an idempotency key may get NOT_FOUND locally because its first attempt removed the object.
+    // In that case, forward the request to the managers, which store the result of the first attempt.
     const isShared = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
     const missing: readonly ErrorCode[] = isShared ? ["NOT_FOUND"] : [];
     const limited = { ...context, engine: context.engines.getLocalEngine(call.caller) };
@@ -304,7 +304,8 @@ async function serveForwardedRequest({
     return route.handle(access.manager, matched);
   };
   const response = await serveAsLeader().catch((error: unknown) => {
-    // These errors do not go to the client. The follower that forwarded the call retries with the next leader.
+    // Do not turn leadership errors into a response for the client. The follower that forwarded the call needs them in
+    // order to retry with the next leader.
     if (error instanceof SkeinError && leaderLostCodes.includes(error.code)) throw error;
     return toErrorResponse(error, log);
   });

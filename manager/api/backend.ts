@@ -49,9 +49,9 @@ export interface NodeBackend {
    */
   waitUntilSettled(): Promise<void>;
   /**
-   * Returns where to serve cluster API calls: locally if this manager is the leader, and otherwise through the leader.
-   * Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY or MANAGER_STARTING. Throws NO_LEADER if the wait for a leader
-   * times out.
+   * Returns the backend that serves cluster API calls: the local manager if it is the leader, and otherwise a way to
+   * forward calls to the leader. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY or MANAGER_STARTING. Throws
+   * NO_LEADER if the wait for a leader times out.
    */
   access(signal: AbortSignal): Promise<ClusterAccess>;
   /**
@@ -83,11 +83,17 @@ export interface NodeBackend {
   connectToEngine(node: NodeId): Duplex;
   /** Like `ManagerBackend.openChannel`, but also works on a follower. Also throws NO_LEADER or NOT_MANAGER. */
   openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
-  /** Passes a blob through, and keeps it in this node's image store for a few minutes if there is space. */
+  /**
+   * Returns the blob stream unchanged, and also caches the blob in this node's image store for a few minutes if there
+   * is space.
+   */
   keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   /** Returns the local manager if it considers itself the leader, without confirming that with a quorum. */
   presumedLeader(): PresumedLeader | undefined;
-  /** The rows that this node's manager has applied so far. Undefined on workers, and outside of a swarm. */
+  /**
+   * Returns the cluster state that this node's manager has applied so far. Returns undefined on workers and outside a
+   * swarm.
+   */
   appliedRows(): View | undefined;
   /** Calls `listener` after each Raft entry that the local manager applies. Returns an unsubscribe function. */
   onCommit(listener: CommitListener): () => void;
@@ -225,8 +231,8 @@ export interface RestoreRequest extends Omit<JoinRequest, "remoteAddresses" | "t
 /** Read-only access to the cluster state. Both the leader and followers provide it. */
 export interface ReadBackend {
   /**
-   * Returns the committed rows. Reads are linearizable, because a quorum confirms the leader before any response is
-   * sent.
+   * Returns the committed cluster state. Reads are linearizable, because leadership is confirmed with a quorum before
+   * any response is sent.
    */
   view(): View;
   /** Returns the leader's time, so that all managers give the same response. */
@@ -250,13 +256,13 @@ export interface ManagerBackend extends ReadBackend {
    * record only immediately after their update.
    */
   recordNoOpUpdate(service: Service): void;
-  /** The moves that would spread a service's tasks evenly. */
+  /** Returns the task moves that would spread the service evenly across the nodes. */
   moves(id: ServiceId): readonly Move[];
   /** Reports for each node whether it could run the service's next task, and if not, why. */
   explain(service: Service, options?: ExplainOptions): readonly NodeFit[];
   /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
-  /** Lists a backup repository through a node. Throws UNAVAILABLE. */
+  /** Lists the snapshots in a backup repository by running restic on a node. Throws UNAVAILABLE. */
   listSnapshots(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]>;
   /** Returns a client for sending queries to the node, or undefined while the node has no session. */
   queryClientOf(node: NodeId): NodeClient | undefined;
@@ -276,7 +282,10 @@ export interface ManagerBackend extends ReadBackend {
    * records otherwise.
    */
   logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord>;
-  /** Streams future committed changes, each with the previous row. Fails if the reader is too slow. */
+  /**
+   * Streams all changes committed from now on, each with the previous version of the object. Fails if the reader is too
+   * slow.
+   */
   watch(signal: AbortSignal): AsyncIterable<CommittedChange>;
   /** Returns recent past events in Docker's format, oldest first. */
   latestEvents(): readonly SwarmEvent[];
@@ -334,7 +343,10 @@ export type LogRecord =
       /** Set if this record resolves the previous warning for the same node. */
       readonly isResumed?: boolean;
     })
-  /** Notifies the manager that serves the client that the task's log is complete, or that the task no longer exists. */
+  /**
+   * Signals that the task's log is complete, or that the task no longer exists. It is sent to the manager that the
+   * client is connected to.
+   */
   | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
   | { readonly kind: "heartbeat" };
 
@@ -382,12 +394,15 @@ export interface UsageBackend {
 }
 
 export interface ExplainOptions {
-  /** Evaluates the nodes as if the service's volume data were on each of them. */
+  /** If true, nodes are evaluated as if each of them had the service's volume data. */
   readonly ignoresVolumes?: boolean;
 }
 
 export interface SnapshotRequest {
-  /** The name of a stored target, whose credentials a non-admin route cannot read, or the settings of a new target. */
+  /**
+   * Either the name of a stored target or the settings of a new target. Stored targets are passed by name, because
+   * non-admin routes cannot read their credentials.
+   */
   readonly target: string | TargetSettings;
   readonly path: string;
   readonly tags: readonly string[];

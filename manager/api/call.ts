@@ -46,7 +46,7 @@ export interface ClusterRoute {
   /** Set if repeating the request is harmless. Such a route ignores idempotency keys, and may submit several commands. */
   readonly isRepeatable?: boolean;
   handle(manager: ManagerBackend, call: Call): Promise<ApiResponse>;
-  /** The handler for a read-only route, which a follower can serve without the leader. */
+  /** Set for read-only routes. A follower can run this handler without forwarding the request to the leader. */
   readonly read?: ReadHandler;
 }
 

@@ -27,7 +27,7 @@ test("releases the cached items of a network when the network is removed", async
   const useNetwork = (name: string): readonly WeakRef<object>[] => {
     run(`network ${name}`, `create ${name} network=${name}`, "work");
     const [, , ...networks] = assigner.getAssignments(asId("m1"))?.shared ?? [];
-    // The network's row remains until its last container has stopped. The row is then deleted, before any node has
+    // The network stays in the store until its last container has stopped. It is then deleted, before any node has
     // received the update.
     run(`rm ${name}`, `netrm ${name}`, "work");
     return networks.map((part) => new WeakRef(part));

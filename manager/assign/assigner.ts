@@ -27,15 +27,15 @@ export interface AffectedNodes {
   /** Nodes affected by a change that does not apply to all nodes. */
   readonly nodes: ReadonlySet<NodeId>;
   /**
-   * The subset of `nodes` whose update can be delayed. This applies when a service that already has backends gains
-   * more, or when a task that no longer received traffic is removed.
+   * The subset of `nodes` whose update can be delayed. An update can be delayed if it only adds backends to a service
+   * that already has some, or removes a task that was no longer receiving traffic.
    */
   readonly deferrable: ReadonlySet<NodeId>;
   /** True if an item that is assigned to all nodes has changed. */
   readonly affectsAll: boolean;
   /**
-   * True if the change for all nodes only updates node addresses, so it can be delayed. That is safe because traffic to
-   * a new node starts only after a later change, which is sent immediately.
+   * True if only node addresses have changed in the items sent to all nodes. Such an update can safely be delayed,
+   * because traffic to a new node starts only after a later change, and that change is sent immediately.
    */
   readonly canWait: boolean;
 }
@@ -46,7 +46,7 @@ export interface DesiredAssignments {
   readonly own: Assignments;
   /** Items shared by several nodes. An item in `own` overrides a shared item with the same key. */
   readonly shared: readonly SharedPart[];
-  /** The part in `shared` that holds the proxy's items, if the node is an ingress node. */
+  /** Set for ingress nodes. It is the element of `shared` that contains the proxy's assignments. */
   readonly proxy?: SharedPart;
 }
 
@@ -62,9 +62,9 @@ interface NetworkPart {
 }
 
 /**
- * Computes each node's assignments from the committed state. Items are cached and shared between nodes, and each
- * applied entry rebuilds only the items that it affects. This is only a cache: a new assigner returns the same
- * assignments, except for the `isDraining` flag.
+ * Computes each node's assignments (its tasks, networks, secrets and so on) from the committed state. Assignments are
+ * cached and shared between nodes, and each applied Raft entry rebuilds only the assignments that it affects. The cache
+ * can be discarded: a new assigner returns the same assignments, except for the `isDraining` flag.
  */
 export class Assigner {
   readonly #view: () => IndexedView;
@@ -97,7 +97,8 @@ export class Assigner {
     if (own === undefined) return undefined;
     const networks = own.networks.flatMap((id) => this.#networks.get(id)?.part ?? []);
     const view = this.#view();
-    // A node that was downgraded to a version without encryption would send routing mesh traffic in plaintext.
+    // Exclude a node that was downgraded to a version without encryption, because it would send routing mesh traffic in
+    // plaintext.
     const isExcludedFromMesh =
       isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
     const shared = [this.#peers, ...(isExcludedFromMesh ? [] : [this.#ingress]), ...networks];
@@ -135,8 +136,8 @@ export class Assigner {
   }
 
   /**
-   * Sets `isDraining` on the tasks that these changes start to stop, or on all stopping tasks if `changes` is omitted.
-   * The caller must end each returned drain.
+   * Starts connection draining by setting `isDraining` on the tasks that `changes` tells to stop. If `changes` is
+   * omitted, it is set on all stopping tasks. The caller must call `endDrain` for each returned drain.
    */
   beginDrains(changes?: readonly AppliedChange[]): readonly Drain[] {
     const view = this.#view();
@@ -170,7 +171,7 @@ export class Assigner {
     return this.#draining.has(item.id) ? { ...item, isDraining: true } : item;
   }
 
-  /** Returns true if the assignments of the ingress nodes have changed, or the set of those nodes. */
+  /** Rebuilds the proxy assignments. Returns true if they have changed, or if the set of ingress nodes has changed. */
   #refreshProxy(view: IndexedView, affected: AssignmentChanges): boolean {
     const { version } = this.#proxy.part;
     const routed = [...affected.services.keys()].filter((id) => this.#proxy.hasRoutes(id));
@@ -273,7 +274,7 @@ export class Assigner {
     // Each service is checked once, because a service can have thousands of ports.
     const holders = new Set(dropped.flatMap((key) => view.find("service", "port", key.slice("port/".length))));
     for (const service of holders) {
-      // If the items cannot be built, the nodes keep all of the service's ports.
+      // If building the port assignments fails, keep all of the service's ports on the nodes.
       const portKeys =
         this.#buildPortItems(view, service)?.map(getItemKey) ??
         indexes.service.port(service)?.map((key) => `port/${key}`);
@@ -354,7 +355,9 @@ function put(part: SharedPart, key: string, item: AssignmentItem | undefined): v
   else part.put(item);
 }
 
-/** Whether nodes can keep using the previous version of the item for a while. */
+/**
+ * Whether the update can be delayed, because nodes can safely use the previous version of the assignment for a while.
+ */
 function canWait(before: AssignmentItem | undefined, after: AssignmentItem | undefined): boolean {
   if (after === undefined) return before?.kind === "endpoint";
   if (before?.kind !== "service" || after.kind !== "service" || before.backends.length === 0) return false;

@@ -36,15 +36,18 @@ export class AssignmentChanges {
   readonly networks = new Set<NetworkId>();
   /** For each network, the tasks that joined it, left it or changed their address. */
   readonly endpoints = new Map<NetworkId, Set<TaskId>>();
-  /** Services whose names, addresses, ports or backends have changed, each with the affected networks. */
+  /** Maps each service whose names, addresses, ports or backends have changed to the affected networks. */
   readonly services = new Map<ServiceId, Set<NetworkId>>();
   /** Keys of the ingress ports that changed services no longer publish. */
   readonly removedPorts = new Set<string>();
-  /** Services whose routes or certificates may have changed. A change of their backends is in `services`. */
+  /**
+   * Services whose HTTP routes or certificates may have changed. Changes to their backends are tracked in `services`
+   * instead.
+   */
   readonly routes = new Set<ServiceId>();
   /** True if a node has gained or lost the label that selects the ingress nodes. */
   hasNewIngressSelection = false;
-  /** The old and new rows of the changed images. */
+  /** The old and new versions of the changed images. */
   readonly #images: StoredImage[] = [];
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
@@ -111,13 +114,15 @@ export class AssignmentChanges {
         return isSameChain ? [] : this.#view.find("service", "host", (pair.row ?? pair.before)?.host ?? "");
       }
       case "ingress": {
-        // A DNS provider decides whether wildcard certificates replace the certificates of single hosts.
+        // Changing the DNS provider affects all routes, because the provider determines whether wildcard certificates
+        // are used instead of per-host certificates.
         const isSameProvider = pair.row?.settings.dnsProvider === pair.before?.settings.dnsProvider;
         return isSameProvider ? [] : this.#view.find("service", "trait", "routed");
       }
       case "secret":
       case "config":
-        // The content never changes while a task or route uses it, but a missing secret or config can be created again.
+        // The content cannot change while a task or route uses it. However, a missing secret or config can be
+        // recreated, which affects the routes that refer to it.
         return this.#view.find("service", "routeReference", referenceKey(pair.table, pair.row?.spec.Name ?? ""));
       default:
         return [];
@@ -127,7 +132,7 @@ export class AssignmentChanges {
   #collectRouteChange(id: ServiceId, row: Service | undefined, before: Service | undefined): void {
     if (getRoutes(row).length + getRoutes(before).length === 0) return;
     this.routes.add(id);
-    // Task items contain the routes' ports.
+    // Task assignments include the ports of the service's routes, so they must be rebuilt if those ports change.
     if (row?.specVersion === before?.specVersion && routePortsFingerprint(row) === routePortsFingerprint(before))
       return;
     for (const { nodeId } of this.#view.tasksOfService(id)) if (nodeId !== undefined) this.own.add(nodeId);
@@ -139,7 +144,9 @@ export class AssignmentChanges {
     if (now && previous && now.publicKey !== previous.publicKey) this.hasNewKey = true;
   }
 
-  /** A task's endpoint item includes its node's address, so it must be rebuilt too. */
+  /**
+   * Marks the endpoints of the node's tasks as changed, because each endpoint assignment includes the node's address.
+   */
   #markNodeMoved(id: NodeId): void {
     this.peers.add(id);
     for (const task of this.#view.tasksOfNode(id)) this.#markEndpoints(task);
@@ -233,7 +240,10 @@ function serviceFingerprint(service: Service | undefined): string {
   ]);
 }
 
-/** During a hold, the replicas may use the credentials of the previous spec. */
+/**
+ * Returns a fingerprint of the service's registry credentials. While an update waits for its release command or canary,
+ * the existing replicas still use the previous spec's credentials, so those are included too.
+ */
 function authFingerprint(service: Service | undefined): string | undefined {
   if (service === undefined || !isHeld(service)) return service?.registryAuth;
   return JSON.stringify([service.registryAuth, service.previousRegistryAuth, service.specVersion]);

@@ -4,7 +4,10 @@ import { getScratchTask } from "../../model/backup/scratch-task.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 
-/** Returns the jobs of the node's running backup runs. The leader's polls carry the credentials, so the items do not. */
+/**
+ * Returns the backup jobs that the node must run. They contain no credentials, because the leader sends those when it
+ * polls each job.
+ */
 export function listBackupJobs(
   view: IndexedView,
   nodeId: NodeId,

@@ -7,17 +7,23 @@ import { getRoutes } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { ingressPorts, isBackend } from "./shared-items.ts";
 
-/** A service's running tasks that must stop, and the nodes whose load balancers may still send connections to them. */
+/**
+ * A connection drain: a service's running tasks that must stop, and the nodes whose load balancers may still send
+ * connections to those tasks.
+ */
 export interface Drain {
   readonly tasks: readonly Task[];
   readonly callers: ReadonlySet<NodeId>;
-  /** The callers are ingress nodes, whose proxies must also finish the requests in progress. */
+  /** Set if the nodes in `callers` are ingress nodes, whose proxies must also finish their in-flight requests. */
   readonly isProxy?: true;
-  /** The service has no other backend, so the proxies hold new requests until the replacement task runs. */
+  /**
+   * True if the service has no other backend. The proxies then queue new requests until the replacement task is
+   * running.
+   */
   readonly holdsRequests?: boolean;
 }
 
-/** The tasks that these changes remove from the load balancers in order to stop them. */
+/** Returns the tasks that these changes remove from the load balancers because the tasks must stop. */
 export function findNewlyStopping(changes: readonly AppliedChange[]): readonly Task[] {
   return changes.flatMap(({ change, before }) => {
     if (change.table !== "task" || change.row === undefined || before === undefined) return [];

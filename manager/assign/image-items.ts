@@ -23,7 +23,7 @@ export function buildImageItems(
   activeTasks: readonly Task[],
 ): readonly (ImageItem | BlobItem)[] {
   if (node.description?.hasImageStore !== true) return [];
-  // The target of a volume move pulls the image before it has a task.
+  // The destination node of a volume move pulls the image in advance, before any task is assigned to it.
   const incoming = listIncomingTasks(view.find("service", "trait", "moving"), node.id);
   const used = [...activeTasks, ...incoming].flatMap((task) => findTaskImage(view, task) ?? []);
   const images = new Set([...view.find("image", "node", node.id), ...used]);
@@ -45,8 +45,8 @@ function imageItem(image: StoredImage, nodeId: NodeId): ImageItem {
 }
 
 /**
- * Returns the nodes that store or run any of the changed images. Tasks are scanned, because an index would use memory
- * in clusters without stored images.
+ * Returns the nodes that store or run any of the changed images. This scans all tasks, because an index by image would
+ * waste memory in clusters that do not use the image store.
  */
 export function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): ReadonlySet<NodeId> {
   const nodes = new Set(changed.flatMap(listSources));

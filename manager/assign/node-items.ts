@@ -24,7 +24,9 @@ import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
 
-/** Caches items by row, so that callers get the same object until the row changes. */
+/**
+ * Caches the assignment built from each stored object, so that callers get the same instance until that object changes.
+ */
 export class ItemCache {
   readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
   readonly #secretsAndConfigs = new WeakMap<object, SecretOrConfigItem>();
@@ -95,8 +97,8 @@ export function buildNodeItems(
 }
 
 /**
- * Returns the tasks assigned to the node. Includes tasks with unreadable rows: they may be running, and the worker
- * would stop them if they were omitted.
+ * Returns the tasks assigned to the node. Tasks with corrupt records are included, because they may be running and the
+ * worker would stop them if they were omitted.
  */
 export function assignedTasks(view: IndexedView, node: Node, guard: FaultGuard): readonly Task[] {
   return view.tasksOfNode(node.id).filter((task) => guard.make(task, () => isAssigned(task)) !== false);
@@ -190,7 +192,7 @@ function getHostPorts(view: IndexedView, task: Task): readonly PortItem[] {
     publishedPort: port.PublishedPort ?? 0,
     mode: "host",
     serviceId: task.serviceId,
-    ipv6: "relay", // Matches `docker run -p`, whose proxy also listens on IPv6.
+    ipv6: "relay", // Accept IPv6 connections too, as the userland proxy of `docker run -p` does.
     ...getDirectIpv6(view, view.service(task.serviceId), [task]),
     ...getPublishOptions(view.service(task.serviceId)),
     ...(port.HostIps && { on: port.HostIps.map((address) => wildcardSubnets.get(address) ?? address) }),

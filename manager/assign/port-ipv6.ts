@@ -14,8 +14,9 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
 }
 
 /**
- * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. The spec is checked as well
- * as the tasks. The result then stays the same while no task is ready, so nodes keep routing open connections.
+ * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. Both the spec and the tasks
+ * are checked, so that the result does not change while no task is ready. Nodes therefore keep routing open connections
+ * during that time.
  */
 export function getDirectIpv6(
   view: View,

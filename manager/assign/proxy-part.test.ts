@@ -23,7 +23,7 @@ beforeEach(() => {
   assigner = createAssigner();
   scenario.world.onApplied = (changes) => {
     affected = assigner.onCommit(changes);
-    // The incremental result must equal that of a new leader.
+    // The incrementally updated assignments must equal the assignments that a new leader computes from scratch.
     if (isCompared) for (const node of ["m1", "w1"]) expect(getItems(node)).toEqual(getItems(node, createAssigner()));
   };
   isCompared = true;

@@ -15,11 +15,14 @@ import type { FaultGuard } from "./fault-guard.ts";
 import { byAddress, isBackend, isReady, toBackends } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 
-/** The assignments that all ingress nodes share: routes, the files that they use, and the settings. */
+/**
+ * The assignments that all ingress nodes share: the HTTP routes, the files that those routes use, and the ingress
+ * settings.
+ */
 export class ProxyPart {
   readonly part = new SharedPart();
   readonly #guard: FaultGuard;
-  /** The IDs of the files that each service with routes uses. */
+  /** Maps each service with HTTP routes to the IDs of the files that its routes use. */
   readonly #filesOf = new Map<ServiceId, readonly string[]>();
   /** The number of services that use each file. */
   readonly #useCounts = new Map<string, number>();
@@ -68,7 +71,7 @@ export class ProxyPart {
     }
     for (const reference of listRouteReferences(routes)) {
       const row = findReferenced(view, reference);
-      if (row === undefined) continue; // A leader of an older version may have removed it.
+      if (row === undefined) continue; // The secret or config can be missing, because a leader with an older version does not prevent its removal.
       const fileId = getProxyFileId(reference.kind, reference.name);
       files.set(fileId, { kind: "proxyFile", id: fileId, content: decodeContent(row.spec) });
       if (reference.use === "tls") certificates.push(...reference.hosts.map((host) => ({ host, fileId })));
@@ -104,7 +107,8 @@ function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "cer
   const ready = [...view.tasksOfService(id)].filter(isReady);
   const tasks = ready.filter(isBackend);
   const canaries = ready.filter(({ canary }) => canary !== undefined);
-  // Outside of a canary update, the preview route is an ordinary route.
+  // The preview route sends traffic to the canary tasks only during a canary update. At other times it is an ordinary
+  // route.
   const isPreview = ({ name }: HttpRoute): boolean =>
     isHeld(service) && isCanaryPhase(service.updateStatus.hold) && name === spec.Labels[canaryLabels.previewRoute];
   const routes = getRoutes(service).map((route) => ({

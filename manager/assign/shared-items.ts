@@ -153,7 +153,10 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
   }));
 }
 
-/** A canary task has the ports of the held spec, which may lack this published port or map it to another port. */
+/**
+ * Returns the container port that a published port maps to. A canary task uses the ports of the new spec, which may
+ * omit this published port or map it to a different container port.
+ */
 function getTargetPort(port: PortConfig, canary: Task | undefined): number | undefined {
   if (canary === undefined) return port.TargetPort;
   return canary.ports.find((own) => own.PublishMode === "ingress" && portKey(own) === portKey(port))?.TargetPort;

@@ -7,7 +7,10 @@ import type { ChannelAuthorizer } from "../../model/node/channel.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { listIncomingTasks } from "../../model/volume/move.ts";
 
-/** A node may fetch only the blobs of images that it must store or that its tasks, moves and restores use. */
+/**
+ * Authorizes a blob download. A node may fetch a blob only if it must store the image, or if it needs the image for a
+ * task, a volume move or a restore.
+ */
 export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body }) => {
   const request: Partial<Record<keyof GetBlobRequest, unknown>> = typeof body === "object" && body !== null ? body : {};
   const image = typeof request.image === "string" ? view.image(request.image) : undefined;

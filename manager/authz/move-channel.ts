@@ -3,7 +3,10 @@ import type { ChannelAuthorizer } from "../../model/node/channel.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
 import type { DataRequest } from "../../model/volume/move-protocol.ts";
 
-/** Only the source of an active move may send data, only to that move's target, and only for that move's volumes. */
+/**
+ * Authorizes the data transfer of a volume move. The sender, the receiver and the volumes must all match an active
+ * move.
+ */
 export const authorizeMoveData: ChannelAuthorizer = (view, { from, to, body }) => {
   const request: Partial<Record<keyof DataRequest, unknown>> = typeof body === "object" && body !== null ? body : {};
   const move = typeof request.serviceId === "string" ? view.service(asId(request.serviceId))?.move : undefined;

@@ -18,8 +18,8 @@ export type CallerRule = "anybody" | "node" | "manager" | "peer";
 /** The allowed callers of every RPC that managers serve. Unlisted RPCs are denied. */
 export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   [authority.getRoot.path]: "anybody",
-  [authority.issue.path]: "anybody", // The handler then requires a join token or a certificate.
-  [authority.formerKey.path]: "anybody", // The handler then requires proof that the caller knows the unlock key.
+  [authority.issue.path]: "anybody", // Anyone may call this RPC, because its handler checks for a join token or a certificate.
+  [authority.formerKey.path]: "anybody", // Anyone may call this RPC, because its handler requires proof that the caller has the unlock key.
   [managers.join.path]: "manager",
   [managers.leave.path]: "manager",
   [managers.ping.path]: "node", // Workers use Ping to verify a new manager address.
@@ -112,7 +112,7 @@ function getCallerWorkerIdentity(call: AuthenticatedCall): WorkerIdentity | unde
 
 /**
  * Whether the caller presents a manager certificate although its node has been demoted. Returns false if the
- * certificate is newer than the node's row. In that case the node was promoted, and this manager has not applied the
+ * certificate is newer than the stored node. In that case the node was promoted, and this manager has not applied the
  * promotion yet.
  */
 export function isDemotedManager(view: Pick<View, "node">, call: AuthenticatedCall): boolean {

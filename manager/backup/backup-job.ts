@@ -9,10 +9,10 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { isLive, isRunning } from "../../model/task/task.ts";
 import { findUsers, getNodeName, listTasks, listVolumes, locateReplica, type Replica } from "./replica.ts";
 
-/** The reason why a run cannot start now. */
+/** The reason why a backup or restore cannot start now. */
 export interface Obstacle {
   readonly obstacle: string;
-  /** True if the obstacle disappears without user action. */
+  /** True if the obstacle is temporary and will clear without user action. */
   readonly isBrief?: boolean;
 }
 
@@ -37,7 +37,10 @@ interface BackupInput extends Replica {
   readonly now: Instant;
 }
 
-/** Returns the job that stores the replica's data. In the mode `stop`, that is the first pass, while the task runs. */
+/**
+ * Returns the job that backs up the replica's data. In `stop` mode, this is the first pass, which copies the data while
+ * the task is still running.
+ */
 export function planBackupJob(view: View, input: BackupInput): BackupJob | Obstacle {
   const { service, slot, policy, nodeId, runId, now } = input;
   const { mode, command } = policy;
@@ -65,7 +68,7 @@ export function planBackupJob(view: View, input: BackupInput): BackupJob | Obsta
   });
   if (mode === "live") return { kind: "volumes", volumes };
   if (mode === "stop") return { kind: "volumes", volumes, isWarmUp: true };
-  // A container that starts during the backup would not be paused.
+  // Wait for tasks that are still starting, because a container that starts during the backup would not be paused.
   if (tasks.some((task) => task.desiredState === "running" && task.status.state === "starting"))
     return { obstacle: "the task is still starting", isBrief: true };
   const taskIds = findWriters(view, input, volumes).map(({ id }) => id);
@@ -73,7 +76,10 @@ export function planBackupJob(view: View, input: BackupInput): BackupJob | Obsta
   return { kind: "volumes", volumes, isExclusive: true, ...pause };
 }
 
-/** Returns the running tasks that can write to the volumes. A backup never pauses the tasks of another stack. */
+/**
+ * Returns the running tasks that can write to the volumes. Tasks of other stacks are excluded, because a backup must
+ * never pause them.
+ */
 function findWriters(view: View, { service, nodeId }: BackupInput, volumes: readonly { readonly name: string }[]) {
   const stack = service.spec.Labels[stackLabel];
   const names = volumes.map(({ name }) => name);

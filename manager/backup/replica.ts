@@ -9,7 +9,10 @@ import { isAssigned, isLive, isTerminal, type Task } from "../../model/task/task
 import { expandVolumeName, findMountingTasks, getNextTask, getTemplateNode } from "../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
 
-/** One slot of a service. While an update is held, `service` has the spec that the replicas run (`getServingService`). */
+/**
+ * One replica of a service, identified by its slot. While an update waits for its release command or canary, `service`
+ * has the previous spec, which the replicas still run (see `getServingService`).
+ */
 export interface Replica {
   readonly service: Service;
   readonly slot: number;
@@ -47,7 +50,7 @@ export function findLastNode(view: View, replica: Replica): NodeId | undefined {
   return home ?? ran?.movedTo ?? ran?.nodeId;
 }
 
-/** Returns where the replica's data is. */
+/** Returns the location of the replica's data. */
 export function locateReplica(view: View, replica: Replica): VolumeLocation {
   const { service, slot } = replica;
   return new VolumeLocator(view, service, service.spec.TaskTemplate).locate(slot, findLastNode(view, replica));
@@ -64,7 +67,9 @@ export function hasStopped(view: View, replica: Replica, nodeId: NodeId): boolea
   return listTasks(view, replica).every((task) => task.nodeId !== nodeId || !isAssigned(task) || isTerminal(task));
 }
 
-/** Whether the node is down or was removed. A node whose state is unknown after a leader change is not lost. */
+/**
+ * Whether the node is down or was removed. Returns false for a node whose state is still unknown after a leader change.
+ */
 export function isLost(view: View, nodeId: NodeId): boolean {
   return (view.node(nodeId)?.status.state ?? "down") === "down";
 }

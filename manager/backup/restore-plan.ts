@@ -21,7 +21,10 @@ import {
   type ReplicaVolume,
 } from "./replica.ts";
 
-/* Decides where a backup is restored, and into which volumes. Every function throws PRECONDITION with the fix. */
+/*
+ * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION
+ * with a message that explains the fix.
+ */
 
 export interface RestoreInput extends Replica {
   readonly kind: "restore" | "recover" | "verify";
@@ -49,7 +52,8 @@ export function planRestoreJob(
   }
   const isRestored = (volume: ReplicaVolume): boolean =>
     dump === undefined ? parts.has(volume) : policy?.sources.includes(volume.source) === true;
-  // A restore leaves the other volumes alone. On another node or in a scratch container, they do not exist.
+  // An in-place restore touches only the volumes in the backup. A recovery on another node or a verification in a
+  // scratch container must create all volumes, because none of them exist there.
   const volumes = (kind === "restore" ? mounted.filter(isRestored) : mounted).map((volume) => {
     const snapshot = parts.get(volume)?.snapshot;
     return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
@@ -73,7 +77,10 @@ export function planRestoreJob(
   };
 }
 
-/** Matches by name, and otherwise by mount path, because a templated name can differ between nodes. */
+/**
+ * Matches the mounted volumes to the parts of the backup by volume name. Falls back to the mount path, because a
+ * templated name can differ between nodes.
+ */
 function matchParts(mounted: readonly ReplicaVolume[], { parts }: StoredBackup): Map<ReplicaVolume, BackupPart> {
   const names = mounted.map(({ name }) => toTagValue(name));
   const renamed = parts.filter(({ volume }) => volume !== undefined && !names.includes(volume));
@@ -104,7 +111,10 @@ function findLiveNode(view: View, replica: Replica): NodeId | undefined {
   return nodeId === undefined || isLost(view, nodeId) ? undefined : nodeId;
 }
 
-/** Returns the copies that a recovery abandons. Throws if the replica's data is, or may be, still available. */
+/**
+ * Returns the volume copies that will be abandoned when the replica is recovered on another node. Throws if the
+ * replica's data is still available, or might be.
+ */
 export function findLostCopies(view: View, replica: Replica): readonly Volume[] {
   const { Name } = replica.service.spec;
   const location = locateReplica(view, replica);
@@ -121,9 +131,12 @@ export function findLostCopies(view: View, replica: Replica): readonly Volume[] 
   throw fail(`${subject}, which is available: to replace the data, run "skein backup restore ${Name}"`);
 }
 
-/** Replicas that mount the same volume name each have a separate copy, on the node where they last ran. */
+/**
+ * Returns the volume copies that belong to this replica. If several replicas mount the same volume name, each has a
+ * separate copy on the node where it last ran.
+ */
 function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefined): readonly Volume[] {
-  const nodeId = lastNodeId ?? ("node" as NodeId); // A placeholder for templates, which then match no copy.
+  const nodeId = lastNodeId ?? ("node" as NodeId); // If the node is unknown, use a placeholder ID. Volume names that are templated with the node ID then match no copy.
   const isAlone = (replica.service.spec.Mode.Replicated?.Replicas ?? 1) <= 1;
   const namesOfNextSlot = listVolumes(view, { ...replica, slot: replica.slot + 1 }, nodeId).map(({ name }) => name);
   return listVolumes(view, replica, nodeId).flatMap(({ name }) =>
@@ -137,9 +150,12 @@ function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefi
   );
 }
 
-/** Returns why the node cannot receive the data of a replica that has no available data. */
+/**
+ * Returns the reason why a replica without available data cannot be restored to this node, if there is such a reason.
+ */
 export function findNodeObstacle(view: View, replica: Replica, node: Node): string | undefined {
-  // A run must survive the moment after a leader change in which the state of every node is unknown.
+  // Reject only nodes that are down. Right after a leader change, every node's state is "unknown", and that must not
+  // fail the restore.
   if (node.status.state === "down") return "it is down";
   if (node.spec.Availability !== "active") return `its availability is ${node.spec.Availability}`;
   if (!satisfiesConstraints(getConstraints(replica.service.spec.TaskTemplate), node))
@@ -152,7 +168,7 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   return taken && `it has other data in volume ${taken.name}`;
 }
 
-/** Throws if the volumes cannot be replaced, because a task outside the replica uses them. */
+/** Throws if a task of another replica or service uses the volumes, because they cannot be replaced in that case. */
 function requireSoleUser(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
   for (const { name } of job.volumes) {
     const other = findUsers(view, nodeId, [name]).find(
@@ -164,7 +180,10 @@ function requireSoleUser(view: View, replica: Replica, nodeId: NodeId, job: Rest
   }
 }
 
-/** Checks that the node can receive the backup now. Returns the copies that become stale. */
+/**
+ * Checks that the backup can be restored to the node now. Returns the volume copies that the restore will make
+ * obsolete.
+ */
 export function checkDestination(view: View, input: Omit<RestoreInput, "backup">, job: RestoreJob): readonly Volume[] {
   const { kind, nodeId } = input;
   if (isMoveActive(input.service.move))

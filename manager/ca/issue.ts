@@ -14,7 +14,7 @@ export interface IssueRequest {
   readonly token: string;
   /** The identity in the caller's certificate, or undefined if the caller has no certificate. */
   readonly caller?: Identity;
-  /** The row of the caller's node. */
+  /** The stored node that the caller's certificate identifies. */
   readonly node?: Node;
 }
 

@@ -16,7 +16,7 @@ const secretLength = 25;
 export const secretBytes = 16;
 const tokenPattern = /^SWMTKN-1-([0-9a-z]{50})-([0-9a-z]{25})$/;
 
-/** Creates a token for the cluster with this root (PEM) from 16 random bytes, in Swarm's format. */
+/** Creates a join token in Swarm's format from the cluster's root certificate (PEM) and 16 random bytes. */
 export function createJoinToken(root: string, random: Uint8Array): string {
   return `SWMTKN-1-${toBase36(hashRoot(root), digestLength)}-${toBase36(toHex(random.subarray(0, secretBytes)), secretLength)}`;
 }
@@ -27,7 +27,10 @@ export function deriveJoinToken(parent: string, id: string): string {
   return `${parent.slice(0, -secretLength)}${toBase36(toHex(secret), secretLength)}`;
 }
 
-/** Returns the settings of a derived token, or undefined for any other text. Throws INVALID if the token has expired. */
+/**
+ * Returns the settings of a token created by `deriveJoinToken`, or undefined for any other token. Throws INVALID if the
+ * token has expired.
+ */
 export function findDerivedToken(token: string, cluster: Cluster, now: Instant): DerivedToken | undefined {
   const found = cluster.derivedTokens?.find(({ id, role }) =>
     isEqualConstantTime(token.trim(), deriveJoinToken(cluster.joinTokens[role], id)),
@@ -45,7 +48,10 @@ export function parseJoinToken(text: string): JoinToken {
   return { digest: base36ToHex(match[1]).padStart(64, "0"), secret: match[2] };
 }
 
-/** The SHA-256 of the PEM bytes exactly as they are sent, which is Swarm's fingerprint. */
+/**
+ * Returns the root certificate's fingerprint as Swarm computes it: the SHA-256 of the PEM bytes, exactly as they are
+ * sent.
+ */
 export function hashRoot(root: string): string {
   return createHash("sha256").update(root).digest("hex");
 }

@@ -9,7 +9,7 @@ import type { Network } from "../../model/network/network.ts";
 import { getHostSubnets } from "../../model/node/description.ts";
 import type { Draft } from "../store/draft.ts";
 
-/** Returns the row with this ID. Throws NOT_FOUND if it does not exist or is marked for removal. */
+/** Returns the stored object with this ID. Throws NOT_FOUND if it does not exist or is marked for removal. */
 export function requireRow<Name extends Exclude<TableName, "cluster">>(
   draft: Draft,
   kind: Name,
@@ -23,9 +23,9 @@ export function requireRow<Name extends Exclude<TableName, "cluster">>(
 }
 
 /**
- * Whether the object version that the caller sent shows that the caller has seen the latest spec. The caller cannot
- * have seen a spec that was written earlier in the same planning cycle. Status changes made by the managers are
- * ignored.
+ * Whether the version that the caller sent is recent enough to include the latest spec change. Always false if the spec
+ * was changed earlier in the same planning cycle, because the caller cannot have seen that change. Status changes made
+ * by the managers are ignored.
  */
 export function isInSequence(draft: Draft, table: TableName, { id, meta }: Rows[TableName], version: number): boolean {
   const { specIndex = draft.touched(table, id) ? 0 : meta.version } = meta;
@@ -37,7 +37,7 @@ export function requireInSequence(draft: Draft, table: TableName, row: Rows[Tabl
   if (!isInSequence(draft, table, row, version)) throw new SkeinError("OUT_OF_SEQUENCE", {});
 }
 
-/** Returns the cluster row, which exists for every command after the first. */
+/** Returns the cluster object. It always exists, except while the cluster's very first command is running. */
 export function getCluster(draft: Draft): Cluster {
   return assertPresent(draft.cluster(), "the cluster's row");
 }

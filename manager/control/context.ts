@@ -5,9 +5,12 @@ import type { Id } from "../../base/id.ts";
 export interface Context {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
-  /** The Raft voters. A demotion must not cause loss of quorum. */
+  /** The current Raft voters. They are used to reject a demotion that would cause loss of quorum. */
   readonly voters: readonly Voter[];
-  /** Returns why a certificate chain with its key cannot serve the hosts. Absent in simulations, which have no cryptography. */
+  /**
+   * Returns the reason why a certificate chain and key are not valid for the hosts, if there is such a reason. Absent
+   * in simulations, which have no cryptography.
+   */
   findCertificateProblem?(pem: string, hosts: readonly string[]): string | undefined;
 }
 

@@ -9,8 +9,8 @@ import type { Context } from "./context.ts";
 import { observeStandalone } from "./network/standalone.ts";
 
 /**
- * Applies a node's report, or the fact that it has stopped reporting. A node can report only on its own tasks, and a
- * task's state only moves forward.
+ * Applies a node's status report, or records that the node has stopped reporting. A node can report only on its own
+ * tasks, and a task's state can only advance.
  */
 export function observe(draft: Draft, observation: Observation, context: Context): void {
   const node = draft.node(observation.nodeId);
@@ -42,11 +42,11 @@ function observeStatus(draft: Draft, node: Node, observed: Observation & { kind:
 function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: Instant): void {
   const task = draft.task(report.taskId);
   if (task === undefined || task.nodeId !== nodeId) return;
-  const { away, ...present } = task; // A report about the task means that its node is back, so `away` is cleared.
+  const { away, ...present } = task; // A report about the task shows that its node is reachable again, so clear the `away` flag.
   if (isForwardTransition(task, report)) {
     const status = withPullStatus(withReportedNames(buildStatus(task, report, now), report), report);
-    // A task that exited while its node was down stays marked `away`. The mark shows that the node caused the exit, not
-    // the task.
+    // Keep the `away` flag on a task that exited while its node was down. The exit is then attributed to the node
+    // failure rather than to the task.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
     const statusWithNames = withPullStatus(withReportedNames(task.status, report), report);
@@ -93,7 +93,11 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
   };
 }
 
-/** A short release command exits before it is reported as running, but the replicas must follow the volumes it wrote. */
+/**
+ * Whether this report shows that a release command ran, although it was never reported as running. A short command can
+ * exit that quickly. The run must still be recorded, so that the replicas are scheduled on the node that has the
+ * volumes it wrote.
+ */
 function isUnreportedReleaseRun({ release, status }: Task, { state }: TaskReport): boolean {
   return release !== undefined && status.runningAt === undefined && (state === "complete" || state === "failed");
 }

@@ -9,7 +9,10 @@ import { done, requireInSequence, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { isSameStackObject } from "./service/stack.ts";
 
-/** Secrets and configs differ in what can be read back, but are created, updated and removed alike. */
+/**
+ * Secrets and configs are created, updated and removed in the same way. They differ only in whether their content can
+ * be read back.
+ */
 export type SecretOrConfigKind = "secret" | "config";
 
 export function createSecretOrConfig(

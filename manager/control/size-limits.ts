@@ -89,14 +89,17 @@ function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service |
 }
 
 /**
- * Whether this change takes the object over the limit. If an older version stored an object that already exceeds the
+ * Whether this change makes the object exceed the limit. If an older version stored an object that already exceeds the
  * limit, the object can still be changed, for example scaled down or drained.
  */
 function newlyExceedsLimit(maxBytes: number, bytes: number, storedBytes: number): boolean {
   return bytes > maxBytes && storedBytes <= maxBytes;
 }
 
-/** A node writes one file for each reference, even if several references name the same secret or config. */
+/**
+ * Returns the total size of the service's secrets and configs. Each reference is counted, because a node writes one
+ * file per reference, even if several references name the same secret or config.
+ */
 function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): number {
   const { Secrets = [], Configs = [] } = TaskTemplate.ContainerSpec;
   const rows = [
@@ -117,7 +120,7 @@ function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   return bytes * (mode.kind === "replicated-job" ? mode.completions : [...draft.nodes()].length);
 }
 
-/** Without this check, a port would silently stay unpublished when the dynamic range is exhausted. */
+/** Throws if the dynamic port range has too few free ports. Otherwise a port would silently stay unpublished. */
 function requireDynamicPorts(draft: Draft, spec: ServiceSpec, stored: Service | undefined): void {
   const ports = spec.EndpointSpec?.Ports ?? [];
   for (const [protocol, { length: needed }] of Map.groupBy(ports.filter(isDynamic), ({ Protocol }) => Protocol)) {

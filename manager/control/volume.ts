@@ -25,8 +25,8 @@ import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 
 /**
- * Stores the list of volumes that a node reported. Writes only the rows that differ, so that a repeated report causes
- * no Raft entry.
+ * Stores the list of volumes that a node reported. Writes only the volumes that have changed, so that a repeated report
+ * causes no Raft entry.
  */
 export function reportVolumes(
   draft: Draft,

@@ -6,7 +6,7 @@ import { getImageOwner } from "../../model/image/lookup.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isIndex, isSamePlatform } from "../../model/registry/manifest.ts";
 
-/** An outside image that a stack needs. */
+/** An image from an external registry that a stack needs. */
 export interface WantedImage {
   readonly stack: string;
   /** The registry and repository, such as "docker.io/library/nginx". */
@@ -27,13 +27,13 @@ export function getNodePlatform({ description }: Node): ImagePlatform {
   return { os, architecture: architectures.find(([pattern]) => pattern.test(architecture))?.[1] ?? architecture };
 }
 
-/** Returns the platforms of all nodes that can use the store, so that a task can move to any of these nodes. */
+/** Returns the platforms of all nodes that can use the image store, so that a task can move to any of these nodes. */
 export function listClusterPlatforms(view: View): readonly ImagePlatform[] {
   const nodes = [...view.nodes()].filter(({ description }) => description?.hasImageStore === true);
   return [...new Map(nodes.map(getNodePlatform).map((platform) => [JSON.stringify(platform), platform])).values()];
 }
 
-/** Returns the stack's copy of the image, if the node can get the image from it now. */
+/** Returns the stack's stored copy of the image, if the node can currently pull that copy. */
 export function findUsableCopy(view: View, { stack, digest }: WantedImage, node: Node): StoredImage | undefined {
   const image = view.image(digest);
   if (image === undefined || getImageOwner(image, stack) === undefined) return undefined;
@@ -45,15 +45,15 @@ export function findUsableCopy(view: View, { stack, digest }: WantedImage, node:
 export interface DownloadPlan {
   /** The blobs that must come from the registry. */
   readonly missing: readonly BlobDescriptor[];
-  /** The nodes that have the other blobs. */
+  /** The nodes that already have the blobs that are not in `missing`. */
   readonly seeds: readonly NodeId[];
 }
 
 /**
- * Plans a download after the registry has sent the manifests for the stack's credentials. A manifest proves nothing about
- * the blobs that it lists, because a user can serve any manifest from their own registry. Blobs are therefore reused
- * only from the stack's own images, and from images of the same repository. Returns undefined if the cache would give
- * the stack blobs that it has no right to.
+ * Plans the download of an image whose manifests were fetched with the stack's registry credentials. Having a manifest
+ * does not prove access to the blobs that it lists, because a user can serve any manifest from their own registry.
+ * Existing blobs are therefore reused only from the stack's own images, and from images of the same repository. Returns
+ * undefined if caching the image would give the stack blobs that it is not allowed to access.
  */
 export function planDownload(view: View, wanted: WantedImage, { blobs }: ImageContent): DownloadPlan | undefined {
   const mayRead = ({ owners }: StoredImage): boolean =>
@@ -80,6 +80,6 @@ function listProviders(view: View, image: StoredImage): readonly NodeId[] {
   const { seeds = [], failures = [] } = image;
   if (holders.length > 0) return holders;
   const available = seeds.filter((id) => isStoreAvailable(view.node(id)));
-  // A failure shows that the available seeds lack a blob.
+  // If a copy has failed, the available seed nodes evidently lack a blob, so they cannot provide the image.
   return failures.length === 0 ? available : [];
 }

@@ -8,12 +8,18 @@ import { hasNearlyFullDisk } from "../../model/node/full-disk.ts";
 import { isImageCacheOn } from "../../model/registry/cache.ts";
 
 export interface Garbage {
-  /** The images that lose owners, with their remaining owners. An image without owners must be deleted. */
+  /**
+   * The images that lose at least one owner, each updated to list only its remaining owners. An image without owners
+   * must be deleted.
+   */
   readonly images: readonly StoredImage[];
   readonly uploadIds: readonly string[];
 }
 
-/** Finds the owners that no tag, service, revision or task needs, and the uploads of abandoned pushes. */
+/**
+ * Finds the stacks' claims on images (`owners`) that no tag, service, revision or task still needs. Also finds layers
+ * left over from abandoned pushes.
+ */
 export function findGarbage(view: View, now: Instant): Garbage {
   const uploadIds = [...view.layerUploads()]
     .filter(({ meta, nodeId }) => now - meta.createdAt >= uploadGraceMs || view.node(nodeId) === undefined)
@@ -26,7 +32,8 @@ export function findGarbage(view: View, now: Instant): Garbage {
   if (candidates.length === 0) return { images: [], uploadIds };
   const references = listImageReferences(view);
   const images = candidates.flatMap((image) => {
-    // The registry still has a cached image, so a possible rollback does not justify filling a disk.
+    // Evict a cached image from a nearly full disk even if a rollback might need it, because it can be downloaded from
+    // the registry again.
     const isEvictable = isOnlyCached(image) && listSources(image).some((id) => hasNearlyFullDisk(view.node(id)));
     const users = references.get(image.id)?.filter(({ isCurrent, hasTask }) => !isEvictable || isCurrent || hasTask);
     const stacks = new Set(users?.map(({ stack }) => stack));

@@ -12,10 +12,13 @@ export interface PlacementInputs {
   readonly reports: ImageReports;
 }
 
-/** If the sources are at fault, every new target fails too. This limit stops the image from spreading to all nodes. */
+/**
+ * The maximum number of available nodes that are told to store one image. If the source nodes are faulty, every newly
+ * chosen node fails too, so without this limit the image would be assigned to all nodes.
+ */
 const availableTargetsMax = 2 * copyCount;
 
-/** Returns the updated rows of the images whose targets, holders, seeds or failures must change. */
+/** Yields an updated record for each image whose `targets`, `holders`, `seeds` or `failures` must change. */
 export function* planPlacements(view: View, inputs: PlacementInputs): Generator<StoredImage> {
   const planner = new PlacementPlanner(view, inputs);
   for (const image of [...view.images()]) {
@@ -49,9 +52,10 @@ class PlacementPlanner {
     const available = complete.filter(this.#isAvailable);
     if (available.length >= copyCount) {
       const kept = available.slice(0, copyCount);
-      // A node that has not reconnected after a leader change may have failed together with the previous leader.
+      // Drop surplus copies only if all remaining nodes are ready. A node that has not reconnected after a leader
+      // change may have failed together with the previous leader.
       const isConfirmed = kept.every((id) => this.#view.node(id)?.status.state === "ready");
-      // A holder that is down keeps its copy, because that copy costs nothing and may become the last.
+      // Keep the copies on nodes that are down. They cost nothing, and one of them may become the last remaining copy.
       const holders = isConfirmed ? [...kept, ...complete.filter((id) => !this.#isAvailable(id))] : complete;
       return { ...rest, targets: holders, holders };
     }
@@ -69,14 +73,20 @@ class PlacementPlanner {
     };
   }
 
-  /** Without a report, for example after a leader change, the stored state stays valid. */
+  /**
+   * Whether the node has a complete copy of the image. If the node has not reported yet, for example after a leader
+   * change, the stored state is used.
+   */
   #isComplete({ id, holders, blobs }: StoredImage, nodeId: NodeId): boolean {
     const copy = this.#inputs.reports.get(nodeId)?.get(id);
     if (copy === undefined) return holders.includes(nodeId);
     return copy.state === "complete" && (copy.blobCount ?? blobs.length) >= blobs.length;
   }
 
-  /** A failure stays until the node has the image, so that the node's retries cause no Raft entries. */
+  /**
+   * Returns the node's failure to copy the image. The first failure is kept until the node has the image, so that
+   * failed retries do not each cause a Raft entry.
+   */
   #getFailure(image: StoredImage, nodeId: NodeId): CopyFailure | undefined {
     if (this.#isComplete(image, nodeId)) return undefined;
     const copy = this.#inputs.reports.get(nodeId)?.get(image.id);
@@ -84,7 +94,10 @@ class PlacementPlanner {
     return stored ?? (copy?.state === "failed" ? { nodeId, error: copy.error ?? "unknown error" } : undefined);
   }
 
-  /** The leader relays all transfers, so a blob crosses the network only once if the leader is its source. */
+  /**
+   * Sorts the source nodes with the leader first. The leader relays all transfers, so a blob that comes from the leader
+   * crosses the network only once.
+   */
   #sortSources(ids: readonly NodeId[]): readonly NodeId[] {
     const rank = (id: NodeId): number => (!this.#isAvailable(id) ? 2 : id === this.#inputs.leaderId ? 0 : 1);
     return ids.toSorted((left, right) => rank(left) - rank(right));
@@ -102,11 +115,15 @@ class PlacementPlanner {
     return selected;
   }
 
-  /** Prefers nodes that have the image's other versions, so that only the changed layers are transferred. */
+  /**
+   * Returns the sort key for choosing a node to store the image. Nodes that have other versions of the image are
+   * preferred, so that only the changed layers are transferred.
+   */
   #getCost(image: StoredImage, node: Node): readonly number[] {
     const assigned = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
     const [isCached, isDrained] = [isOnlyCached(image), node.spec.Availability === "drain"];
-    // Uploads pass through the leader. Cached images do not, and must not all end up on the disk of the Raft log.
+    // Prefer the leader for pushed images, because uploads pass through it anyway. Cached images do not, and they must
+    // not all accumulate on the disk that holds the Raft log.
     const isPreferred = isCached ? image.seeds?.includes(node.id) === true : node.id === this.#inputs.leaderId;
     return [
       Number(getExhaustedDirectories(node).length > 0),
@@ -120,7 +137,7 @@ class PlacementPlanner {
     ];
   }
 
-  /** Returns the size of each blob that a node is assigned, by node and digest. */
+  /** Returns the sizes of the blobs that each node must store, keyed by node and then by digest. */
   #getAssignedBlobs(): Map<NodeId, Map<string, number>> {
     if (this.#assignedBlobs !== undefined) return this.#assignedBlobs;
     const assigned = new Map<NodeId, Map<string, number>>();

@@ -11,7 +11,10 @@ import {
   text,
 } from "../../model/parse/schema.ts";
 
-/** An error is stored in the image's row, which is rewritten with every change of the image. */
+/**
+ * The maximum length of an error message. It is limited because errors are stored in the image's record, which is
+ * rewritten whenever the image changes.
+ */
 const errorLengthMax = 500;
 const copiesMax = 100_000;
 

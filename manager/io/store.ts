@@ -22,7 +22,7 @@ export class Store implements StateMachine {
   readonly #outcomeWaiters: ((outcome: ProposalOutcome) => void)[] = [];
   #pendingProposal: Proposal | undefined;
   #lastOutcome: ProposalOutcome = "unknown";
-  /** The rows of the snapshot that Raft is writing. Raft takes one snapshot at a time. */
+  /** The objects captured for the snapshot that Raft is currently writing. Raft takes one snapshot at a time. */
   #unverifiedSnapshot: CapturedSnapshot | undefined;
 
   #snapshotBytes = 0;
@@ -51,12 +51,12 @@ export class Store implements StateMachine {
   }
 
   /**
-   * Called before this manager proposes an entry. If the same bytes are committed, decoding is skipped. Only one
-   * proposal is in flight at a time.
+   * Registers an entry that this manager is about to propose, so that it need not be decoded if the same bytes are
+   * committed. Only one proposal is in flight at a time.
    */
   propose(entry: Proposal): void {
-    // A proposal from an earlier term that is still pending was lost. A re-elected leader has already applied all
-    // earlier entries, so the proposal would have been settled if it had been committed.
+    // If a proposal from an earlier term is still pending, it was lost. A re-elected leader has already applied all
+    // earlier entries, so a committed proposal would have been settled by now.
     this.#settle("lost");
     this.#pendingProposal = entry;
   }
@@ -86,7 +86,8 @@ export class Store implements StateMachine {
   }
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    // Rows are immutable, so the captured references remain a consistent snapshot however long the reader takes.
+    // Stored objects are immutable, so the captured references remain a consistent snapshot no matter how long the
+    // reader takes.
     this.#unverifiedSnapshot = captureSnapshot(this.#state);
     yield* this.#unverifiedSnapshot;
   }

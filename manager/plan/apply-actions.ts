@@ -154,7 +154,8 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
     ...getHoldTaskFields(service, cycle.spec, action),
   };
   draft.put("task", withAttachments(draft, service, task, clusterIndex.full));
-  // The task and its record are in the same Raft entry, so no leader can start the command a second time.
+  // Record the release task's ID in the same Raft entry that creates the task, so that a new leader cannot run the
+  // command a second time.
   if (action.release !== undefined && isHeld(service)) {
     const { updateStatus } = service;
     const hold = { ...updateStatus.hold, releaseTaskId: task.id };
@@ -245,8 +246,8 @@ function rollBack(
 }
 
 /**
- * Returns why the previous spec cannot be restored: another service may have taken its ports or hosts, or a user may have
- * removed a secret, config or network.
+ * Returns the reason why the service cannot be rolled back to its previous spec, if there is such a reason. Another
+ * service may have taken that spec's ports or hosts, or a user may have removed a secret, config or network.
  */
 function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
   try {

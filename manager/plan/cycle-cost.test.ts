@@ -16,8 +16,9 @@ import { type CycleResult, getVersion, joinCommand, nodeStatus, TestLeader } fro
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
 
 /*
- * The cost of a planning cycle must depend on the change, not on the cluster size. These tests count the rows read in a
- * small cluster and in a cluster with ten times the nodes and a hundred times the services. They do not measure time.
+ * The cost of a planning cycle must depend on the size of the change, not on the size of the cluster. These tests
+ * compare the number of objects read in a small cluster and in a cluster with ten times the nodes and a hundred times
+ * the services. They do not measure time.
  */
 
 /** A view of the committed state that counts the rows read. */
@@ -109,7 +110,7 @@ class Cluster {
   }
 
   cost(operation: (cluster: Cluster) => CycleResult): Cost {
-    operation(this); // The first operation of its kind may fill caches.
+    operation(this); // Run the operation once without measuring it, because the first run may fill caches.
     this.#converge();
     CountingView.rows = 0;
     this.#nodes = 0;

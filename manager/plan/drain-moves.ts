@@ -18,14 +18,14 @@ import {
 } from "../volume/move-checks.ts";
 import { createPlacementCheck } from "./explain.ts";
 
-/* Decides which volumes a drain moves, and where. */
+/* Decides which volumes to move off a drained node, and to which node. */
 
 export interface DrainedSlot {
   readonly slot: number;
   readonly from: NodeId;
 }
 
-/** Returns the service's first slot whose data is on a drained node that is up. */
+/** Returns the service's first slot whose volume data is on a node that is drained but still running. */
 export function findDrainedSlot(view: View, service: Service): DrainedSlot | undefined {
   if (!hasNodeVolumes(service.spec.TaskTemplate)) return undefined;
   for (const slot of listSlots(view, service)) {
@@ -36,7 +36,10 @@ export function findDrainedSlot(view: View, service: Service): DrainedSlot | und
   return undefined;
 }
 
-/** A failure after the stop costs downtime, so the attempts become rare. */
+/**
+ * The backoff between attempts to move a volume. It grows large because each attempt that fails after stopping the task
+ * causes downtime.
+ */
 const retryMs = { first: 15_000, max: 3_600_000 } as const;
 
 /** Returns the number of the next attempt to move the slot, and when that attempt may start. */
@@ -51,8 +54,9 @@ export function getNextAttempt(
 }
 
 /**
- * Selects the eligible node with the fewest tasks of the service, and then with the fewest tasks. Later attempts rotate
- * through the eligible nodes, because only a move finds out that a node lacks disk space.
+ * Selects the destination node for a volume move: the eligible node with the fewest tasks of this service, with ties
+ * broken by total task count. Later attempts rotate through the eligible nodes, because a lack of disk space is
+ * detected only by attempting the move.
  */
 export function chooseMoveTarget(
   view: View,

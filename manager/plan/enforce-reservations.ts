@@ -30,7 +30,7 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
   for (const task of hasEnoughCapacity
     ? liveTasks.filter(({ crowded: isCrowded }) => isCrowded)
     : liveTasks.toSorted(byAge)) {
-    // A running task stays `crowded` until all tasks fit on the node.
+    // A running task that is marked `crowded` keeps the mark until all tasks fit on the node.
     const isKept =
       hasEnoughCapacity || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, keptDemands);
     const next = hasEnoughCapacity ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);

@@ -88,7 +88,7 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
       ...undecided,
       ...elsewhere.map(([volumeNodeId, slots]) => describeVolumeNode(slots, view.node(volumeNodeId))),
     ];
-    // If this node holds the volume data, mention the data only if the node also rejects the task for another reason.
+    // If this node holds the volume data, mention that only if the node cannot run the task for some other reason.
     const slots = awaiting.get(node.id);
     if (slots !== undefined && reasons.length > 0) reasons.push(describeVolumeNode(slots, node));
     const hostname = node.description?.hostname ?? "";

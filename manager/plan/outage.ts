@@ -23,8 +23,8 @@ import { Quarantine } from "./quarantine/quarantine.ts";
 const maxCycles = 20;
 
 /**
- * Predicts where a node's tasks would be rescheduled if it failed or were drained, by planning on a throwaway draft.
- * Like `explainService`, it runs only on user request.
+ * Predicts where a node's tasks would be rescheduled if the node failed or were drained. It runs the planner in a
+ * transaction that is then discarded. Like `explainService`, it runs only on user request.
  */
 export function simulateOutage(
   view: IndexedView,
@@ -60,7 +60,10 @@ export function simulateOutage(
   });
 }
 
-/** Waiting successors and standalone containers do not count as lost service tasks. */
+/**
+ * Whether the task is a replica that would be lost with its node. Replacement tasks that have not started yet and
+ * standalone containers are excluded.
+ */
 function isServing(task: Task, view: IndexedView): boolean {
   if (!isLive(task) || !isAssigned(task) || task.desiredState === "ready" || !isReplica(task)) return false;
   const service = view.service(task.serviceId);

@@ -95,7 +95,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   }
   errors.check();
   reapNetworks(draft);
-  // The rows just deleted may have held addresses that tasks or services are waiting for.
+  // Deleting tasks and services may have freed addresses that other tasks or services are waiting for.
   if (clusterIndex.isAddressDue) cache.schedule("place", "", options.now);
   return { wakeAt: cache.dueTimes.earliest() };
 }
@@ -138,8 +138,8 @@ interface ServiceResult {
 /** Reconciles one service until it converges. */
 function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): ServiceResult {
   const unfinishedResult = { wakeAt: cycle.now, isSeen: true };
-  // Check the budget before reading any rows. Otherwise a cycle with an exhausted budget would still read every service
-  // that it defers.
+  // Check the budget before reading any tasks. Otherwise a cycle with an exhausted budget would still read every
+  // service that it postpones.
   if (!cycle.budget.mayVisit()) return { ...unfinishedResult, isSeen: false };
   for (let pass = 0; pass < maxPasses; pass += 1) {
     const row = draft.service(id);
@@ -244,8 +244,8 @@ interface Scope {
 }
 
 /**
- * Returns the services and nodes to reconcile: those affected by this cycle's changes, those that are due, and those in
- * `dirty`.
+ * Returns the services and nodes to reconcile. An object is included if this cycle's changes affect it, if its timer is
+ * due, or if it is listed in `dirty`.
  */
 function getScope(
   draft: Draft,

@@ -13,14 +13,15 @@ import { isOrphanedAfterTimeout } from "./reconcile/down-node.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**
- * Deletes the rows that a service no longer needs: terminated tasks marked for removal, tasks beyond the history limit,
- * and finally the removed service itself. `tasks` must contain all tasks of each slot that it covers. Returns false if
- * the next cycle must continue.
+ * Deletes the records that a service no longer needs: terminated tasks marked for removal, tasks beyond the history
+ * limit, and finally the removed service itself. If `tasks` contains any task of a slot, it must contain all of that
+ * slot's tasks. Returns false if the next planning cycle must continue the work.
  */
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
-  // Release tasks and canary tasks have their own histories, so that they never displace the last task of a replica.
+  // Apply the history limit separately to release tasks and canary tasks, so that they never push a replica's last task
+  // out of the history.
   const histories = tasks.every(isReplica) ? [tasks] : [...Map.groupBy(tasks, getHistoryKind).values()];
   const due = [...ended, ...histories.flatMap((history) => findExcessHistory(draft, service, history))];
   const deletedTasks = due.slice(0, limits.taskDeletionsPerCycleMax);
@@ -102,7 +103,7 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   if (limit < 0) return [];
   const stoppedTasks = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   if (stoppedTasks.length <= limit) return [];
-  // The update needs the result of its release task, and clients show the log of a failed release task.
+  // Keep the current release task. The update needs its result, and clients show its log if it failed.
   const { releaseTaskId } = service.updateStatus?.hold ?? service.updateStatus?.failedHold ?? {};
   const getTaskSlot = (task: Task) => getSlotKey(service, task);
   const filledSlots = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));

@@ -33,8 +33,8 @@ export function releaseStandaloneContainers(
 }
 
 /**
- * Returns the node IDs that the same host had before it rejoined. Applies only to the change that first stores the
- * node's hostname and address.
+ * Returns the node IDs that this host had before it left and rejoined. The result is empty unless this change is the
+ * first to store the node's hostname and address.
  */
 export function findReplacedIds(draft: Draft, { id, row }: Change & { table: "node" }): readonly NodeId[] {
   if (row === undefined) return [];

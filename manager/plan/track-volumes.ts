@@ -23,7 +23,7 @@ import {
 import type { PlanErrors } from "./fault/plan-errors.ts";
 
 /**
- * Updates the volume rows after this cycle's changes to tasks, services and nodes. Runs before any service is
+ * Updates the stored volumes to reflect this cycle's changes to tasks, services and nodes. Runs before any service is
  * reconciled.
  */
 export function trackVolumes(draft: Draft, now: Instant, errors: PlanErrors): void {
@@ -66,8 +66,8 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
 }
 
 /**
- * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. For nodes that do
- * not report their volumes, those rows are the only evidence that the copies exist.
+ * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. On nodes that do
+ * not report their volumes, those tasks and services are the only evidence that the copies exist.
  */
 function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
@@ -100,15 +100,16 @@ function updateCopiesForReport(draft: Draft, id: NodeId, now: Instant): void {
 }
 
 function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
-  // If the node's report row was also written in this cycle, `updateCopiesForReport` handles all of its volumes together.
+  // If the node's volume report was also stored in this cycle, `updateCopiesForReport` handles all of its volumes
+  // together.
   if (draft.before("volume", copy.id) === undefined && !draft.touched("volumeReport", copy.nodeId)) {
     mergeRejoinedCopies(draft, copy, now);
   }
 }
 
 /**
- * After a host has rejoined with a new node ID, merges the two rows that describe the same volume under the old and the
- * new ID.
+ * After a host has rejoined with a new node ID, merges the two records that describe the same volume under the old and
+ * the new ID.
  */
 function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
   if (draft.volume(id) === undefined) return;
@@ -137,21 +138,21 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
 const maxPreviousNodeIds = 8;
 
 /**
- * Whether two rows with the same volume name and hostname describe the same copy. If there is no store ID to compare,
- * the host is assumed to be the same only if the volume has data.
+ * Whether two records with the same volume name and hostname describe the same copy. If there is no volume store ID to
+ * compare, the host is assumed to be the same only if the volume has data.
  */
 function isSameCopy(previous: Volume, current: Volume): boolean {
   return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;
 }
 
-/** Deletes the volume rows of a removed node, except for copies that a task might have to wait for. */
+/** Deletes the volume records of a removed node, except for copies that a task might have to wait for. */
 function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   if (draft.volumeReport(nodeId) !== undefined) draft.drop("volumeReport", nodeId);
   const copies = draft.find("volume", "node", nodeId);
   if (copies.length === 0) return;
   const findUsers = createUserLookup(draft);
   for (const copy of copies) {
-    // If the host rejoins, its superseded copies must still be recognized as outdated.
+    // Keep the record of an outdated copy, so that the copy is still recognized as outdated if the host rejoins.
     if (copy.supersededAt !== undefined && copy.content !== "empty") continue;
     const users = findUsers(copy);
     const isDisposable = users.length > 0 && !users.some(followsVolumes);
@@ -159,7 +160,7 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   }
 }
 
-/** Binds tasks to the node's volume store if they were placed before the node first reported its store. */
+/** Records the node's volume store ID in the tasks that were placed on the node before it first reported that ID. */
 function bindTasksToVolumeStore(draft: Draft, nodeId: NodeId): void {
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;

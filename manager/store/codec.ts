@@ -59,7 +59,10 @@ export class Packer {
     return v1.Entry.encode({ nowMs, changes: this.#changes, shared: this.#shared }).finish();
   }
 
-  /** Returns the task's shared fields, with their position if they are already in the entry. */
+  /**
+   * Returns the fields that the task shares with other tasks. The result includes their position if they have already
+   * been added to the Raft entry.
+   */
   #getPart({ spec, serviceLabels }: Task): Part {
     const cached = this.#parts.get(spec);
     if (cached?.position !== undefined && cached.labels === serviceLabels) return cached;

@@ -56,9 +56,9 @@ export function mergeDraft(draft: Draft, subDraft: Draft): void {
 }
 
 /**
- * Records the version at which the spec of a node or service last changed. The row's own version is not enough, because
- * it also changes when the managers write the status. Only a spec change by another user should cause a version
- * conflict.
+ * Records the version at which the spec of a node or service last changed. The object's own version is not enough,
+ * because it also changes when the managers update the status. Only a spec change by another user should cause a
+ * version conflict.
  */
 function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknown }>(
   before: Row | undefined,
@@ -73,7 +73,7 @@ class Overlay extends BaseView implements Draft {
   readonly base: IndexedView;
   readonly #written = emptyTables("lazy");
   readonly #dropped = new Map<TableName, Set<string>>();
-  /** The collected changes, valid until the next write. */
+  /** The cached result of `changes()`, valid until the next write. */
   #changes: readonly Change[] | undefined;
   #listener: ((write: Write) => void) | undefined;
 

@@ -57,7 +57,7 @@ export function textBytes(text: string | undefined): number {
 }
 
 /**
- * Practical upper bounds, in bytes, for four things: a task row without its spec and strings; a port or generic
- * resource; a network attachment; and a deletion.
+ * Practical upper bounds on the encoded size, in bytes, of a task without its spec and strings, of a port or generic
+ * resource, of a network attachment, and of a deletion.
  */
 const [taskBytes, itemBytes, attachmentBytes, dropBytes] = [670, 100, 160, 40];

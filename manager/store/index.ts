@@ -21,7 +21,7 @@ export const indexes = {
   cluster: {},
   node: {
     slice: (node: Node) => `${node.slice}`,
-    /** Node indexes are grouped into blocks of 256. This key is the number of the node's block. */
+    /** The number of the block that contains the node's index. Each block has 256 node indexes. */
     block: (node: Node) => `${node.slice >>> 8}`,
     ingress: (node: Node) => (isSelectedForIngress(node) ? "selected" : undefined),
   },
@@ -40,7 +40,7 @@ export const indexes = {
     trait: getTraits,
     /** The hosts and wildcards of the service's routes. */
     host: indexByRoutes((routes) => routes.flatMap(getAllHosts)),
-    /** The wildcards that cover those hosts. */
+    /** The wildcard names that would match the hosts of the service's routes. */
     coveringWildcard: indexByRoutes((routes) =>
       routes.flatMap(getAllHosts).flatMap((host) => getCoveringWildcard(host) ?? []),
     ),
@@ -132,7 +132,10 @@ function publishedPorts(service: Service): readonly PortConfig[] {
   return [...requested, ...service.endpoint.ports].filter((port) => (port.PublishedPort ?? 0) > 0);
 }
 
-/** Service categories that must be found quickly when a node changes, or that affect every node. */
+/**
+ * Returns the categories under which a service is indexed. They allow quick lookups of the services that depend on node
+ * changes or that affect every node.
+ */
 function getTraits(
   service: Service,
 ): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "moving" | "movable" | "backedUp" | "removed")[] {

@@ -56,7 +56,10 @@ export function isProxyPort(view: IndexedView, key: string): boolean {
 
 const proxyPortKeys: readonly string[] = Object.values(proxyPorts).map((port) => `tcp/${port}`);
 
-/** A published port would intercept the proxy's connections, so routes and the proxy's ports exclude each other. */
+/**
+ * Throws if HTTP routes and a published port would both need one of the proxy's ports. The published port would
+ * intercept the proxy's connections.
+ */
 function reserveProxyPorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   const isRouted = getServiceSettings(spec).routes.length > 0;
   const isOwn = ({ id }: Service): boolean => id === own?.id;

@@ -17,7 +17,10 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import { nameKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 
-/** Throws if a host belongs to another stack, or if a secret or config that a route names is missing or unsuitable. */
+/**
+ * Throws if a route's host belongs to another stack, or if a route refers to a secret or config that is missing or
+ * unsuitable.
+ */
 export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   for (const claim of listNewClaims(spec, own)) requireOwnHost(view, claim, { spec, own });
   for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(own))) {
@@ -29,14 +32,17 @@ export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: S
   }
 }
 
-/** Returns the conflicts with other services of the same stack: the same host and path, or another `tls` value. */
+/**
+ * Returns the route conflicts with other services in the same stack. Two routes conflict if they have the same host and
+ * path, or the same host with different `tls` values.
+ */
 export function listRouteConflicts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): readonly string[] {
   return listClaimConflicts(view, listNewClaims(spec, own), own);
 }
 
 /**
- * Like `listRouteConflicts`, but ignores routes that only change `tls`. Services that share a host are updated one at a
- * time, so they could otherwise never switch to a renewed certificate.
+ * Like `listRouteConflicts`, but ignores routes in which only `tls` changes. Services that share a host are updated one
+ * at a time, so without this exception they could never switch to a renewed certificate.
  */
 export function findBlockingConflict(
   view: IndexedView,
@@ -77,24 +83,33 @@ export function hasRoutes(view: IndexedView): boolean {
   return view.has("service", "trait", "routed");
 }
 
-/** Returns no routes for a removed service. */
+/** Returns the service's HTTP routes, or an empty list if the service has been removed. */
 export function getRoutes(service: Service | undefined): readonly HttpRoute[] {
   return service === undefined || service.removedAt !== undefined ? [] : getServiceSettings(service.spec).routes;
 }
 
-/** Claims that the service already holds are not checked again, so that an unrelated update never fails because of them. */
+/**
+ * Returns the host claims that this spec adds. The service's existing claims are not validated again, so that they
+ * cannot make an unrelated update fail.
+ */
 function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   const getKey = ({ host, path, tls }: HostClaim): string => `${host} ${path} ${tls}`;
   const held = new Set(listHeldClaims(spec, own).map(getKey));
   return listClaims(getServiceSettings(spec).routes).filter((claim) => !held.has(getKey(claim)));
 }
 
-/** A service that moves to another stack holds no claims there. */
+/**
+ * Returns the host claims that the service already has. The list is empty if the update moves the service to another
+ * stack.
+ */
 function listHeldClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   return own !== undefined && getStack(own.spec) === getStack(spec) ? listClaims(getRoutes(own)) : [];
 }
 
-/** The error names neither the other stack nor its hosts, because the caller may not be allowed to see them. */
+/**
+ * Throws if the host belongs to another stack. The error does not name that stack or its hosts, because the caller may
+ * not be allowed to see them.
+ */
 function requireOwnHost(
   view: IndexedView,
   { host, label }: HostClaim,

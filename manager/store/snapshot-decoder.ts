@@ -31,7 +31,10 @@ export class SnapshotDecoder {
     this.#onRow = onRow;
   }
 
-  /** The caller may reuse `piece` afterwards. Throws if the bytes are not a snapshot. */
+  /**
+   * Decodes the next bytes of the snapshot. The caller may reuse the `piece` buffer afterwards. Throws if the bytes are
+   * not a valid snapshot.
+   */
   push(piece: Uint8Array): void {
     this.#bufferedChunks.push(new Uint8Array(piece));
     this.#bufferedBytes += piece.length;

@@ -6,7 +6,7 @@ import type { IndexName } from "./index.ts";
 import { BaseView, emptyTables, type IndexedView, type IsHidden } from "./reads.ts";
 import { Table } from "./table.ts";
 
-/** The committed rows. */
+/** The committed cluster state. */
 export interface State extends IndexedView {
   /** The Raft index of the last applied entry. */
   readonly index: number;

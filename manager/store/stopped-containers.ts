@@ -24,7 +24,9 @@ export function findReleasableTasks(draft: Draft, tasks: Iterable<Task>): readon
     .sort((left, right) => left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1));
 }
 
-/** Deletes the rows immediately, so that the same change can reassign the addresses. */
+/**
+ * Deletes the container's task and hidden service immediately, so that the same transaction can reassign its addresses.
+ */
 export function releaseContainer(draft: Draft, task: Task): void {
   draft.drop("task", task.id);
   draft.drop("service", task.serviceId);

@@ -56,7 +56,7 @@ test("`apply` rejects an out-of-order entry and an uncommitted draft", () => {
 test.each(createState().tableNames)("includes writes to the %s table in a draft's changes", (table) => {
   const draft = createDraft(createState());
   const row = { id: "a", meta: newMeta(1) };
-  draft.put(table, row as never); // No other fields of the row are read.
+  draft.put(table, row as never); // The cast is safe because no other fields are read.
   expect(draft.empty).toBe(false);
   expect(draft.changes()).toMatchObject([{ table, id: "a", row: { id: "a" } }]);
 });

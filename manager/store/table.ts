@@ -147,7 +147,7 @@ function createLookup(keys: readonly string[]): (key: string) => boolean {
   return (key) => set.has(key);
 }
 
-/** Idempotent, because a row may have the same key twice. */
+/** Adds a cell to the index under a key. This is idempotent, because a row may have the same key twice. */
 function link<Row>(found: IndexEntries<Row>, key: string, cell: Cell<Row>): void {
   const existing = found.get(key);
   if (existing instanceof Set) existing.add(cell);

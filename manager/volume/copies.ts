@@ -62,8 +62,8 @@ export function findMountingTasks(view: View, copy: Volume): readonly Task[] {
 }
 
 /**
- * Returns a function that takes a volume copy and finds the services that mount a volume of that name. The services
- * need not have a task on the copy's node.
+ * Returns a function that finds the services that mount a volume with the same name as a given copy. The services need
+ * not have a task on the copy's node.
  */
 export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
   const mounts = [...view.services()].flatMap((service) => {
@@ -95,8 +95,8 @@ export function getAvailability(view: View, copy: Volume): "available" | "unreac
 }
 
 /**
- * Whether the copy is on a removed node or a replaced disk, so that it cannot return unless the host rejoins or the
- * disk is restored.
+ * Whether the copy is on a removed node or a replaced disk. Such a copy becomes available again only if the host
+ * rejoins or the disk is restored.
  */
 export function isDetached(view: View, copy: Volume): boolean {
   const availability = getAvailability(view, copy);
@@ -104,8 +104,8 @@ export function isDetached(view: View, copy: Volume): boolean {
 }
 
 /**
- * Returns new volume rows for those of the task's volumes on this node that have no row yet. These volumes must exist,
- * because Docker Engine creates them for the task.
+ * Creates records for the task's volumes on this node that have no record yet. These volumes must exist, because Docker
+ * Engine creates them for the task.
  */
 export function inferCopies(
   view: View,
@@ -151,7 +151,10 @@ export function inferUnreportedCopies(
   });
 }
 
-/** Returns the template context of a slot's next task. Volumes are never named after the task ID. */
+/**
+ * Returns the values with which volume name templates are expanded for a slot's next task. The task ID is a
+ * placeholder, because volume names never depend on it.
+ */
 export function getNextTask({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
   const taskId = "next" as Task["id"]; // The task does not exist yet, so its ID is a placeholder.
   return {
@@ -164,7 +167,7 @@ export function getNextTask({ id, spec }: Service, slot: number): TemplateTask &
   };
 }
 
-/** Returns all copies: the stored rows plus the copies inferred by `inferUnreportedCopies`. */
+/** Returns all volume copies: the stored copies plus the copies inferred by `inferUnreportedCopies`. */
 export function listCopies(view: View, now: Instant): readonly Volume[] {
   const findNode = (id: NodeId) => view.node(id);
   const inferredCopies = [...view.services()].flatMap((service) =>

@@ -134,7 +134,7 @@ export class VolumeLocator {
     return this.#unreportedHosts.length === 0 ? undefined : waitForReports(this.#unreportedHosts);
   }
 
-  /** The task needs a node that has every one of these volumes. */
+  /** Locates volumes that only this slot mounts. The task needs a node that has all of them. */
   #locateExclusiveVolumes(volumes: readonly MountedVolume[]): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
     const complete = [...Map.groupBy(copies, ({ nodeId }) => nodeId).values()].filter(
@@ -181,8 +181,8 @@ export class VolumeLocator {
   }
 
   /**
-   * Handles replicas that all mount the same volume name, each on its own node. Every existing copy is given to a slot
-   * before any slot starts with an empty volume.
+   * Handles replicas that all mount the same volume name, each on its own node. Every existing copy is assigned to a
+   * slot before any slot starts with an empty volume.
    */
   #claimCopy(volumes: readonly MountedVolume[], slot: number): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
@@ -267,8 +267,8 @@ export class VolumeLocator {
 
   #selectCopiesWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
     const copiesWithData = copies.filter(holdsData);
-    // A copy that is only marked as mounted is treated as empty if its node is reachable, because the node would have
-    // reported any files in the copy. For example, a global backup agent mounts such an empty copy on every node.
+    // If a copy is recorded only as "mounted" and its node is reachable, treat the copy as empty, because the node
+    // would have reported any files in it. For example, a global backup agent creates such an empty copy on every node.
     const isUnwritten = (copy: Volume): boolean =>
       copy.content === "mounted" &&
       copy.isChosen !== true &&
@@ -325,7 +325,10 @@ export class VolumeLocator {
 /** A dummy node ID for expanding templates that do not refer to the node. */
 const placeholderNodeId = "node" as NodeId;
 
-/** Returns the node whose volume copy is claimed by this task's slot, or an empty list if there is no claim. */
+/**
+ * Returns the node whose volume copy this task reserves for its slot. The list has one element, or none if the task
+ * reserves no copy.
+ */
 function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
   const nodeId = task.movedTo ?? task.nodeId ?? task.homeId;

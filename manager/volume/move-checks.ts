@@ -24,11 +24,14 @@ import {
 } from "./copies.ts";
 import { VolumeLocator } from "./locator.ts";
 
-/* The conditions of a volume move. The leader checks them when the move starts, and again after every commit. */
+/* The preconditions of a volume move. The leader checks them when the move starts, and again after every commit. */
 
 type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to">;
 
-/** Returns the numbers of the service's slots. A service without tasks still has volumes for its replicas. */
+/**
+ * Returns the service's slot numbers. If the service has no tasks, the numbers are derived from its replica count,
+ * because its volumes still exist.
+ */
 export function listSlots(view: View, service: Service): readonly number[] {
   const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
   const slots = [...new Set(tasks.map(({ slot }) => slot))].sort((left, right) => left - right);
@@ -54,7 +57,10 @@ export function getSlotVolumes(view: View, service: Service, slot: number, nodeI
   return [...new Set(getVolumeNames(getNextTask(service, slot), getTemplateNode(nodeId, view.node(nodeId))))].sort();
 }
 
-/** Whether a task of this slot may run on its drained node, because its volumes are going to be moved. */
+/**
+ * Whether this slot's task may keep running on its drained node, because the node still has volumes that are waiting to
+ * be moved.
+ */
 export function staysDuringDrain(service: Service, task: Task, node: Node): boolean {
   if (node.spec.Availability !== "drain" || isImmediateDrain(node) || !hasNodeVolumes(task.spec)) return false;
   return movesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === task.slot);
@@ -69,7 +75,10 @@ export function findServiceProblem({ spec }: Service): string | undefined {
   return isAllNeeded ? `label ${minAvailableLabel} does not allow any task to stop: use a lower value` : undefined;
 }
 
-/** Returns why the slot's volumes cannot be copied from their node, whatever the target is. */
+/**
+ * Returns the reason why the slot's volumes cannot be copied from their current node to any destination, if there is
+ * such a reason.
+ */
 export function findSourceProblem(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
   const node = view.node(plan.from);
   if (node === undefined) return "the source node was removed from the swarm";
@@ -78,7 +87,8 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
   if (locateSlotData(view, service, plan.slot) !== node.id) return `the task's data is no longer on ${hostname}`;
   if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
     return "the service's volumes have changed";
-  // While an update is held, the next task still has the previous spec, and needs all volumes of that spec.
+  // While an update waits for its release command or canary, the next task still uses the previous spec and needs all
+  // of that spec's volumes.
   if (getSlotVolumes(view, getServingService(service), plan.slot, node.id).join() !== plan.volumes.join())
     return "an unfinished update changes the service's volumes: complete the update or roll it back first";
   for (const name of plan.volumes) {
@@ -87,7 +97,7 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
       return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
     const other = findMountingTasks(view, copy).find((task) => !isOfSlot(task, service, plan.slot));
     if (other === undefined) continue;
-    // The caller may be limited to the service's stack.
+    // Name the other service only if it is in the same stack, because the caller may not have access to other stacks.
     const isVisible = other.serviceLabels[stackLabel] === service.spec.Labels[stackLabel];
     const user = isVisible ? `${other.serviceName}.${other.slot || hostname}` : "a service of another stack";
     return `volume ${name} on ${hostname} is also used by ${user}: stop that service first`;
@@ -95,7 +105,10 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
   return findSharingSlot(view, service, plan);
 }
 
-/** Another replica that is stopped now would lose its data if it last used the same copy. */
+/**
+ * Returns an error message if another replica last used the same volume copy. Even if that replica is currently
+ * stopped, the move would take away its data.
+ */
 function findSharingSlot(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
   const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
   for (const [slot, members] of Map.groupBy(tasks, (task) => task.slot)) {
@@ -106,7 +119,10 @@ function findSharingSlot(view: View, service: Service, plan: Omit<MovePlan, "to"
   return undefined;
 }
 
-/** Returns why the node cannot receive the volumes. `moveId` is set once the move has reserved them. */
+/**
+ * Returns the reason why the destination node cannot receive the volumes, if there is such a reason. `moveId` is set
+ * once the move has reserved the volume names there.
+ */
 export function findTargetProblem(view: View, service: Service, plan: MovePlan, moveId?: string): string | undefined {
   const node = view.node(plan.to);
   if (node === undefined) return "the target node was removed from the swarm";
@@ -135,7 +151,7 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
   return undefined;
 }
 
-/** Returns why an active move cannot continue. */
+/** Returns the reason why an active move cannot continue, if there is such a reason. */
 export function findMoveProblem(view: View, service: Service, move: ActiveMove): string | undefined {
   if (service.removedAt !== undefined) return "the service was removed";
   return (

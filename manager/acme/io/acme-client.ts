@@ -86,7 +86,8 @@ export class AcmeClient {
       const response = await this.#post(asString(newOrder), payload);
       return this.#parseOrder(requireLocation(response), response);
     } catch (error) {
-      // The CA may have no record of the certificate, or a lost order may have replaced the certificate already.
+      // The `replaces` field may have caused the error, so retry without it. The CA may have no record of the old
+      // certificate, or an earlier order that was never stored may already have replaced that certificate.
       const mayBeCause = error instanceof AcmeError && error.status < 500 && error.problem.type !== "rateLimited";
       if (isReplacing && mayBeCause) return await this.createOrder(host, undefined);
       throw error;
@@ -94,8 +95,8 @@ export class AcmeClient {
   }
 
   /**
-   * Searches the account's orders for an unfinished order for the host. Let's Encrypt provides no list, but responds to
-   * a repeated request with the existing order.
+   * Searches the account's order list for an unfinished order for the host. Let's Encrypt has no order list. Instead,
+   * it returns the existing order when the same order is requested again.
    */
   async findOpenOrder(host: string): Promise<Order | undefined> {
     const urls: string[] = [];
@@ -111,7 +112,7 @@ export class AcmeClient {
         if (order.hosts.join() === host && ["pending", "ready"].includes(order.status)) return order;
       }
     } catch (error) {
-      // Some CAs announce the list without implementing it.
+      // Some CAs advertise an order list URL but do not implement it.
       if (!(error instanceof AcmeError) || error.problem.type === "rateLimited") throw error;
     }
     return undefined;
@@ -169,7 +170,8 @@ export class AcmeClient {
     const url = asString((await this.#getDirectory())["newAccount"]);
     const jwk = getJwk(key);
     const contact = email === undefined ? [] : [`mailto:${email}`];
-    // The lookup comes first, because many CAs accept the key of an external account only once.
+    // Look up the existing account before creating one, because many CAs accept an external account binding key only
+    // once.
     const response = await this.#postAs({ jwk }, url, { onlyReturnExisting: true }).catch((error: unknown) => {
       if (!hasType(error, "accountDoesNotExist")) throw error;
       const external = getExternalAccount();
@@ -187,7 +189,8 @@ export class AcmeClient {
     try {
       return await this.#postAs({ kid }, url, payload);
     } catch (error) {
-      // The CA has lost the account or moved its URLs. The next request starts from the directory.
+      // The CA has lost the account or changed its URLs. Clear the cache, so that the next request fetches the
+      // directory and the account again.
       if (hasType(error, "accountDoesNotExist") || (error instanceof AcmeError && error.status === 404))
         [this.#account, this.#directory] = [undefined, undefined];
       throw error;

@@ -18,14 +18,23 @@ import { type CertificatePort, defaultTuning, type Tuning } from "./port.ts";
 import { ProxyReadiness } from "./proxy-readiness.ts";
 import { checkRenewal } from "./renewal-job.ts";
 
-/** Timers use the monotonic clock, so a long timer would miss a jump of the wall clock. */
+/**
+ * The maximum sleep time. Timers use the monotonic clock, so a longer sleep would delay the reaction to a jump of the
+ * wall clock.
+ */
 const sleepMsMax = minuteMs;
 /** The delay after a failed commit, for example while the disk is full. */
 const commitRetryMs = 5_000;
-/** Bounds the size of a Raft entry, and the time that key generation blocks the leader. */
+/**
+ * The maximum number of certificates per commit. It limits the size of the Raft entry, and how long key generation
+ * blocks the leader.
+ */
 const batchMax = 25;
 
-/** Executes the certificate plan on the leader. All state that a successor needs is in the rows. */
+/**
+ * Executes the certificate plan on the leader. All progress is stored in the cluster state, so a new leader can
+ * continue the work.
+ */
 export class CertificateLoop {
   readonly #port: CertificatePort & { readonly tuning: Tuning };
   readonly #proxies: ProxyReadiness;
@@ -41,12 +50,12 @@ export class CertificateLoop {
     port.signal.addEventListener("abort", () => clearTimeout(this.#timer), { once: true });
   }
 
-  /** Plans again, because rows have changed. */
+  /** Recomputes the plan. Call this when the cluster state has changed. */
   wake(): void {
     void this.#pass.request();
   }
 
-  /** Plans again, and resolves when nothing is left to do before the next timer. */
+  /** Recomputes the plan, and resolves when no work remains until the next timer fires. */
   async settle(): Promise<void> {
     this.wake();
     do {
@@ -85,7 +94,7 @@ export class CertificateLoop {
     });
   }
 
-  /** Returns true if rows were changed, which makes the plan outdated. */
+  /** Returns true if the cluster state was changed, in which case the plan must be recomputed. */
   async #execute({ jobs, internal, saved, removed }: CertificatePlan): Promise<boolean> {
     const { view, submit, clock, random, signal } = this.#port;
     const ingress = view().ingress();

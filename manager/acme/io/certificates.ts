@@ -18,7 +18,7 @@ export function createAcmeAccount(): AcmeAccount {
   return { key, thumbprint: getThumbprint(key) };
 }
 
-/** The name is unique, because a client may trust the internal CAs of several clusters. */
+/** Creates the internal CA. It gets a unique name, because a client may trust the internal CAs of several clusters. */
 export function createInternalCa(now: number, random: Random): Root {
   return createRoot(now, random, `Skein Ingress CA ${Buffer.from(random.bytes(4)).toString("hex")}`);
 }

@@ -42,7 +42,7 @@ export class CloudflareProvider implements DnsProvider {
     return records.filter(({ content }) => asString(content).replaceAll('"', "") === value).map(getId);
   }
 
-  /** Returns the result if it is a list. */
+  /** Calls the Cloudflare API. Returns the response's `result` field if that field is a list. */
   async #call(method: string, path: string, signal: AbortSignal, body?: object): Promise<readonly JsonObject[]> {
     const headers = { authorization: `Bearer ${this.#token}`, "content-type": "application/json" };
     const request = { headers, body: body === undefined ? "" : JSON.stringify(body), trust: this.#trust, signal };

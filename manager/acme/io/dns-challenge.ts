@@ -10,8 +10,8 @@ import { poll } from "./poll.ts";
 const removalRetryMs = 10 * minuteMs;
 
 /**
- * Creates the TXT record for a challenge, and waits until it is visible. Returns a diagnosis if it is still invisible
- * after the timeout. The CA may see the record nevertheless, for example with split-horizon DNS.
+ * Creates the TXT record for a challenge, and waits until DNS queries return it. Returns a diagnosis if the record has
+ * not appeared by the timeout. Even then the CA may be able to resolve the record, for example with split-horizon DNS.
  */
 export async function publishChallenge(
   context: JobContext,
@@ -43,7 +43,7 @@ export async function publishChallenge(
   return { code: "dns-provider", message: `the TXT record ${name} was created, but is not visible in DNS: ${fix}` };
 }
 
-/** Removes the row's TXT record, if it has one. A failed removal is retried for a day. */
+/** Removes the certificate's challenge TXT record, if there is one. A failed removal is retried for a day. */
 export async function removeChallenge(context: JobContext, writer: RowWriter): Promise<void> {
   const { clock, log, signal } = context;
   const { challengeRecord: record } = writer.row;

@@ -23,7 +23,10 @@ export async function resolveAddresses(resolver: Resolver, host: string): Promis
   ).flat();
 }
 
-/** Returns a resolver for each authoritative nameserver of the name. A recursive resolver would cache a negative response. */
+/**
+ * Returns a resolver for each authoritative nameserver of the name. They are queried directly, because a recursive
+ * resolver would cache a negative response.
+ */
 export async function findAuthoritativeServers(
   resolver: Resolver,
   name: string,

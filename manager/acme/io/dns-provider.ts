@@ -4,8 +4,8 @@ export interface TxtRecord {
 }
 
 /**
- * Both operations are idempotent, and leave other values of the same name alone. A domain and its wildcard are validated
- * through the same name. Errors name the cause and the fix.
+ * Adds and removes TXT records. Both operations are idempotent. They preserve other TXT values with the same name,
+ * because a domain and its wildcard use the same name for validation. Errors state the cause and the fix.
  */
 export interface DnsProvider {
   addRecord(record: TxtRecord, signal: AbortSignal): Promise<void>;

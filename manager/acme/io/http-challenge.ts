@@ -8,8 +8,9 @@ import { type JobContext, SetbackError } from "./job-context.ts";
 const probedAddressesMax = 32;
 
 /**
- * Waits for the proxies, and then fetches a token by the host's public name. Returns why the CA will probably fail to do
- * the same. Throws if no proxy is running, because a validation would certainly fail.
+ * Waits until the proxies are ready, and then fetches a test token through the host's public DNS name, as the CA will.
+ * Returns a diagnosis if that fails. Throws if no proxy is running, because the CA's validation would then certainly
+ * fail.
  */
 export async function checkHttpChallenge(context: JobContext, host: string): Promise<Diagnosis | undefined> {
   const { proxies, account, ingress, tuning, random, view, signal } = context;

@@ -17,7 +17,10 @@ export function isUnusableAddress(address: string): boolean {
   return /^(0\.|169\.254\.|2(2[4-9]|[3-5]\d)\.|::$|::ffff:|fe[89ab].:|ff..:)/i.test(address);
 }
 
-/** Fetches a challenge response from one address, as the CA would. It connects directly, without the host's proxy. */
+/**
+ * Fetches a challenge response from one address, as the CA would. It connects directly, ignoring any HTTP proxy
+ * configured on this host.
+ */
 export async function probeAddress(address: string, request: ProbeRequest, signal: AbortSignal): Promise<AddressProbe> {
   if (isUnusableAddress(address)) return { address, outcome: "unusable" };
   try {

@@ -50,7 +50,7 @@ export function asString(value: unknown): string {
   return typeof value === "string" ? value : "";
 }
 
-/** Shortens another server's text and removes control characters, because the text is stored and shown to users. */
+/** Shortens text from a remote server and removes control characters, because the text is stored and shown to users. */
 export function sanitize(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}]+/gu, " ").slice(0, 400);
 }

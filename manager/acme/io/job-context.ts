@@ -11,7 +11,10 @@ import type { CertificatePort, Tuning } from "./port.ts";
 import type { ProxyReadiness } from "./proxy-readiness.ts";
 import { Rfc2136Provider } from "./rfc2136.ts";
 
-/** The dependencies of a job. `ingress` is the row at the start of the job, so a job uses one set of settings. */
+/**
+ * The dependencies of a job. `ingress` is a snapshot from the start of the job, so the settings do not change while the
+ * job runs.
+ */
 export interface JobContext extends CertificatePort {
   readonly tuning: Tuning;
   readonly ingress: Ingress;
@@ -20,7 +23,7 @@ export interface JobContext extends CertificatePort {
   readonly proxies: ProxyReadiness;
 }
 
-/** Stops an order for a known reason. */
+/** An error that aborts a certificate order and carries a diagnosis of the cause. */
 export class SetbackError extends Error {
   readonly setback: Setback;
 
@@ -30,7 +33,7 @@ export class SetbackError extends Error {
   }
 }
 
-/** A job's certificate row. */
+/** Updates the stored certificate that an ACME job is working on. */
 export class RowWriter {
   readonly #port: CertificatePort;
   #row: CertificateState;
@@ -44,7 +47,7 @@ export class RowWriter {
     return this.#row;
   }
 
-  /** Resolves when the row is committed. After a failure, the next save still includes the change. */
+  /** Resolves when the change is committed. If the commit fails, the change is included in the next save. */
   async save(row: CertificateState): Promise<void> {
     const { submit, signal } = this.#port;
     this.#row = row;

@@ -18,8 +18,8 @@ import { type JobContext, type RowWriter, SetbackError } from "./job-context.ts"
 import { poll } from "./poll.ts";
 
 /**
- * One attempt to obtain a certificate. The next step always follows from the committed row and the CA's state of the
- * order, so the job can be interrupted anywhere and started again by another leader.
+ * One attempt to obtain a certificate. Each step is determined only by the stored certificate and by the order's status
+ * at the CA. The job can therefore be interrupted at any point and resumed by another leader.
  */
 export class OrderJob {
   readonly #context: JobContext;
@@ -27,7 +27,7 @@ export class OrderJob {
   readonly #host: string;
   readonly #directory: string;
   readonly #challengeType: ChallengeType;
-  /** The failure of Skein's own check of the challenge. */
+  /** The diagnosis from Skein's own check of the challenge, if that check failed. */
   #check: Diagnosis | undefined;
 
   constructor(context: JobContext, writer: RowWriter) {
@@ -38,7 +38,9 @@ export class OrderJob {
     this.#challengeType = getChallengeType(this.#host, context.ingress.settings);
   }
 
-  /** Stores the certificate or the failure. Rejects only if the row cannot be committed. */
+  /**
+   * Runs the order, and stores the resulting certificate or failure. Rejects only if the result cannot be committed.
+   */
   async run(): Promise<void> {
     const { ingress, clock, log, signal } = this.#context;
     try {
@@ -104,7 +106,7 @@ export class OrderJob {
       return await client.getOrder(url);
     } catch (error) {
       if (!isPermanent(error)) throw error;
-      // The next attempt places a new order, if the budget allows it.
+      // Discard the order. The next attempt places a new order if the rate limits allow it.
       await this.#writer.save(omit(this.#writer.row, ["order"]));
       const message = `the CA no longer has the order for ${this.#host}; Skein places a new order`;
       throw new SetbackError({ kind: "error", code: "other", message });
@@ -141,7 +143,8 @@ export class OrderJob {
     try {
       await this.#context.client.requestValidation(challenge.url);
     } catch (error) {
-      // The previous leader's request may have arrived in the meantime.
+      // Ignore a rejection if the challenge is no longer pending, because the previous leader's validation request may
+      // have reached the CA first.
       if (!isPermanent(error) || this.#findChallenge(await read())?.status === "pending") throw error;
     }
   }
@@ -164,7 +167,10 @@ export class OrderJob {
     log("obtained a certificate", { host: this.#host, expires: new Date(certificate.notAfter).toISOString() });
   }
 
-  /** Commits an attempt once per order, before its request is sent. */
+  /**
+   * Records an attempt for rate limiting before the request is sent. Each kind of attempt is recorded only once per
+   * order.
+   */
   async #recordAttempt(kind: AttemptKind): Promise<void> {
     if (!this.#pending.recorded.includes(kind)) await this.#saveAttempt(kind, this.#pending);
   }
@@ -228,7 +234,7 @@ function reject(message: string): Setback {
   return { kind: "rejection", isProbeFailing: false, code: "other", message };
 }
 
-/** Whether repeating the request for the same order is pointless. */
+/** Whether the error is permanent, so that retrying the request for the same order cannot succeed. */
 function isPermanent(error: unknown): boolean {
   const temporary = ["rateLimited", "badNonce", "orderNotReady", "accountDoesNotExist"];
   return error instanceof AcmeError && error.status < 500 && !temporary.includes(error.problem.type);

@@ -16,7 +16,10 @@ export interface PollContext {
   readonly tuning: { readonly pollMs: number };
 }
 
-/** Returns the first value that is done, or the last value if the next poll would be after the timeout. */
+/**
+ * Polls until a result is final, and returns that result. Returns the latest result instead if the next poll would
+ * exceed the timeout.
+ */
 export async function poll<Value>({ clock, signal, tuning }: PollContext, polling: Polling<Value>): Promise<Value> {
   const deadline = clock.monotonic() + polling.timeoutMs;
   for (let attempt = 0; ; attempt += 1) {

@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 
-/** The certificate loop's access to the leader. */
+/** The leader functions that the certificate loop depends on. */
 export interface CertificatePort {
   readonly view: () => View;
   readonly clock: Clock;
@@ -21,7 +21,7 @@ export interface CertificatePort {
 export interface Tuning {
   /** The first delay between two polls. Later delays are longer. */
   readonly pollMs: number;
-  /** How long to wait for the proxies, for a TXT record to propagate, and for a decision of the CA. */
+  /** These timeouts limit the waits for the proxies, for TXT record propagation, and for the CA's validation result. */
   readonly proxyTimeoutMs: number;
   readonly propagationTimeoutMs: number;
   readonly caTimeoutMs: number;

@@ -19,8 +19,9 @@ export class ProxyReadiness {
   }
 
   /**
-   * Resolves when all ready ingress nodes report the thumbprint, or after the timeout. Returns whether at least one node
-   * reports it, because a broken node must not block certificates for hosts that point to other nodes.
+   * Resolves when all ready ingress nodes report the account's thumbprint, or after the timeout. Returns true if at
+   * least one node reports it. One node is enough, because a broken node must not block certificates for hosts that
+   * resolve to other nodes.
    */
   async wait(thumbprint: string): Promise<boolean> {
     if (this.#port.clock.monotonic() < this.#readyUntil) return true;

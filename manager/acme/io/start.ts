@@ -4,14 +4,17 @@ import type { CertificateLoop } from "./certificate-loop.ts";
 import type { CertificatePort } from "./port.ts";
 
 export interface CertificateLoopOptions extends CertificatePort {
-  /** Returns a function that removes the listener. */
+  /** Registers a commit listener. Returns a function that removes the listener. */
   readonly onCommit: (
     listener: (changes: readonly { readonly change: Change; readonly before?: unknown }[]) => void,
   ) => () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Maintains the certificates until the signal aborts. The loop's code is loaded only when a certificate is needed. */
+/**
+ * Keeps the certificates up to date until the signal aborts. The loop's module is imported only once a certificate is
+ * needed.
+ */
 export function startCertificateLoop(options: CertificateLoopOptions): void {
   const { view, signal, onCommit, onFatal } = options;
   if (signal.aborted) return;

@@ -12,8 +12,8 @@ import type { ClusterRoute } from "../call.ts";
 import { withSubmit } from "../forwarding/presumed-leader.ts";
 
 /**
- * Wraps a route with the caller's permissions. The route reads only rows that the caller may see, and submits only
- * changes that the caller may make.
+ * Wraps a route so that it enforces the caller's permissions. The wrapped route can read only objects that the caller
+ * may see, and submit only changes that the caller may make.
  */
 export function withAuthorization(route: ClusterRoute): ClusterRoute {
   const { read } = route;
@@ -81,7 +81,7 @@ function restrictReads(caller: Caller, rows: ReadBackend): ReadBackend {
     view: () => new VisibleView(caller, rows.view()),
     now: () => rows.now(),
     managerStates: () => rows.managerStates(),
-    // These functions compare specs, so they must be given the unredacted rows.
+    // These functions compare specs, so they must be given the unredacted objects.
     isUpToDate: (task) => rows.isUpToDate(unrestrictedView.task(task.id) ?? task),
     wasLastUpdateNoOp: (service) => rows.wasLastUpdateNoOp(unrestrictedView.service(service.id) ?? service),
   };

@@ -22,8 +22,9 @@ export const deniedRequestsRoute: ClusterRoute = {
 
 const flushIntervalMs = 5_000;
 /**
- * The limits of one batch. Each caller gets its own audit entry for up to `maxKindsPerCaller` distinct requests. Further
- * requests are merged into one entry per reason, up to `maxLinesPerCaller` entries in total.
+ * The limits for one batch of denied requests. For each caller, the first `maxKindsPerCaller` distinct requests get
+ * separate audit entries. Further requests are merged into one entry per denial reason, up to `maxLinesPerCaller`
+ * entries in total.
  */
 const maxCallers = 20;
 const maxKindsPerCaller = 5;
@@ -36,8 +37,8 @@ function getKey({ asked: requested, reason }: Line): string {
 }
 
 /**
- * Returns the audit entry under which a denied request is counted. Requests with different denial reasons never share
- * an entry that names only one of the reasons.
+ * Returns the audit entry under which a denied request is counted. If requests with different denial reasons must share
+ * an entry, that entry gives a generic reason.
  */
 function selectLine(lines: ReadonlyMap<string, unknown>, line: Line): Line {
   if (lines.has(getKey(line)) || lines.size < maxKindsPerCaller) return line;
@@ -109,7 +110,10 @@ export class DeniedRequestRecorder {
     if (status !== 204) throw new Error(`the leader responded with status ${status}`);
   }
 
-  /** Falls back to the daemon log, because workers and leaderless managers cannot write to the audit log. */
+  /**
+   * Writes the denied requests to the daemon log. This is the fallback for workers and for managers without a leader,
+   * which cannot write to the audit log.
+   */
   #logUnrecorded(requests: readonly DeniedRequest[], cause: string): void {
     for (const request of requests)
       this.#log.warn("failed to record a denied request in the audit log", { ...request, why: cause });

@@ -15,7 +15,7 @@ import { findLastNode, getNodeName } from "../../backup/replica.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { ManagerBackend } from "../backend.ts";
 
-/* Reads the backups in a target's repositories on behalf of a request. */
+/* Helpers that let API routes list the backups in a backup target's repositories. */
 
 export function findTarget(view: View, name: string): BackupTarget {
   const target = view.backupTarget(name);
@@ -36,7 +36,9 @@ export function supportsBackups(manager: ManagerBackend, nodeId: NodeId): boolea
   return manager.queryClientOf(nodeId)?.supports(backupListTopic) === true;
 }
 
-/** Returns a connected manager, preferably the leader. Managers already store every credential. */
+/**
+ * Returns a connected manager, preferably the leader. A manager is used because it already has all backup credentials.
+ */
 export function findManagerNode(manager: ManagerBackend): NodeId {
   const states = [...manager.managerStates()].sort(([, left], [, right]) => Number(right.leader) - Number(left.leader));
   const nodeId = states.map(([id]) => id).find((id) => supportsBackups(manager, id));
@@ -46,7 +48,7 @@ export function findManagerNode(manager: ManagerBackend): NodeId {
 
 interface BackupSource {
   readonly target: BackupTarget;
-  /** Absent for the cluster state. */
+  /** Undefined for backups of the cluster state, which belong to no service. */
   readonly service?: Service;
   /** The node that reads the repository. The default is the node with the service's data, or else a manager. */
   readonly nodeId?: NodeId;
@@ -75,7 +77,7 @@ export async function listBackups(
   } catch (error) {
     if (signal.aborted) throw error;
     const subject = `backup target ${target.id} on node ${getNodeName(manager.view(), nodeId)}`;
-    // Status 503 would make clients retry as if the cluster had no leader.
+    // Avoid status 503, which would make clients retry as if the cluster had no leader.
     throw new SkeinError("UNKNOWN", { reason: `failed to read ${subject}: ${getErrorMessage(error)}` });
   }
 }
@@ -98,7 +100,7 @@ export function toBackupSummary(backup: StoredBackup, { target, service }: Backu
   };
 }
 
-/** Applies the request timeout to the commit of a route that is exempt from it. */
+/** Submits a command with the usual request timeout. For use in streaming routes, which have no overall timeout. */
 export function submitInTime(manager: ManagerBackend, command: Command, signal: AbortSignal): Promise<CommandResult> {
   return withTimeout(times.requestMs, signal, (within) => manager.submit(command, within));
 }

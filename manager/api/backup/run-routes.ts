@@ -27,7 +27,10 @@ import { readJson } from "../http/body.ts";
 import { findNode, findService } from "../rows.ts";
 import { listBackups, selectTarget, submitInTime, supportsBackups, toBackupSummary } from "./repositories.ts";
 
-/** The routes that start runs. Routes that read a repository are exempt from the request timeout. */
+/**
+ * Returns the routes that start backup, verify and restore runs. Routes that read a repository are exempt from the
+ * request timeout.
+ */
 export function backupRunRoutes(): readonly ClusterRoute[] {
   const path = "/skein/v1/services/:id";
   return [
@@ -123,7 +126,10 @@ function selectBackup(
   return newest;
 }
 
-/** Returns the node with the replica's data for a restore. Otherwise, returns the eligible node with the fewest tasks. */
+/**
+ * Selects the node to restore to. An in-place restore uses the node that has the replica's data. If there is no such
+ * node, or for a recovery, the eligible node with the fewest tasks is used.
+ */
 function selectDestination(
   manager: ManagerBackend,
   replica: Replica,

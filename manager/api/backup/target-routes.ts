@@ -15,7 +15,7 @@ const path = "/skein/v1/backups/targets";
 export function backupTargetRoutes(): readonly ClusterRoute[] {
   return [
     readRoute(path, listTargets),
-    // Checking a target can take longer than the request timeout.
+    // `streams` disables the request timeout, because checking a target can take longer.
     { method: "POST", path, streams: true, handle: addTarget },
     { method: "POST", path: `${path}/:id/update`, streams: true, handle: updateTarget },
     { method: "DELETE", path: `${path}/:id`, handle: removeTarget },
@@ -69,7 +69,10 @@ async function removeTarget(manager: ManagerBackend, { params, signal }: Call): 
   return empty(200);
 }
 
-/** Finds a wrong address, wrong credentials, and a key that does not match the existing cluster state backups. */
+/**
+ * Tests a backup target by listing its snapshots. Throws if the address or the credentials are wrong, or if the key
+ * does not match existing cluster state backups.
+ */
 async function checkTarget(manager: ManagerBackend, target: TargetSettings, signal: AbortSignal): Promise<void> {
   try {
     const nodeId = findManagerNode(manager);

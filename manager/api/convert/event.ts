@@ -43,8 +43,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "keyedChange":
       return undefined;
     case "cluster":
-      // The cluster row also holds internal state that managers update automatically. Only changes by users produce an
-      // event.
+      // The cluster object also holds internal state that managers update automatically, so emit an event only for
+      // changes made by users.
       return by === undefined
         ? undefined
         : describeRowChange(
@@ -67,7 +67,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "network": {
       const name = ({ spec }: Rows["network"]): string => spec.Name;
       const description = describeRowChange("network", toRowChange(change, before), name, () => ({}));
-      // Users cannot update a network. Its row changes only when addresses are allocated.
+      // Suppress update events. Users cannot update a network, so the stored network changes only when addresses are
+      // allocated.
       return description?.action === "update" ? undefined : description;
     }
     case "secret":
@@ -95,8 +96,8 @@ function toRowChange<Table extends TableName>(
 }
 
 /**
- * Describes a row change as an event. A row is hidden from clients once its removal is requested, so the remove event
- * is sent then and not when the row is deleted.
+ * Describes a change to a stored object as an event. An object is hidden from clients as soon as its removal is
+ * requested, so the remove event is sent at that time rather than when the object is finally deleted.
  */
 function describeRowChange<Row extends object>(
   type: SwarmEvent["Type"],

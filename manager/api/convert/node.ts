@@ -8,7 +8,7 @@ export interface ManagerState {
   readonly reachable: boolean;
 }
 
-/** Converts a node to Docker's API format. `state` is the leader's view of the node if it is a manager. */
+/** Converts a node to Docker's API format. For a manager node, `state` is its Raft status as seen by the leader. */
 export function convertNode(node: Node, state: ManagerState | undefined): answer.Node {
   const { manager, status, spec } = node;
   return buildResponse<answer.Node>({

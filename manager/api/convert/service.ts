@@ -91,8 +91,8 @@ function convertJob(service: Service): answer.JobStatus | undefined {
 }
 
 /**
- * Reports a completed update for a stopped service and for a job between runs. Otherwise the docker CLI would wait
- * forever for tasks to start.
+ * Reports the update as completed if the service is stopped, or if it is a job that is between runs. Otherwise the
+ * docker CLI would wait forever for tasks to start.
  */
 function getIdleUpdateStatus({ spec, runs }: Service): answer.UpdateStatus | undefined {
   if (isStopped(spec)) return { State: "completed", Message: "the service is stopped" };

@@ -34,7 +34,8 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskConte
     Labels: {},
     Spec: convertTaskSpec(task.spec),
     ServiceID: task.serviceId,
-    // A release task uses the volumes of the first slot, but clients must not take it for that slot's newest task.
+    // Omit the slot of a task that runs a release command. Such a task has slot 1 only in order to use that slot's
+    // volumes, and clients must not mistake it for the slot's newest task.
     Slot: task.slot === 0 || task.release !== undefined ? undefined : task.slot,
     Role: task.release === undefined ? task.canary && "canary" : "release",
     NodeID: task.nodeId,
@@ -73,7 +74,7 @@ export function getReportedDesiredState(
 
 function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   const { status } = task;
-  // An exited task has no PID or ports, although its row keeps the last reported values.
+  // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
   const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWait(task, now) : status.error);
   // An image warning is also reported as the error, because Docker clients show a task's error but not its message.

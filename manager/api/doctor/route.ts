@@ -33,7 +33,10 @@ export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRout
   return [{ method: "POST", path: "/skein/v1/doctor", streams: true, handle }];
 }
 
-/** If only one node is requested, the managers are added as its test peers. */
+/**
+ * Selects the nodes to test. If only one node is requested, the managers are added so that it has peers to test
+ * against.
+ */
 function selectNodes(view: View, names: readonly string[]): readonly Node[] {
   const ids = new Set(names.map((name) => findNode(view, name).id));
   return [...view.nodes()].filter(({ id, manager }) => ids.size === 0 || ids.has(id) || (ids.size === 1 && manager));

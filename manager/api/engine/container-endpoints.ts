@@ -105,7 +105,7 @@ export function buildEndpoints(
   const endpoints = requested.map((connection) =>
     isSwarmNetwork(connection) ? (secondaryEndpoints.shift() ?? connection) : connection,
   );
-  return [...endpoints, ...secondaryEndpoints]; // The remaining endpoint, if any, is on the gateway network.
+  return [...endpoints, ...secondaryEndpoints]; // If an endpoint is left in `secondaryEndpoints`, it belongs to the gateway network and goes last.
 }
 
 /**

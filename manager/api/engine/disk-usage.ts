@@ -2,7 +2,10 @@ import { asArray, asString, getField } from "../json.ts";
 import type { Document } from "./container-endpoints.ts";
 
 interface ObjectType {
-  /** `list` is the field of `GET /system/df` before API 1.52, and `summary` is the field that replaces it. */
+  /**
+   * `list` names a field of the `GET /system/df` response before API 1.52, and `summary` names the field that replaces
+   * it in later versions.
+   */
   readonly list: string;
   readonly summary: string;
   isActive(item: unknown): boolean;

@@ -43,7 +43,7 @@ interface ApiVersionRange {
 
 const versionCacheMs = 60_000;
 
-/** `connect` opens a connection to the engine. */
+/** Creates a Docker Engine client that uses `connect` to open its connections. */
 export function createEngine(connect: () => Duplex): Engine {
   const agent = new SingleUseAgent(connect);
   const request = (options: RequestOptions): ClientRequest => httpRequest({ ...options, agent });
@@ -63,8 +63,8 @@ export function createEngine(connect: () => Duplex): Engine {
     };
   };
   const versions = (): Promise<ApiVersionRange> => {
-    // The cached API versions must expire, because the engine may have been upgraded. A restart does not always reset
-    // the cache, because failures on raw connections are not detected here.
+    // Expire the cached API versions, because the engine may have been upgraded. Resetting the cache after connection
+    // errors is not enough, because errors on raw connections are not detected here.
     if (performance.now() > cachedUntil) cachedVersions = undefined;
     if (cachedVersions === undefined) cachedUntil = performance.now() + versionCacheMs;
     cachedVersions ??= fetchVersions();
@@ -176,7 +176,7 @@ function parseJsonOrText(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return text; // `/_ping` returns plain text.
+    return text; // The response is not JSON. For example, `/_ping` returns plain text.
   }
 }
 

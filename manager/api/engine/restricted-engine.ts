@@ -58,7 +58,8 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
     );
   };
   return {
-    // Raw connections are used only for requests that `restrictTarget` has authorized.
+    // Raw connections need no restriction here, because they are used only for requests that `restrictTarget` has
+    // authorized.
     ...engine,
     relay,
     async get(path, signal) {

@@ -27,7 +27,10 @@ interface RouterContext extends ClusterClient {
 export class EngineRouter {
   readonly #context: RouterContext;
   readonly #remoteEngines = new Map<NodeId, Engine>();
-  /** Maps exec sessions created through this node to their nodes, in least recently used order. */
+  /**
+   * Maps each exec session created through this node to the node that runs it. Entries are in least recently used
+   * order.
+   */
   readonly #sessions = new Map<string, NodeId>();
 
   constructor(context: RouterContext) {

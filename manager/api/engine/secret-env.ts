@@ -31,6 +31,6 @@ function readSecretEnvNames(container: unknown): readonly unknown[] {
   try {
     return names === "" ? [] : asArray(JSON.parse(names));
   } catch {
-    return []; // The label comes from a user or an image, not from the worker.
+    return []; // The label is not valid JSON, so it was set by a user or an image rather than by Skein.
   }
 }

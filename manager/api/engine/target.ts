@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";
 import type { Engine } from "./engine.ts";
 
-/** The engine that a request is for, and the request's URL on that engine. */
+/** The engine that must serve a request, and the URL to request from that engine. */
 export interface EngineTarget {
   readonly engine: Engine;
   readonly url: string;

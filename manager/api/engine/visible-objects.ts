@@ -96,7 +96,8 @@ export class VisibleObjects {
     const getNames = ({ spec: { TaskTemplate: spec, Labels: serviceLabels } }: Service): readonly string[] => {
       const { Image } = spec.ContainerSpec;
       const stored = findTaskImage(rows, { spec, serviceLabels });
-      // Any deployer can put the engine's name of another stack's stored image into a spec.
+      // Ignore names in the internal format that engines use for images from the cluster's image store. Any deployer
+      // could put such a name into a spec in order to see another stack's image.
       const names = toEngineImageNames(Image).filter((name) => !isEngineImageName(name));
       return stored === undefined ? names : [...names, getEngineImageName(Image, stored.id)];
     };

@@ -3,10 +3,11 @@ import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 
 /**
  * Runs a write on this node if it considers itself the leader, without first confirming leadership with a quorum. The
- * commit itself serves as the confirmation. If the write's Raft entry commits in this leader's term, no other leader
- * can have committed anything before the state was read (docs/adr/0007). If the write submits no entry, for example
- * after a validation error, leadership is confirmed before the response is sent. Returns undefined if nothing was done.
- * The call must then take the normal path.
+ * commit itself confirms leadership: if the write's Raft entry commits in this leader's term, no other leader can have
+ * committed anything before the state was read (docs/adr/0007). If the write submits no entry, for example after a
+ * validation error, leadership is confirmed before the response is sent.
+ *
+ * Returns undefined if the write was not executed. The caller must then serve the call in the normal way.
  */
 export async function writeOnPresumedLeader(
   node: NodeBackend,

@@ -13,7 +13,7 @@ export function withNegotiatedFormat(response: ApiResponse, { headers, minor }: 
   return { status: 200, headers: { "content-type": type }, body };
 }
 
-/** Returns the client's preferred supported media type. Wildcards are ignored. */
+/** Returns the supported media type that the client prefers. Wildcards are ignored. */
 function findAcceptedType(accept: string): string | undefined {
   const offers = accept.split(",").map((offer) => ({
     type: (offer.split(";", 1)[0] ?? "").trim().toLowerCase(),

@@ -6,9 +6,9 @@ import type { ApiResponse, BufferedResponse } from "../call.ts";
 type Convert<Row> = (row: Row) => unknown;
 
 /**
- * Builds a JSON list response without blocking the event loop for long. A leader must keep sending heartbeats even
- * while it serializes gigabytes. A long list is streamed at one batch per event loop iteration, and no faster than the
- * client reads. Rows are immutable, so the list shows the state at the time of this call.
+ * Builds a JSON list response without blocking the event loop for long, because a leader must keep sending heartbeats
+ * even while it serializes gigabytes. A long list is streamed at one batch per event loop iteration, and no faster than
+ * the client reads. Stored objects are immutable, so the list shows the state at the time of this call.
  */
 export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): ApiResponse {
   const batches = serializeInBatches(rows, convert);

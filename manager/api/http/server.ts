@@ -53,7 +53,7 @@ export type Authenticator = (request: IncomingMessage) => Caller | Promise<Calle
 
 export interface ApiServer {
   readonly app: FastifyInstance;
-  /** Can be called several times, for sockets with different authentication. */
+  /** Starts listening on a socket. Can be called several times, with a different authenticator for each socket. */
   listen(socket: ApiSocket, authenticate: Authenticator): Promise<Server>;
   close(): Promise<void>;
 }

@@ -3,7 +3,10 @@ import { asObject, asString, getField } from "../json.ts";
 
 type Document = Readonly<Record<string, unknown>>;
 
-/** Replaces the engine's name of a stored image in an entry of the container list with the name in the service spec. */
+/**
+ * In an entry of the container list, replaces the internal name of an image from the cluster's image store with the
+ * image name from the service spec.
+ */
 export function withListedImage(container: Document): Document {
   const Image = asString(getField(container["Labels"], specImageLabel));
   return Image !== "" && isEngineImageName(asString(container["Image"])) ? { ...container, Image } : container;

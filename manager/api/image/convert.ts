@@ -41,7 +41,10 @@ export function listImageSummaries(view: View, stack: string | undefined): reado
     }));
 }
 
-/** A stack that only runs an image with a stackless tag gets no entry of its own. */
+/**
+ * Returns the stacks under which the image is listed. If the image has a tag that belongs to no stack, stacks that
+ * merely run the image without tagging it are omitted.
+ */
 function listShownOwners({ owners }: StoredImage, stack: string | undefined): readonly ImageOwner[] {
   if (stack !== undefined) return owners.filter((owner) => owner.stack === stack);
   const isShared = owners.some((owner) => owner.stack === "" && owner.tags.length > 0);

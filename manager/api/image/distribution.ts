@@ -15,7 +15,10 @@ import { getDefaultStack } from "./request.ts";
 
 const path = "/skein/v1/images/distribution";
 
-/** An internal route that responds like `GET /distribution/{name}/json`, from the images that the caller may see. */
+/**
+ * An internal route with the same response format as `GET /distribution/{name}/json`. It looks up the name among the
+ * stored images that the caller may see.
+ */
 export const storedDistributionRoute: ClusterRoute = readRoute(path, async (rows, { query }) => {
   const image = resolveStoredImage(rows.view(), query.get("stack") ?? "", query.get("name") ?? "");
   if (image === undefined) return empty(404);
@@ -25,16 +28,17 @@ export const storedDistributionRoute: ClusterRoute = readRoute(path, async (rows
 });
 
 /**
- * Looks up an image in the cluster's image store. Returns undefined if the registry must be queried instead. The docker
- * CLI sends no stack. The tags of a stack then apply only if the caller is limited to that stack, because a deployer
- * could otherwise replace the image of another stack's service.
+ * Looks up an image in the cluster's image store. Returns undefined if the registry must be queried instead.
+ *
+ * The docker CLI does not specify a stack. In that case, a stack's tags are used only if the caller is limited to that
+ * stack. Otherwise a deployer could push a tag to replace the image of another stack's service.
  */
 export async function inspectStoredImage(
   context: LocalContext,
   call: Call,
   name: string,
 ): Promise<BufferedResponse | undefined> {
-  // A cluster without stored images needs no request to the leader.
+  // Skip the request to the leader if the cluster's image store is empty.
   const [first] = context.node.appliedRows()?.images() ?? [];
   if (first === undefined) return undefined;
   const query = new URLSearchParams({

@@ -1,6 +1,9 @@
 import type { Call } from "../call.ts";
 
-/** Returns a call to an internal cluster route with the permissions of the client's call. */
+/**
+ * Builds a call to an internal cluster route. The new call has the same caller, and therefore the same permissions, as
+ * the client's call.
+ */
 export function toInternalCall({ caller, minor, signal }: Call, method: string, url: string, body?: unknown): Call {
   const [path = "", query = ""] = url.split("?", 2);
   return {

@@ -17,8 +17,9 @@ export interface AvailableLayer {
 }
 
 /**
- * Returns the layers that a push to the stack need not upload, by diff ID. `view` is limited to the caller's images, so
- * the result reveals nothing about other stacks. Every diff ID was computed from its blob, so no client can poison it.
+ * Returns the layers that the cluster already has, keyed by diff ID, so that a push to this stack can skip them. `view`
+ * contains only the caller's images, so the result reveals nothing about other stacks. Skein computes each diff ID from
+ * the blob itself, so a client cannot register false content for a diff ID.
  */
 export function listAvailableLayers(view: View, stack: string): ReadonlyMap<string, AvailableLayer> {
   const layers = new Map<string, AvailableLayer>();
@@ -29,7 +30,8 @@ export function listAvailableLayers(view: View, stack: string): ReadonlyMap<stri
         layers.set(diffId, { layer: { ...blob, diffId }, nodes });
     }
   }
-  // An upload takes precedence, because the client may be replacing a layer that the holders have lost.
+  // A newly uploaded layer overrides the stored layer, because the client may be uploading it again after the nodes
+  // lost their copies.
   for (const { stack: owner, layer, nodeId } of view.layerUploads()) {
     if (owner === stack && isStoreAvailable(view.node(nodeId))) layers.set(layer.diffId, { layer, nodes: [nodeId] });
   }
@@ -62,7 +64,7 @@ interface BlobUpload {
   readonly signal: AbortSignal;
 }
 
-/** Streams a blob to a node. A lost connection gives UNAVAILABLE, so that the client retries. */
+/** Streams a blob to a node. Throws UNAVAILABLE if the connection is lost, so that the client retries. */
 export async function uploadBlob(
   opener: Pick<NodeBackend, "openChannel">,
   { node, request, source, signal }: BlobUpload,

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { type BlobDescriptor, type ImageContent, type Layer, mediaTypes } from "../../../model/image/image.ts";
 import type { ImageConfig } from "./request.ts";
 
-/** An image whose manifests the managers have written. */
+/** An image together with the manifests that the manager has generated for it. */
 export interface AssembledImage {
   readonly digest: string;
   readonly content: ImageContent;
@@ -11,8 +11,8 @@ export interface AssembledImage {
 }
 
 /**
- * Writes the OCI manifests, and an index if there are several platforms. A client never names a blob, so it cannot put
- * another stack's blob into its image. The result depends only on the configs and the layers.
+ * Generates the OCI manifests, and an index if there are several platforms. Clients do not supply manifests, so they
+ * cannot reference another stack's blob by its digest. The result depends only on the configs and the layers.
  */
 export function assembleImage(configs: readonly ImageConfig[], getLayer: (diffId: string) => Layer): AssembledImage {
   const blobs = new Map<string, BlobDescriptor>();

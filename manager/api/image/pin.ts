@@ -36,7 +36,8 @@ export function pinStoredImage(view: View, spec: ServiceSpec, service: Service |
   if (!isSameImage) rejectPrivilegeEscalation(view, spec, image);
   if (getReferenceDigest(reference) !== undefined) return { spec, storedImage: image.id };
   const { Image: current = "" } = before?.TaskTemplate.ContainerSpec ?? {};
-  // The stored reference and platforms are kept if the tag has not moved, so that the update restarts nothing.
+  // If the tag still points to the same image, keep the current image reference and platforms, so that the update
+  // restarts no tasks.
   const isUnmoved = isSameImage && isUnpinnedFormOf(reference, current);
   const Image = isUnmoved ? current : `${normalizeTag(reference)}@${image.id}`;
   const Platforms = isUnmoved ? before?.TaskTemplate.Placement?.Platforms : getPlacementPlatforms(image);
@@ -57,23 +58,31 @@ function findRequestedImage(view: View, spec: ServiceSpec, service: Service | un
   const { Image: current } = TaskTemplate.ContainerSpec;
   const currentImage = findTaskImage(view, { spec: TaskTemplate, serviceLabels: Labels });
   const running = currentImage && resolveStoredImage(view, stack, current);
-  // A client that cannot resolve a tag sends the tag alone, which must not unpin an image that no registry has.
+  // A client that cannot resolve a tag in a registry sends the tag without a digest. Keep the running image in that
+  // case, because it may exist only in the cluster's image store.
   if (!isSameReference(reference, current))
     return resolveStoredImage(view, stack, reference) ?? (isUnpinnedFormOf(reference, current) ? running : undefined);
-  // The caller did not choose this image. If an admin scales a deployer's service, for example, the admin's access must
-  // not make an image available to the stack.
+  // The reference is unchanged, so the caller did not choose this image. Resolve it without using the caller's access.
+  // Otherwise an admin who scales a deployer's service, for example, could unintentionally make an image available to
+  // that stack.
   if (getReferenceDigest(reference) !== undefined) return running;
   const isRunning = [...view.tasksOfService(service.id)].some(({ status }) => status.state === "running");
   const tagged = resolveStoredTag(view, stack, reference);
   return tagged !== undefined && isRunning && hasSameTasks(service.spec, spec) ? undefined : tagged;
 }
 
-/** The docker CLI adds ":latest" to the image in every update, even if the user did not specify an image. */
+/**
+ * Compares two image references, ignoring a default ":latest" tag. The docker CLI adds that tag in every update, even
+ * if the user did not specify an image.
+ */
 function isSameReference(left: string, right: string): boolean {
   return normalizeTag(left) === normalizeTag(right) && getReferenceDigest(left) === getReferenceDigest(right);
 }
 
-/** Warns if a client has resolved a tag in a registry, although the service's stack has pushed an image with that tag. */
+/**
+ * Warns if the client resolved the tag in a registry even though an image with that tag has been pushed to the
+ * service's stack.
+ */
 export function getUnusedPushWarnings(view: View, { Labels, TaskTemplate }: ServiceSpec): readonly string[] {
   const { Image: reference } = TaskTemplate.ContainerSpec;
   const [stack, digest] = [getStackName(Labels), getReferenceDigest(reference)];
@@ -99,8 +108,10 @@ export function getPlacementPlatforms({ platforms }: StoredImage) {
 }
 
 /**
- * Without this check, a deployer could push a name that an admin's privileged service uses, and get root access on the
- * nodes with the admin's next deploy. Clients keep the tag when they resolve a name, so a digest alone is deliberate.
+ * Throws if a privileged service would run an image that was pushed only by users who may not deploy privileged
+ * services. Otherwise a deployer could push an image under a name that an admin's privileged service uses, and gain
+ * root access to the nodes at the admin's next deploy. A reference with a digest and no tag is allowed: clients keep
+ * the tag when they resolve a name, so the admin must have chosen that digest deliberately.
  */
 export function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
   const { Image: reference } = spec.TaskTemplate.ContainerSpec;

@@ -13,12 +13,14 @@ import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
 import { assembleImage, getDigest } from "./manifest.ts";
 import { type Push, parsePush, parseStack } from "./request.ts";
 
-/** How long a push waits for the nodes' own retries after all of its remaining targets have failed. */
+/**
+ * After all remaining target nodes have failed to copy an image, the push waits this long for their automatic retries.
+ */
 const failureGraceMs = 10_000;
 
 /**
- * Stages the image, waits until enough nodes have it, and only then moves the tag. An interrupted push therefore leaves
- * the tag unchanged, and repeating the request resumes the push.
+ * Stages the image, waits until enough nodes have a copy, and only then points the tag to the new image. An interrupted
+ * push therefore leaves the tag unchanged, and repeating the request resumes the push.
  */
 export async function pushImage(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const { caller, signal } = call;
@@ -30,7 +32,7 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
   await manager.submit({ kind: "stageImage", stack, ...staged, ...getPrivilege(caller) }, signal);
   const { holders, failure } = await waitForCopies(manager, { stack, name, ...staged }, signal);
   if (failure !== undefined) {
-    // The uploaded files may be the cause, so the next push must not rely on them.
+    // Discard the uploaded layers, because they may have caused the failure. The next push uploads them again.
     await manager.submit(
       { kind: "discardLayers", stack, diffIds: push.configs.flatMap(({ diffIds }) => diffIds) },
       signal,
@@ -76,7 +78,10 @@ interface StagedImage {
   readonly seeds: readonly NodeId[];
 }
 
-/** An unchanged image keeps its digest, even if its layers have been uploaded again with another compression. */
+/**
+ * Finds a stored image with the same configs. Reusing it keeps the digest of an unchanged image stable, even if its
+ * layers were uploaded again with different compression.
+ */
 function findPushedImage(view: View, { configs }: Push): StagedImage | undefined {
   const wanted = configs.map(({ bytes }) => getDigest(bytes)).join();
   for (const image of view.images()) {
@@ -88,7 +93,7 @@ function findPushedImage(view: View, { configs }: Push): StagedImage | undefined
   return undefined;
 }
 
-/** Writes the manifests, and stores them on a node together with the configs. */
+/** Generates the manifests, and stores them on a node together with the configs. */
 async function storeDocuments(
   manager: ManagerBackend,
   push: Push,
@@ -121,7 +126,10 @@ interface CopyResult {
   readonly failure?: string;
 }
 
-/** Has no timeout while a node is fetching, because a large image can take any time. */
+/**
+ * Waits until enough nodes have a copy of the image. There is no timeout while a node is still downloading, because a
+ * large image can take arbitrarily long.
+ */
 async function waitForCopies(
   manager: ManagerBackend,
   { stack, digest, name, seeds }: PushTarget,
@@ -139,7 +147,8 @@ async function waitForCopies(
         throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
       const holders = listAvailableHolders(view, image);
       if (holders.length >= getRequiredCopies(view)) return { holders };
-      // After a leader change, the targets' errors mean nothing until the seeds have reconnected or are down.
+      // After a leader change, ignore download errors until the nodes that have the uploaded layers (`seeds`) have
+      // reconnected or are marked down.
       const isReconnecting = seeds.some((id) => view.node(id)?.status.state === "unknown");
       const failure = isReconnecting ? undefined : describeStall(view, image);
       const lostSeed = seeds.find((id) => !isStoreAvailable(view.node(id)));
@@ -168,7 +177,7 @@ async function waitForRelevantChange(
   return false;
 }
 
-/** Returns the cause if no node is making progress on a missing copy. */
+/** Returns an error message if no node is still downloading a missing copy, and undefined otherwise. */
 function describeStall(view: View, { targets, holders, failures = [] }: StoredImage): string | undefined {
   const hasFailed = (id: NodeId): boolean => failures.some(({ nodeId }) => nodeId === id);
   if (targets.some((id) => isStoreAvailable(view.node(id)) && !holders.includes(id) && !hasFailed(id)))

@@ -24,7 +24,10 @@ export function parseOptionalStack({ query, caller }: Call): string | undefined 
   );
 }
 
-/** Returns the stack of a request without the `stack` parameter, or undefined if the caller has several stacks. */
+/**
+ * Returns the stack to use if a request has no `stack` parameter. Returns undefined if the caller has access to several
+ * specific stacks.
+ */
 export function getDefaultStack({ caller: { stacks = [""] } }: Call): string | undefined {
   return stacks.length === 1 ? stacks[0] : undefined;
 }

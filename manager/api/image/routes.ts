@@ -56,7 +56,10 @@ interface Removal {
   readonly tags: readonly string[];
 }
 
-/** Without the `stack` parameter, a name selects the image without a stack, or the only stack that has the name. */
+/**
+ * Finds the image that the request names. Without the `stack` parameter, the name refers to the image that belongs to
+ * no stack. Failing that, it refers to the image of the only stack that uses this name.
+ */
 function findImageToRemove(view: View, call: Call): Removal {
   const name = call.query.get("name") ?? "";
   if (name === "") throw new SkeinError("BAD_REQUEST", { reason: "name is missing: specify a tag or a digest" });

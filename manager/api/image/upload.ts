@@ -14,7 +14,10 @@ const uploadsPath = "/skein/v1/images/uploads";
 
 type SavedLayer = Omit<ImageCommand & { kind: "saveLayer" }, "kind">;
 
-/** Internal routes for managers. They are not served on any socket, so a client cannot claim a layer without its data. */
+/**
+ * Internal routes for managers. They are not served on any socket, so a client cannot register a layer without
+ * uploading its data.
+ */
 export const internalUploadRoutes: readonly ClusterRoute[] = [
   readRoute(uploadNodePath, async (rows) => json(200, selectUploadNode(rows))),
   {

@@ -8,7 +8,7 @@ export interface NodeRejection extends Rejection {
   readonly node: Node;
 }
 
-/** The health that the ingress nodes have reported. Nodes that are down are ignored, because their reports are stale. */
+/** The proxy health reports of the ingress nodes. Nodes that are down are ignored, because their reports are stale. */
 export class ProxyReports {
   readonly nodes: readonly Node[];
   /** The nodes on which the proxy does not run. */
@@ -24,7 +24,7 @@ export class ProxyReports {
     this.#rejections = Map.groupBy(rejections, ({ kind, id }) => `${kind}/${id}`);
   }
 
-  /** Returns the rejections of a route and of the certificates for its hosts. */
+  /** Returns the errors from nodes whose proxy rejected this route or a certificate for one of its hosts. */
   listRejections(serviceId: string, route: HttpRoute): readonly NodeRejection[] {
     if (this.#rejections.size === 0) return [];
     const hosts = route.tls.kind === "off" ? [] : getAllHosts(route);

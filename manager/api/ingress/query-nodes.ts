@@ -12,7 +12,10 @@ export interface NodeReplies<Reply> {
   readonly warnings: readonly string[];
 }
 
-/** Queries all ingress nodes that are up, in parallel. A slow or faulty node does not hide the other replies. */
+/**
+ * Queries all ingress nodes that are up, in parallel. If a node is slow or faulty, the other nodes' replies are still
+ * returned.
+ */
 export async function queryIngressNodes<Reply>(
   manager: ManagerBackend,
   query: (client: NodeClient, signal: AbortSignal) => Promise<Reply>,

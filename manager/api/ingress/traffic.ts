@@ -7,7 +7,10 @@ import { queryIngressNodes } from "./query-nodes.ts";
 
 /** A sample is reused for this long, so that the load on the nodes does not grow with the number of clients. */
 const reuseMs = 2_000;
-/** An older sample gives no rate, because the average would not describe the current traffic. */
+/**
+ * The maximum interval over which a rate is computed. An average over a longer interval would not reflect the current
+ * traffic.
+ */
 const intervalMaxMs = 60_000;
 
 interface Sample {
@@ -24,7 +27,10 @@ export async function fetchRouteStatistics(client: NodeClient, signal: AbortSign
   return parseRouteStatistics(await client.sendQuery(proxyStatusTopic, undefined, signal));
 }
 
-/** Computes rates from the counters of consecutive requests. It never polls the nodes by itself. */
+/**
+ * Computes traffic rates from the counter values fetched for consecutive API requests. It does not poll the nodes in
+ * the background.
+ */
 export class TrafficSampler {
   /** A node's samples are discarded together with its session. */
   readonly #samples = new WeakMap<NodeClient, Samples>();
@@ -67,7 +73,7 @@ function sumTraffic(id: string, samples: readonly Samples[]): RouteTraffic | und
   };
 }
 
-/** Returns one node's counters per second. */
+/** Returns the per-second rates of a route's counters on one node. */
 function getRates(id: string, { latest, previous }: Samples): RouteStatistics | undefined {
   const [after, before] = [latest.routes.get(id), previous?.routes.get(id)];
   const intervalMs = latest.at - (previous?.at ?? latest.at);

@@ -22,7 +22,7 @@ function leaderWithLine(text: string): ForwardedResponse {
   return response(200, `${JSON.stringify(line)}\n`, { [recordsHeader]: JSON.stringify(info) });
 }
 
-/** Follows the logs through a follower manager, whose requests to the leader get these outcomes in order. */
+/** Follows the logs through a follower. Its successive requests to the leader receive the given responses or errors. */
 async function follow(...outcomes: (ForwardedResponse | Error)[]): Promise<{ text: string; paths: string[] }> {
   const paths: string[] = [];
   endpoint.node.route = () => ({

@@ -68,7 +68,8 @@ async function* readRecords({ response: { body }, close }: Connection): AsyncGen
       timer = setTimeout(close, heartbeatTimeoutMs);
     }
   } catch {
-    // Ignore the error. However the connection ends, the caller logs a warning to the client and reconnects.
+    // Ignore the error. Regardless of why the connection ended, the caller sends a warning to the client and
+    // reconnects.
   } finally {
     clearTimeout(timer);
     close();

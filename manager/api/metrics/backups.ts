@@ -21,7 +21,7 @@ const families: readonly MetricFamily<BackupSchedule>[] = [
   ["verify_failed", "Whether the most recent verification failed", (schedule) => hasFailed(schedule, "verify")],
 ];
 
-/** The label `service` is empty for the cluster state. */
+/** Renders the backup metrics. The `service` label is empty for backups of the cluster state. */
 export function renderBackupMetrics(view: View): string {
   const targets = [...view.backupTargets()];
   if (targets.length === 0) return "";

@@ -144,7 +144,9 @@ export class Metrics {
 
 const nodeStates: readonly Node["status"]["state"][] = ["unknown", "down", "ready", "disconnected"];
 
-/** Counts rows by state. Unused states are reported as 0, so that an alert can distinguish them from missing data. */
+/**
+ * Counts objects by state. Unused states are reported as 0, so that an alert can distinguish them from missing data.
+ */
 function countStates(
   gauge: Gauge<"state">,
   states: readonly string[],

@@ -1,6 +1,6 @@
 /*
- * Builds the Prometheus text format directly, because a registry would keep an object in the leader's memory for each
- * of tens of thousands of lines.
+ * Builds the Prometheus text format directly. A metrics registry would keep one object per line in the leader's memory,
+ * and there can be tens of thousands of lines.
  */
 
 export type MetricFamily<Of> = readonly [name: string, help: string, value: (sample: Of) => number];

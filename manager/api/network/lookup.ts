@@ -176,8 +176,8 @@ function toFoundNetwork(swarm: ClusterResult, key: string): FoundNetwork {
 }
 
 /**
- * Builds the not-found result. If the engine returned an error other than 404, for example for an ambiguous ID prefix,
- * the engine reports that error instead.
+ * Throws NOT_FOUND if the engine returned 404. After any other engine error, such as an ambiguous ID prefix, the
+ * request is passed to the engine so that the client gets that error.
  */
 function notFound(engineStatus: number, key: string): FoundNetwork {
   if (engineStatus === 404) throw new SkeinError("NOT_FOUND", { kind: "network", name: key });

@@ -14,7 +14,10 @@ import { findByIdOrName } from "../find.ts";
 import { toInternalCall } from "../image/internal-call.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
-/** The receiving manager holds the connection, because an upgraded connection cannot be forwarded to the leader. */
+/**
+ * Port forwarding runs on the manager that receives the request, because an upgraded connection cannot be forwarded to
+ * the leader.
+ */
 export const portForwardRoute: LocalRoute = {
   method: "POST",
   path: "/skein/v1/services/:id/port-forward",
@@ -60,7 +63,8 @@ async function selectTarget(manager: ManagerBackend, call: Call): Promise<ApiRes
     id: ({ id }) => id,
     name: ({ spec }) => spec.Name,
   });
-  // The order is stable, so that all connections of a client reach the same task while that task is running.
+  // Choose the task deterministically, so that all of a client's connections reach the same task for as long as it is
+  // running.
   const [task] = [...view.tasksOfService(service.id)]
     .filter(
       ({ status, desiredState }) =>

@@ -19,7 +19,7 @@ async function watchEvents(clock: Clock, manager: ManagerBackend, { query, signa
   // must get the event for that change.
   const first = changes.next();
   first.catch(() => undefined); // The body stream rethrows this error. This handler prevents an unhandled rejection if the body is never read.
-  // Everything committed from here on arrives through `changes`.
+  // `changes` delivers everything committed from now on, so only earlier events need to be read here.
   const past = getPastEvents(manager, parseTimestamp(query, "since"), until);
   const body = streamEventLines({ past, changes, first, filters });
   return { status: 200, headers: { "content-type": "application/json" }, body };

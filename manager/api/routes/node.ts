@@ -26,7 +26,7 @@ async function listNodes(manager: ReadBackend, { query }: Call): Promise<ApiResp
   const states = manager.managerStates();
   const roles = parseEnumFilter(filters, "role", ["worker", "manager"]);
   const memberships = parseEnumFilter(filters, "membership", ["pending", "accepted"]);
-  // Every stored node has been accepted.
+  // Every stored node has the membership "accepted", so a filter without that value matches nothing.
   const matchesNoNodes = memberships.length > 0 && !memberships.includes("accepted");
   const nodes = [...(matchesNoNodes ? [] : manager.view().nodes())].filter(
     (node) => (roles.length === 0 || roles.includes(node.spec.Role)) && matches(node, filters),

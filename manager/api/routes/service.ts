@@ -102,7 +102,8 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
       registryAuthFrom,
       rollback,
       ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
-      // `service scale` sends neither of these, and must not run a release command.
+      // Retry a failed release command or canary only if the client sent one of these registry auth fields. `service
+      // scale` sends neither, and scaling must not run the release command.
       ...(updateStatus?.hold !== undefined && {
         retriesHold: call.query.has("registryAuthFrom") || "x-registry-auth" in call.headers,
       }),
@@ -112,7 +113,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   );
   const now = manager.view().service(id);
   const { warnings } = withSpecWarnings(manager, now?.spec ?? spec, updated);
-  // A job that runs again gets a new version, although its spec is the same.
+  // Compare the specs as well as the versions, because rerunning a job creates a new version with the same spec.
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))
     manager.recordNoOpUpdate(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));

@@ -55,7 +55,7 @@ describe("swarm routes", () => {
     endpoint.manager.put("cluster", { ...cluster, spec: locked, unlockKeys: ["SWMKEY-1-new", "SWMKEY-1-old"] });
     expect(await endpoint.get("/swarm/unlockkey")).toMatchObject({ status: 200, value: { UnlockKey: "SWMKEY-1-new" } });
     expect(endpoint.node.revealedKeys).toEqual(["SWMKEY-1-new"]);
-    // The key is revealed for the first time, so the managers record that it is now in effect.
+    // The unlock key is being shown for the first time, so the managers activate it.
     expect(endpoint.manager.commands).toEqual([{ kind: "activateUnlockKey", unlockKey: "SWMKEY-1-new" }]);
   });
 

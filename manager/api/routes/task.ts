@@ -26,7 +26,7 @@ async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResp
   const nodes = new Set(filters.get("node")?.map((key) => findNode(view, key).id));
   const states = parseEnumFilter(filters, "desired-state", Object.keys(taskStates));
   const upToDate = parseBooleanFilter(filters, "_up-to-date");
-  // Most calls filter by service, which has an index.
+  // Most calls filter by service, so use the index of tasks by service if possible.
   const candidates = services.size === 0 ? view.tasks() : [...services].flatMap((id) => [...view.tasksOfService(id)]);
   const isListed = (task: Task): boolean =>
     (nodes.size === 0 || (task.nodeId !== undefined && nodes.has(task.nodeId))) &&

@@ -19,7 +19,7 @@ import type { Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest, ManagerBackend, NodeClient, SwarmEvent } from "../backend.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
-/** An in-memory leader. It stores rows in Maps, records commands, and streams whatever the test feeds it. */
+/** An in-memory leader. It stores objects in Maps, records commands, and streams the data that the test provides. */
 export class FakeManager implements ManagerBackend {
   readonly usage = fakeUsage(this);
   readonly tables: { readonly [Table in TableName]: Map<string, Rows[Table]> } = {
@@ -51,7 +51,7 @@ export class FakeManager implements ManagerBackend {
   readonly states = new Map<NodeId, { readonly leader: boolean; readonly reachable: boolean }>();
   logRecords: readonly LogRecord[] = [];
   events: readonly SwarmEvent[] = [];
-  /** Returns the result of the next commands, or throws. */
+  /** Called for each submitted command. Returns the command's result, or throws. */
   nextResult: () => CommandResult = () => ({ id: "idofwhatwasmade0000000000", warnings: [] });
   #onFollowerDisconnect: () => void = () => undefined;
   readonly #noOpSpecs = new WeakSet<ServiceSpec>();

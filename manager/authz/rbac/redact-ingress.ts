@@ -4,7 +4,10 @@ import { findLeafCertificate } from "../../../model/http/leaf-certificate.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { withoutContent } from "./redact-values.ts";
 
-/* These projections list the public fields, so that a new field with a key stays hidden. */
+/*
+ * These functions copy only the fields that are known to be public, so that any future field containing a private key
+ * is hidden by default.
+ */
 
 export function toPublicIngress({ id, meta, settings: { dnsProvider }, internalCa }: Ingress): Ingress {
   return {
@@ -34,7 +37,7 @@ const redactedSecrets = new WeakMap<object, Secret | Config>();
  */
 export function withOnlyCertificate<Row extends Secret | Config>(row: Row): Row {
   const known = redactedSecrets.get(row);
-  if (known !== undefined) return known as Row; // Each value is a copy of its key.
+  if (known !== undefined) return known as Row; // The cast is safe because each cached value has the same type as its key.
   const certificate = findLeafCertificate(row.spec.Data);
   const empty = withoutContent(row);
   const redacted = certificate === undefined ? empty : { ...empty, spec: { ...empty.spec, Data: btoa(certificate) } };

@@ -7,9 +7,12 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 
-/* Functions that redact sensitive values from rows. Rows are immutable, so the results are memoized. */
+/*
+ * Functions that redact sensitive values from stored objects. Stored objects are immutable, so the results are
+ * memoized.
+ */
 
-/** Removes the keys and join tokens from the cluster row, because they give root access to every node. */
+/** Removes the keys and join tokens from the cluster object, because they give root access to every node. */
 export const withoutUnlockKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
   const { certificate } = cluster.rootCa;
   const { LogDriver } = cluster.spec.TaskDefaults;

@@ -10,7 +10,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
  */
 export const ownerLabel = "skein.stack";
 
-/** The stack whose deployers may use a secret or config with these labels; empty if there is none. */
+/** Returns the stack whose deployers may use a secret or config with these labels, or "" if there is no such stack. */
 export function getOwner(labels: Labels): string {
   return labels[stackLabel] ?? labels[ownerLabel] ?? "";
 }

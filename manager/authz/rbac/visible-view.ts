@@ -27,7 +27,7 @@ export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
   return stacks === undefined || stacks.includes(labels[stackLabel] ?? "");
 }
 
-/** Whether a caller with these permissions may see the row. */
+/** Whether a caller with these permissions may see the object. */
 export function isVisible<Table extends TableName>(permissions: Permissions, table: Table, row: Rows[Table]): boolean {
   if (permissions.role === "admin") return true;
   switch (table) {
@@ -143,7 +143,10 @@ export class VisibleView implements View {
     const row = this.#all.ingress();
     return row === undefined || this.#permissions.role === "admin" ? row : toPublicIngress(row);
   }
-  /** Callers find certificates through their own routes. Only admins can list all certificates. */
+  /**
+   * Any caller can look up a certificate by the ID that it gets from its own routes. Only admins can list all
+   * certificates.
+   */
   certificate(id: string): SiteCertificate | undefined {
     const row = this.#all.certificate(id);
     return row === undefined || this.#permissions.role === "admin" ? row : toPublicCertificate(row);
@@ -181,7 +184,10 @@ export class VisibleView implements View {
     for (const row of rows) yield* toArray(this.#task(row));
   }
 
-  /** A volume without a stack label belongs to the stack that it is named after, as in the engine's list. */
+  /**
+   * Returns the volumes that the caller may see. A volume without a stack label is assigned to a stack by its name
+   * prefix, as it is when the engine's volume list is filtered.
+   */
   #volumes(rows: Iterable<Volume>): readonly Volume[] {
     const { stacks } = this.#permissions;
     if (stacks === undefined) return [...rows];

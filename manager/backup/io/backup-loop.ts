@@ -8,16 +8,22 @@ import { createDraft } from "../../store/draft.ts";
 import type { BackupPort } from "./port.ts";
 import { superviseStep } from "./supervise-step.ts";
 
-/** Timers use the monotonic clock, so a long timer would miss a jump of the wall clock. */
+/**
+ * The maximum sleep time. Timers use the monotonic clock, so a longer sleep would delay the reaction to a jump of the
+ * wall clock.
+ */
 const sleepMsMax = 60_000;
 /** The delay after a failed commit, for example while the disk is full. */
 const commitRetryMs = 5_000;
 
-/** Advances schedules and runs on the leader, and polls the nodes. All state that a successor needs is in the rows. */
+/**
+ * Runs on the leader, where it starts scheduled backups, advances running backups and polls the nodes for results. All
+ * progress is stored in the cluster state, so a new leader can continue the work.
+ */
 export class BackupLoop {
   readonly #port: BackupPort;
   readonly #pass = new CoalescedJob(() => this.#runPass());
-  /** The steps that are being supervised, by `getStepKey`. */
+  /** The backup steps whose results are currently being polled, keyed by `getStepKey`. */
   readonly #steps = new Map<string, AbortController>();
   #timer: NodeJS.Timeout | undefined;
 
@@ -34,7 +40,8 @@ export class BackupLoop {
     const { self: leaderId, view, now, submit, log, signal } = this.#port;
     let wakeAt = never;
     try {
-      // A trial run shows whether anything can advance, so that an idle pass costs no planning cycle.
+      // Do a dry run first, and submit the command only if it would change something. This avoids an unnecessary
+      // planning cycle on the leader.
       const draft = createDraft(view());
       wakeAt = advanceBackups(draft, { now: now(), mint: () => asId("trial"), leaderId });
       if (!draft.empty) await submit({ kind: "advanceBackups", leaderId }, signal);

@@ -9,7 +9,10 @@ import type { ManagerBackend, SnapshotRequest } from "../../api/backend.ts";
 
 type Location = Pick<BackupTarget, "url" | "key" | "credentials">;
 
-/** Returns the access to one repository. It does not reveal the target's key or the passwords of other repositories. */
+/**
+ * Returns the location and credentials of one repository. The result does not reveal the target's key or the passwords
+ * of other repositories.
+ */
 export function getRepositoryAccess({ url, key, credentials }: Location, path: string): RepositoryAccess {
   return { targetUrl: url, path, password: createHmac("sha256", key).update(path).digest("hex"), credentials };
 }
@@ -17,7 +20,7 @@ export function getRepositoryAccess({ url, key, credentials }: Location, path: s
 /** Longer than the node's own timeout, so that the user sees restic's error. */
 const listTimeoutMs = 60_000;
 
-/** Lists a repository through a node. Throws UNAVAILABLE. */
+/** Lists the snapshots in a repository by running restic on a node. Throws UNAVAILABLE. */
 export async function listSnapshots(
   manager: Pick<ManagerBackend, "view" | "queryClientOf">,
   { target, path, tags, nodeId }: SnapshotRequest,
@@ -34,7 +37,10 @@ export async function listSnapshots(
 
 const concurrentListingsMax = 16;
 
-/** Limits the restic processes that API clients start, because even a read-only client can list backups. */
+/**
+ * Limits the number of concurrent restic processes that API clients can start, because even a read-only client can list
+ * backups.
+ */
 export class SnapshotLister {
   readonly #manager: Pick<ManagerBackend, "view" | "queryClientOf">;
   readonly #shutdown: AbortSignal;
@@ -49,7 +55,7 @@ export class SnapshotLister {
     if (this.#active >= concurrentListingsMax)
       throw new SkeinError("BUSY", { queue: "the queue of backup listings", limit: String(concurrentListingsMax) });
     this.#active += 1;
-    // The process continues when the client disconnects, so it counts until the node replies.
+    // The restic process keeps running if the client disconnects, so it counts toward the limit until the node replies.
     const listing = listSnapshots(this.#manager, request, this.#shutdown).finally(() => {
       this.#active -= 1;
     });

@@ -4,7 +4,10 @@ import { backupStateTopic, type StateChunk } from "../../../model/backup/job.ts"
 import type { NodeClient } from "../../api/backend.ts";
 import type { BackupPort } from "./port.ts";
 
-/** Sends the file that `skein swarm backup` would write to the node, encrypted to the target's key. */
+/**
+ * Sends a backup of the cluster state to the node, encrypted with the target's key. The format is the same as for
+ * `skein swarm backup`.
+ */
 export async function sendClusterState(
   { view, now, snapshot, signal }: BackupPort,
   client: NodeClient,

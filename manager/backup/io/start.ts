@@ -4,12 +4,15 @@ import type { BackupLoop } from "./backup-loop.ts";
 import type { BackupPort } from "./port.ts";
 
 interface BackupLoopOptions extends BackupPort {
-  /** Returns a function that removes the listener. */
+  /** Registers a commit listener. Returns a function that removes the listener. */
   readonly onCommit: (listener: (changes: readonly { readonly change: Change }[]) => void) => () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Runs the backups until the signal aborts. The loop's code is loaded only when the cluster has a backup target. */
+/**
+ * Runs the backup loop until the signal aborts. The loop's module is imported only once the cluster has a backup
+ * target.
+ */
 export function startBackupLoop(options: BackupLoopOptions): void {
   const { view, signal, onCommit, onFatal } = options;
   if (signal.aborted) return;
@@ -26,7 +29,8 @@ export function startBackupLoop(options: BackupLoopOptions): void {
     return false;
   };
   const stopListening = onCommit((changes) => {
-    // An unfinished run can wait for any task, node or volume.
+    // While a backup run is unfinished, wake up on every change, because the run may be waiting for any task, node or
+    // volume.
     if (changes.some(isRelevant) || (loop !== undefined && view().has("backupRun", "state", "unfinished"))) wake();
   });
   signal.addEventListener("abort", stopListening, { once: true });

@@ -13,16 +13,22 @@ import type { BackupPort } from "./port.ts";
 import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";
 
-/** Also the interval at which the progress of a manual run is stored. */
+/**
+ * How long a node may hold a poll open. This is also the interval at which the progress of a manually started backup is
+ * stored.
+ */
 const pollWaitMs = 2_000;
 const pollDelayMs = 250;
 const retryMs = 2_000;
-/** A session has no topics until the node's first message arrives, so a missing topic must persist to count. */
+/**
+ * The number of consecutive polls after which a node is assumed not to support backups. One poll is not enough, because
+ * a session lists no supported topics until the node's first message arrives.
+ */
 const unsupportedPollsMax = 20;
 
 /**
- * Polls the node for the result of the run's current step, and submits it. Continues across the node's sessions until
- * the signal aborts, which happens when the step has ended. Never rejects.
+ * Polls the node for the result of the backup run's current step, and submits that result. Polling continues if the
+ * node reconnects. It stops when the signal aborts, which happens when the step has ended. Never rejects.
  */
 export async function superviseStep(port: BackupPort, run: BackupRun): Promise<void> {
   const { signal, log } = port;
@@ -45,7 +51,10 @@ class StepPoller {
   readonly #run: BackupRun;
   readonly #nodeId: NodeId;
   #unsupportedPolls = 0;
-  /** The session over which the cluster state was sent. A restarted node needs it again. */
+  /**
+   * The node session over which the cluster state was last sent. If the node restarts, it has a new session and the
+   * state must be sent again.
+   */
   #stateReceiver: NodeClient | undefined;
 
   constructor(port: BackupPort, run: BackupRun) {
@@ -60,7 +69,8 @@ class StepPoller {
     const client = this.#port.queryClientOf(this.#nodeId);
     const isSupported = client?.supports(backupJobTopic) === true;
     this.#unsupportedPolls = client === undefined || isSupported ? 0 : this.#unsupportedPolls + 1;
-    // Only the node can tell whether an installation has left the volumes in a usable state.
+    // Never fail the install step from here, because only the node can determine whether the volumes were left in a
+    // usable state.
     const canFail = step !== "install";
     if (this.#unsupportedPolls > unsupportedPollsMax && canFail)
       return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);
@@ -68,7 +78,8 @@ class StepPoller {
     try {
       return await this.#queryNode(client);
     } catch (error) {
-      // A closed session has no topics. The job continues on the node, and the next session reports its result.
+      // The session has closed, which clears its list of supported topics. The job keeps running on the node, and its
+      // result is fetched over the next session.
       if (!client.supports(backupJobTopic)) return undefined;
       if (!canFail || this.#port.signal.aborted) throw error;
       return this.#toFailure(getErrorMessage(error));
@@ -83,7 +94,8 @@ class StepPoller {
       return { kind: "reportSnapshots", id, result: { snapshots: await listSnapshots(this.#port, query, signal) } };
     }
     if (job.spec.kind === "state" && this.#stateReceiver !== client) {
-      // The run is about to start again on this leader's node.
+      // The job was assigned to the previous leader. Do nothing, because it is about to be restarted on this leader's
+      // node.
       if (this.#nodeId !== this.#port.self) return undefined;
       await sendClusterState(this.#port, client, { jobId: job.id, key: this.#getTarget().key });
       this.#stateReceiver = client;
@@ -93,7 +105,10 @@ class StepPoller {
     return this.#isWorthStoring(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
   }
 
-  /** No client waits for a scheduled run, so its progress is not worth a Raft entry. */
+  /**
+   * Whether to store the job's progress. The progress of a scheduled backup is not stored, because no client is waiting
+   * for it and each update costs a Raft entry.
+   */
   #isWorthStoring({ state, message }: JobReport): boolean {
     const { id, isScheduled } = this.#run;
     return (

@@ -136,8 +136,9 @@ function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "a
 }
 
 /**
- * Creates an untrusted server certificate (PEM, with its issuer) that shows a message to the client. The message is the
- * name of the issuer, which is not a CA, so Go TLS clients such as the docker CLI quote it in their verification error.
+ * Creates an untrusted server certificate (PEM, with its issuer) in order to show a message to the client. The message
+ * is used as the issuer's name. The issuer is not a CA, so Go TLS clients such as the docker CLI fail verification and
+ * quote that name in their error.
  */
 export function createNoticeCertificate(
   message: string,

@@ -87,7 +87,10 @@ export function time(instant: number): Asn1 {
     : primitive(Type.GENERALIZEDTIME, text);
 }
 
-/** An item with a context-specific tag, which either wraps items or replaces the tag of other bytes. */
+/**
+ * Encodes an item with a context-specific tag. A list is wrapped in the tag (explicit tagging), and a string is used as
+ * its raw content (implicit tagging).
+ */
 export function tagged(tag: number, content: readonly Asn1[] | string): Asn1 {
   // The cast is needed because node-forge's type lists only universal tags, but a context-specific tag can be any
   // number.

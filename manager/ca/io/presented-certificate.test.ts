@@ -79,7 +79,7 @@ test("accepts only the node's two most recent certificates", () => {
   expect(() => last.requireLatest(record(["later", "newest"]))).toThrow(
     "a newer certificate has been issued to this node",
   );
-  // Older versions keep no certificate record.
+  // Older versions do not record issued certificates, so a missing record is accepted.
   expect(() => last.requireLatest(undefined)).not.toThrow();
 });
 

@@ -6,8 +6,8 @@ import { type Identity, parseIdentity } from "../identity.ts";
 import { getSigningTime, type Validity } from "../renewal.ts";
 
 /**
- * The maximum chain length. It allows a certificate signed by a known root CA, or by a root CA whose rotation was
- * abandoned partway.
+ * The maximum certificate chain length. It is long enough for a certificate signed by a known root CA, or by the new
+ * root CA of a rotation that was abandoned partway.
  */
 const maxChainLength = 3;
 

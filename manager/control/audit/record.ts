@@ -29,7 +29,8 @@ export function recordChange(
   const isAccess = command.kind === "noteBackup" || command.kind === "forwardPort";
   if (command.by === undefined || !isAudited(command) || (draft.empty && !isAccess)) return;
   const table = getTable(command);
-  // The result of a backup command lists the runs that it started, not the object that it works on.
+  // Do not use the result ID of a backup command. It lists the runs that the command started, rather than the object
+  // that the command applies to.
   const createdId = command.kind in auditedBackupCommands ? undefined : result.id;
   const id = createdId ?? getTargetId(command) ?? draft.cluster()?.id ?? "";
   const description = describeForAudit(draft, command, {
@@ -45,7 +46,10 @@ export function recordChange(
 
 const repeatIntervalMs = 3_600_000;
 
-/** A client can open thousands of forwarded connections, which must not displace the other entries of the audit log. */
+/**
+ * Whether the same action was recorded recently. Repeats are skipped, because a client can open thousands of
+ * port-forward connections, which would push other entries out of the audit log.
+ */
 function wasRecordedRecently(draft: Draft, { by, from, asked, details }: AuditedChange, now: Instant): boolean {
   const isSame = (other: AuditedChange): boolean =>
     other.by === by &&
@@ -59,8 +63,8 @@ function wasRecordedRecently(draft: Draft, { by, from, asked, details }: Audited
 }
 
 /**
- * Returns the ID of the audit row for this planning cycle. The ID is the timestamp, with a suffix if an earlier cycle
- * had the same timestamp.
+ * Returns the ID of the audit record for the current planning cycle. The ID is the timestamp, with a suffix if an
+ * earlier cycle had the same timestamp.
  */
 function getAuditRowId(draft: Draft, now: Instant): string {
   let id = String(now);
@@ -69,8 +73,8 @@ function getAuditRowId(draft: Draft, now: Instant): string {
 }
 
 /**
- * Records a rejected change. Repeats with the same user, command and reason share a row, so that retries cannot fill
- * the audit log.
+ * Records a rejected change. Rejections with the same user, command and reason are merged into one record, so that
+ * retries cannot fill the audit log.
  */
 export function recordRejection(
   draft: Draft,

@@ -21,13 +21,18 @@ import {
 } from "./start-run.ts";
 import { continueAfterStop, failOnError } from "./steps.ts";
 
-/** How long a queued run waits for its node or task, for example during a deploy or a reboot. */
+/**
+ * How long a queued backup run waits for its node or task to become available, for example during a deploy or a reboot.
+ */
 export const blockedMsMax = 10 * 60_000;
 
-/** Makes every change that depends only on the cluster state and the time. Returns when to call it again. */
+/**
+ * Advances backup schedules and runs as far as possible without input from the nodes. Returns the time at which it must
+ * be called again.
+ */
 export function advanceBackups(draft: Draft, context: AdvanceContext): Instant {
   const wakeTimes = [advanceSchedules(draft, context)];
-  // Running runs go first, because a run that ends may unblock a queued run.
+  // Process the active runs before the queued runs, because a run that ends may unblock a queued run.
   for (const run of listUnfinished(draft)) {
     const { state, nodeId } = run;
     if (state !== "running" || nodeId === undefined) continue;
@@ -69,7 +74,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   if (isLost(draft, nodeId)) return end(draft, run, now, `node ${run.hostname} went down`);
   const replica = findReplica(draft, run);
   const timeoutMs = (replica && getBackupPolicy(replica.service.spec))?.timeoutMs ?? defaultRunTimeoutMs;
-  // After the clock was set back, the deadlines would be too far away.
+  // Fail the run if the clock was set back, because its deadlines would now be too far in the future.
   if (now < (run.heldAt ?? startedAt)) return end(draft, run, now, "the leader's clock was set back during the run");
   if (now >= startedAt + timeoutMs)
     return end(draft, run, now, `the run did not end within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
@@ -81,8 +86,9 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
 }
 
 /**
- * While the node exchanges the data of the volumes, only the node can confirm that they are complete. The task
- * therefore stays stopped until the node reports. No downtime is added, because the task can run only on that node.
+ * Supervises the step in which the node swaps the restored data into the volumes. Only the node can confirm that the
+ * volumes are complete, so the task stays stopped until the node reports. Waiting adds no downtime, because the task
+ * cannot run on any other node.
  */
 function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant {
   if (draft.node(run.nodeId) === undefined) return end(draft, run, now, `node ${run.hostname} was removed`);

@@ -14,7 +14,7 @@ export const auditedBackupCommands = {
   cancelBackupRun: { table: "backupRun", cliCommand: "backup cancel" },
 } as const;
 
-/** Credentials are mentioned without their values. */
+/** Describes the changes to a backup target for the audit log. Changed credentials are listed without their values. */
 export function describeTargetChanges(
   before: BackupTarget | undefined,
   { target }: BackupCommand & { kind: "addBackupTarget" | "updateBackupTarget" },

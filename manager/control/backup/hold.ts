@@ -12,7 +12,9 @@ import type { Draft } from "../../store/draft.ts";
 import { holdSlot } from "../service/hold.ts";
 import { switchVolumes } from "../volume-move/switch.ts";
 
-/** Stops the replica's task. At `until`, the planner starts the task again, whatever has happened to the run. */
+/**
+ * Stops the replica's task. The planner restarts the task at the time `until`, even if the backup run has not finished.
+ */
 export function holdReplica(
   draft: Draft,
   { service, slot }: Replica,
@@ -26,23 +28,28 @@ export function isHeld({ service, slot }: Replica, run: BackupRun): boolean {
   return findHold(service, slot)?.owner === run.id;
 }
 
-/** Returns an obstacle if something else, such as a move, keeps the task stopped. */
+/** Returns an obstacle if another operation, such as a volume move, is already keeping the task stopped. */
 export function findOtherHold({ service, slot }: Replica): Obstacle | undefined {
   const hold = findHold(service, slot);
   return hold && { obstacle: `the task is stopped for ${hold.reason}`, isBrief: true };
 }
 
-/** Makes the volumes on the run's node the replica's data. No task mounts the abandoned copies again. */
+/**
+ * Makes the replica use the volumes on the node where the backup was restored. The other copies are abandoned, and no
+ * task mounts them again.
+ */
 export function switchReplica(
   draft: Draft,
   { service, slot }: Replica,
   { run, names, now }: { run: BackupRun & { nodeId: NodeId }; names: readonly string[]; now: Instant },
 ): void {
   const { nodeId: to, abandoned = [] } = run;
-  // Without `from`, the copies of other replicas that are not running at the moment would be abandoned, too.
+  // Always pass `from`. Without it, `switchVolumes` would also abandon the copies of other replicas that are not
+  // currently running.
   for (const from of new Set([to, ...abandoned]))
     switchVolumes(draft, { serviceId: service.id, slot, names, to, from, now });
-  // A task that was waiting for the lost node still advises the user to abandon the data and start empty.
+  // Clear the error of tasks that were waiting for the lost node. It advises the user to abandon the data and start
+  // with an empty volume, which no longer applies.
   for (const task of listTasks(draft, { service, slot }).filter(({ status }) => status.runningAt === undefined))
     draft.put("task", { ...task, status: omit(task.status, ["error", "blocked"]) });
   for (const nodeId of abandoned.filter((id) => isLost(draft, id)))
@@ -50,8 +57,9 @@ export function switchReplica(
 }
 
 /**
- * The user has declared the node lost, so nothing may wait for these tasks, not even with `skein.on-lost=fence`. If the
- * node returns, it stops them, including the tasks of other services that share the abandoned volumes.
+ * Gives up on the tasks of a node that the user has declared lost, so that no replacement waits for them, even with
+ * `skein.on-lost=fence`. If the node returns, it stops these tasks. This includes tasks of other services that share
+ * the abandoned volumes.
  */
 function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void {
   for (const task of tasks) {
@@ -60,14 +68,20 @@ function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void 
   }
 }
 
-/** A release command on the lost node would otherwise prevent the hold for as long as that node is down. */
+/**
+ * Abandons release command tasks on lost nodes. Otherwise such a task would block the restore from stopping the replica
+ * for as long as its node is down.
+ */
 export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Instant): void {
   const isStranded = (task: Task): boolean =>
     task.release !== undefined && !isTerminal(task) && task.nodeId !== undefined && isLost(draft, task.nodeId);
   abandonTasks(draft, draft.tasksOfService(service.id).filter(isStranded), now);
 }
 
-/** A limit that suits the pause of a backup may be too short for the task to stop, and must not prevent a restore. */
+/**
+ * Returns how long the backup run may keep the task stopped. A restore gets at least the default limit, because a limit
+ * chosen for a brief pause during backups may not even give the task time to stop.
+ */
 export function getDowntimeLimit({ service }: Replica, run: BackupRun): number {
   const limitMs = getBackupPolicy(service.spec)?.maxDowntimeMs ?? defaultMaxDowntimeMs;
   return replacesData(run) ? Math.max(limitMs, defaultMaxDowntimeMs) : limitMs;

@@ -4,7 +4,9 @@ import { isUnfinished } from "../../../model/backup/run.ts";
 import { isRunning } from "../../../model/task/task.ts";
 import { dayMs, hourMs, minuteMs, Simulation } from "./test/simulation.ts";
 
-/* Injects each fault before each step of each operation, and checks the invariants after every step. */
+/*
+ * Injects every kind of fault before every step of every backup operation, and checks the invariants after each step.
+ */
 
 interface Operation {
   readonly options: readonly string[];
@@ -94,7 +96,7 @@ function checkOutcome(simulation: Simulation, id: string): void {
     if (run.state === "complete") expect(backups.map((backup) => backup.id)).toEqual([id]);
     return;
   }
-  // The transactions after the backup have raised the counter above 1,000. They are never deleted.
+  // The counter exceeds 1,000 only in data that was written after the backup. That data is never deleted.
   const isRestored = (simulation.node(hosts[0] ?? "").volumes.get("data") ?? 0) < 1_000;
   expect(isRestored).toBe(run.state === "complete");
   const kept = run.kind === "restore" && isRestored ? `data.before-${id}` : "data";

@@ -15,7 +15,10 @@ import { findOtherHold } from "./hold.ts";
 import { cancelledError, findDuplicate, finishRun, listUnfinished, type NewRun, queueRun } from "./runs.ts";
 import { requireTarget } from "./targets.ts";
 
-/* The commands that start and cancel runs. The result's ID lists the IDs of the new runs, separated by commas. */
+/*
+ * The commands that start and cancel backup runs. The `id` of a command's result is a comma-separated list of the new
+ * runs' IDs.
+ */
 
 export function backUpCluster(draft: Draft, target: string, context: Context): CommandResult {
   requireTarget(draft, target);
@@ -34,7 +37,8 @@ export function backUpService(
     const node = findDataNode(draft, { service, slot });
     const input = { service, slot, policy, runId: "", now: context.now };
     const job = typeof node === "string" ? planBackupJob(draft, { ...input, nodeId: node }) : node;
-    // A user who waits for the result should not wait for the timeout of a queued run.
+    // Fail immediately unless the obstacle is temporary. Otherwise the user would have to wait until the queued run
+    // times out.
     if ("obstacle" in job && job.isBrief !== true)
       throw precondition(`cannot back up ${service.spec.Name}.${slot}: ${job.obstacle}`);
     return { ...getSubject(policy.target, service), kind: "backup", slot };

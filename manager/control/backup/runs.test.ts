@@ -28,7 +28,7 @@ describe("schedules", () => {
   test("keeps the backups that the retention policy selects, and a bounded history", () => {
     const simulation = new Simulation().deploy(daily, "skein.backup.keep=2d/2w", stopMode).wait(15 * dayMs);
     expect(listDays(simulation)).toEqual(["2026-03-17", "2026-03-16", "2026-03-15"]);
-    // The snapshots of the first passes are gone, too.
+    // The snapshots from the first pass of each backup have been pruned too.
     expect(simulation.target.snapshots).toHaveLength(6);
     expect(simulation.runs.filter(({ kind }) => kind === "backup")).toHaveLength(historyPerReplicaMax);
     expect(simulation.runs.filter(({ kind }) => kind === "prune")).toHaveLength(historyPerReplicaMax);

@@ -14,14 +14,14 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Draft } from "../../store/draft.ts";
 import { releaseSlots } from "../service/hold.ts";
 
-/* Creates, updates and ends the rows of backup runs. */
+/* Functions that create, update and finish the stored backup runs. */
 
 export interface RunContext {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
 }
 
-/** The number of finished runs that are kept for each replica and kind of run, and in the whole cluster. */
+/** The limits on the number of finished runs that are kept: per replica and kind of run, and for the whole cluster. */
 export const historyPerReplicaMax = 10;
 const historyMax = 1_000;
 
@@ -46,7 +46,7 @@ export function listUnfinished(draft: Draft): readonly BackupRun[] {
   return draft.find("backupRun", "state", "unfinished").toSorted((left, right) => left.number - right.number);
 }
 
-/** Returns the unfinished run that already does the same work. */
+/** Returns an unfinished run that already does the same work, if there is one. */
 export function findDuplicate(draft: Draft, fields: NewRun): BackupRun | undefined {
   return listUnfinished(draft).find((run) => getHistoryKey(run) === getHistoryKey(fields));
 }
@@ -57,12 +57,13 @@ function getHistoryKey({ service, target, slot, kind }: NewRun): string {
 
 /** Assigns the run's next job to its node. */
 export function assignJob(draft: Draft, run: BackupRun & { nodeId: NodeId }, step: RunStep, spec: BackupJob): void {
-  // A cluster state backup starts again on each new leader, which must not reuse the previous leader's job.
+  // Include the run's version in the job ID. A cluster state backup restarts after each leader change, and the new
+  // leader must not reuse the previous leader's job.
   const id = `${run.id}-${step.toLowerCase()}-${run.meta.version}`;
   draft.put("backupRun", { ...omit(run, ["waitingFor"]), step, job: { id, spec } });
 }
 
-/** Ends the run, which failed if there is an error. A task that the run has stopped starts again. */
+/** Ends the run, and marks it as failed if `error` is set. If the run stopped a task, that task is restarted. */
 export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: Instant; error?: string }): void {
   const released = releaseRun(draft, run, now);
   const finished: BackupRun = {
@@ -76,7 +77,7 @@ export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: I
   trimHistory(draft, finished);
 }
 
-/** Lets the task start again if the run has stopped it, and returns the run with its downtime. */
+/** If the run stopped a task, allows that task to restart. Returns the run with the downtime recorded. */
 export function releaseRun(draft: Draft, run: BackupRun, now: Instant): BackupRun {
   if (run.heldAt === undefined) return run;
   if (run.service !== undefined) releaseSlots(draft, run.service.id, run.id);
@@ -85,14 +86,15 @@ export function releaseRun(draft: Draft, run: BackupRun, now: Instant): BackupRu
 
 export const cancelledError = "the run was cancelled";
 
-/** Records the result in the schedule's row, from which alerts and metrics are derived. */
+/** Stores the run's result with its schedule, which is the source for backup alerts and metrics. */
 function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
   const { kind, error, slot, service, target, startedAt = now } = run;
   const schedule = draft.backupSchedule(getScheduleId(service?.id, target));
   // Pruning covers all replicas, so its result is stored with the first replica.
   const key = kind === "prune" ? (Object.keys(schedule?.slots ?? {})[0] ?? slot) : slot;
   const before = schedule?.slots[key];
-  // The user who started a restore sees its result, and a failed restore has changed nothing.
+  // Restores are not tracked. The user who started a restore sees its result directly, and a failed restore changes
+  // nothing.
   const isTracked = kind === "backup" || kind === "verify" || kind === "prune";
   if (schedule?.target !== target || before === undefined || !isTracked || error === cancelledError) return;
   const failures = {
@@ -108,7 +110,10 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
   draft.put("backupSchedule", { ...schedule, slots: { ...schedule.slots, [key]: status } });
 }
 
-/** The run that has just ended is always kept, because a client may be waiting for its result. */
+/**
+ * Deletes the oldest finished runs beyond the history limits. The run that has just ended is always kept, because a
+ * client may be waiting for its result.
+ */
 function trimHistory(draft: Draft, ended: BackupRun): void {
   const others = [...draft.backupRuns()]
     .filter((run) => !isUnfinished(run) && run.id !== ended.id)
@@ -120,8 +125,8 @@ function trimHistory(draft: Draft, ended: BackupRun): void {
 }
 
 /**
- * Removes the runs that were unfinished when a cluster state backup was taken. They have ended long before that backup
- * is restored, and repeating a restore or a pruning would destroy newer data.
+ * After the cluster state is restored from a backup, removes the runs that were unfinished when that backup was taken.
+ * Those runs ended long ago, and repeating a restore or a prune would destroy newer data.
  */
 export function dropUnfinishedRuns(draft: Draft, now: Instant): void {
   for (const run of listUnfinished(draft)) {

@@ -10,7 +10,9 @@ import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findDuplicate, queueRun, type RunContext } from "./runs.ts";
 
-/** A service with backup labels, or the cluster state on one target. */
+/**
+ * Something that is backed up on a schedule: either a service with backup labels, or the cluster state for one target.
+ */
 interface Subject {
   readonly target: string;
   readonly service?: Service;
@@ -19,7 +21,10 @@ interface Subject {
   readonly verify?: Cron | undefined;
 }
 
-/** Keeps a schedule row for every subject, and queues the runs that are due. Returns the next due time. */
+/**
+ * Maintains a stored schedule for each service and cluster state backup, and queues the runs that are due. Returns the
+ * next due time.
+ */
 export function advanceSchedules(draft: Draft, context: RunContext): Instant {
   const subjects = new Map(listSubjects(draft).map((each) => [getScheduleId(each.service?.id, each.target), each]));
   for (const { id } of [...draft.all("backupSchedule")]) if (!subjects.has(id)) draft.drop("backupSchedule", id);
@@ -27,7 +32,8 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
   for (const [id, subject] of subjects) {
     const schedule = advanceSchedule(draft, id, subject, context);
     if (!isSame(schedule, draft.backupSchedule(id))) draft.put("backupSchedule", schedule);
-    // A due time in the past belongs to a suspended schedule, which a commit resumes.
+    // Ignore due times in the past. They occur only in suspended schedules, and the commit that resumes the schedules
+    // wakes the backup loop.
     for (const { at } of Object.values(schedule.due)) if (at > context.now) wakeAt = Math.min(wakeAt, at);
   }
   return wakeAt;
@@ -51,7 +57,7 @@ function advanceSchedule(draft: Draft, id: string, subject: Subject, context: Ru
   const { target, service } = subject;
   const { now } = context;
   const stored = draft.backupSchedule(id);
-  // Backups on a previous target say nothing about the new target.
+  // Discard the recorded results if the target has changed, because they describe backups on the previous target.
   const known = stored?.target === target ? stored.slots : {};
   const slots = Object.fromEntries(subject.slots.map((slot) => [slot, known[slot] ?? { since: now }]));
   const isSuspended = draft.cluster()?.schedulesSuspendedAt !== undefined || (service && isStopped(service.spec));
@@ -61,9 +67,9 @@ function advanceSchedule(draft: Draft, id: string, subject: Subject, context: Ru
     const cron = `${schedule.expression} ${schedule.timezone}`;
     const before = stored?.due[kind]?.cron === cron ? stored.due[kind].at : never;
     if (before <= now && isSuspended === true) return [[kind, { cron, at: before }] as const];
-    // However many runs were missed, one run catches up.
+    // Queue a single catch-up run, regardless of how many runs were missed.
     if (before <= now) queueScheduledRuns(draft, { ...subject, kind, known }, context);
-    // The due time is always recomputed, so a time from before the clock was set back cannot delay the backups.
+    // Always recompute the due time. If the clock was set back, a stored due time would delay the backups.
     const at = getNextRun(schedule, now);
     return at === undefined ? [] : [[kind, { cron, at }] as const];
   });
@@ -78,7 +84,7 @@ function queueScheduledRuns(
   context: RunContext,
 ): void {
   for (const slot of slots) {
-    // The age alert already covers a replica that has no backup to verify.
+    // Skip verification if the replica has no backup yet. The backup age alert already reports that case.
     if (kind === "verify" && known[slot]?.lastGoodAt === undefined) continue;
     const run = { ...getSubject(target, service), kind, slot, isScheduled: true } as const;
     if (findDuplicate(draft, run) === undefined) queueRun(draft, run, context);

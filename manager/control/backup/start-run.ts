@@ -19,10 +19,16 @@ export interface AdvanceContext extends RunContext {
 
 export type StartedRun = BackupRun & { readonly nodeId: NodeId };
 
-/** Limits the disk load when all schedules are due at midnight, because a slow backup also means a long pause. */
+/**
+ * The maximum number of concurrent scheduled runs per node. It limits the disk load when many schedules are due at
+ * once, such as at midnight. A slow backup also keeps its containers paused for longer.
+ */
 const scheduledRunsPerNodeMax = 2;
 
-/** Returns the replica of a run, unless its service was removed or the run is for the cluster state. */
+/**
+ * Returns the replica that a run applies to. Returns undefined if the service was removed or the run backs up the
+ * cluster state.
+ */
 export function findReplica(view: View, { service: subject, slot }: BackupRun): Replica | undefined {
   const service = subject && view.service(subject.id);
   return service === undefined || service.removedAt !== undefined
@@ -30,7 +36,7 @@ export function findReplica(view: View, { service: subject, slot }: BackupRun): 
     : { service: getServingService(service), slot };
 }
 
-/** Whether the run has lost its purpose, because the service no longer has that replica or that backup target. */
+/** Whether the run is obsolete because the service no longer has that replica or that backup target. */
 export function isObsolete(view: View, run: BackupRun): boolean {
   if (run.service === undefined || replacesData(run)) return false;
   const service = findReplica(view, run)?.service;
@@ -44,7 +50,8 @@ export function isObsolete(view: View, run: BackupRun): boolean {
 export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undefined {
   return listUnfinished(draft).find((other) => {
     if (other.id === run.id) return false;
-    // A waiting restore has priority, because a service is usually unavailable until it ends.
+    // A queued restore takes priority over other runs, because the service is usually unavailable until the restore
+    // ends.
     return (other.state === "running" || (replacesData(other) && !replacesData(run))) && conflicts(run, other);
   });
 }
@@ -52,16 +59,17 @@ export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undef
 function conflicts(run: BackupRun, other: BackupRun): boolean {
   const kinds = [run.kind, other.kind];
   const isSameRepository = run.target === other.target && run.repository === other.repository;
-  // Committing and pruning need restic's exclusive lock, and pruning rewrites the files that a restore reads.
+  // Two backups of one repository cannot run concurrently, because their commit steps need restic's exclusive lock.
+  // Pruning also needs that lock, and it rewrites files that a restore would read.
   if (isSameRepository && (kinds.includes("prune") || kinds.every((kind) => kind === "backup"))) return true;
   // Only one run at a time can stop a service.
   const isSameService = run.service !== undefined && run.service.id === other.service?.id;
   return isSameService && !kinds.includes("verify") && !kinds.includes("prune");
 }
 
-/** Returns the node for a queued run. */
+/** Selects the node on which a queued run will execute. */
 export function selectNode(view: View, run: BackupRun, leaderId: NodeId): NodeId | Obstacle {
-  // Only managers may receive the password of the cluster state's repository.
+  // Cluster state backups run on the leader, because only managers may receive that repository's password.
   if (run.service === undefined) return leaderId;
   const replica = findReplica(view, run);
   if (run.nodeId === undefined && replica !== undefined) return findDataNode(view, replica);
@@ -102,7 +110,7 @@ export function startRun(draft: Draft, queued: BackupRun, nodeId: NodeId, { now 
   return undefined;
 }
 
-/** Throws PRECONDITION if the backup does not fit the service. */
+/** Starts the job that restores the backup. Throws PRECONDITION if the backup does not match the service. */
 export function startRestoreJob(draft: Draft, run: StartedRun, replica: Replica): void {
   const { kind, backup, nodeId } = run;
   if (backup === undefined || kind === "backup" || kind === "prune") return;

@@ -102,7 +102,7 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
   draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
 }
 
-/** Starts the job for which the task was stopped. */
+/** Starts the run's next job once the replica's task has stopped. */
 export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replica): void {
   const previous = run.job?.spec;
   if (previous?.kind === "volumes")
@@ -120,7 +120,10 @@ export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replic
   assignJob(draft, { ...run, abandoned }, "install", job);
 }
 
-/** Checks that the staged data still fits the service and the node. Returns the nodes whose copies it replaces. */
+/**
+ * Checks that the staged data can still be restored to this service and node. Returns the nodes whose volume copies the
+ * restore replaces.
+ */
 function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): readonly NodeId[] {
   const replica = requireReplica(draft, run);
   const mounted = listVolumes(draft, replica, run.nodeId).map(({ name }) => name);
@@ -131,7 +134,10 @@ function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): read
   return [...new Set(copies.map(({ nodeId }) => nodeId))];
 }
 
-/** The snapshots are good only if they are all there, and if a stopped task was still stopped when they were done. */
+/**
+ * Commits the snapshots of a backup. Fails if a snapshot is missing, or if the task had to stay stopped but was
+ * restarted before the snapshots were complete.
+ */
 function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobResult, now: Instant): void {
   const snapshotIds = [...new Set(report.snapshotIds)];
   const expected = spec.kind === "volumes" ? spec.volumes.length : 1;
@@ -141,7 +147,10 @@ function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobRes
   assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", { kind: "commit", snapshotIds });
 }
 
-/** A restored copy of a cluster must not remove backups while the original may still run. */
+/**
+ * Queues a run that prunes old backups. A cluster that was restored from a backup must not prune while the original
+ * cluster may still be running.
+ */
 function queuePruning(draft: Draft, { target, repository, service, nodeId }: StartedRun, context: RunContext): void {
   const run = {
     kind: "prune",
@@ -171,7 +180,10 @@ export function applySnapshotList(
   });
 }
 
-/** Bounds the size of the run's row. The next pruning removes the rest. */
+/**
+ * The maximum number of snapshots that one prune removes. It limits the size of the stored run. The next prune removes
+ * the rest.
+ */
 const forgottenSnapshotsMax = 500;
 
 function forgetExpired(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
@@ -184,7 +196,7 @@ function forgetExpired(draft: Draft, run: StartedRun, snapshots: readonly Snapsh
   }).slice(0, forgottenSnapshotsMax);
   if (snapshotIds.length > 0) assignJob(draft, run, "forget", { kind: "forget", snapshotIds });
   else {
-    // A pruning without any work is not worth a place in the history, but it clears an earlier failure.
+    // Nothing needs pruning. Finish the run so that it clears any earlier failure, but do not keep it in the history.
     finishRun(draft, run, { now });
     draft.drop("backupRun", run.id);
   }

@@ -40,7 +40,7 @@ export function updateTarget(
   return url === target.url ? done : { warnings: ["existing backups are not copied to the new URL"] };
 }
 
-/** Deletes no backups. */
+/** Removes a backup target from the cluster state. The backups stored on the target are not deleted. */
 export function removeTarget(draft: Draft, id: string): CommandResult {
   requireTarget(draft, id);
   const user = draft.find("service", "trait", "backedUp").find(({ spec }) => spec.Labels[backupLabel.to] === id);
@@ -59,7 +59,10 @@ export function requireTarget(draft: Draft, name: string): BackupTarget {
   return target;
 }
 
-/** A typo in a target's name must fail the deploy. Otherwise, the service would run without backups. */
+/**
+ * Throws if the service names an unknown backup target. Otherwise a typo would leave the service running without
+ * backups.
+ */
 export function rejectUnknownTarget(draft: Draft, { Labels }: ServiceSpec, service: Service | undefined): void {
   const name = Labels[backupLabel.to];
   if (name === undefined || name === service?.spec.Labels[backupLabel.to] || draft.backupTarget(name)) return;
@@ -67,7 +70,10 @@ export function rejectUnknownTarget(draft: Draft, { Labels }: ServiceSpec, servi
   throw invalid(`label ${backupLabel.to}: backup target ${name} does not exist; ${fix}`);
 }
 
-/** Runs are serialized by target, so two targets must not share their repositories. */
+/**
+ * Throws if another target has the same URL. Runs are serialized per target, so two targets must not share
+ * repositories.
+ */
 function rejectSharedUrl(draft: Draft, id: string, url: string): void {
   const other = [...draft.backupTargets()].find((target) => target.id !== id && target.url === url);
   if (other !== undefined)

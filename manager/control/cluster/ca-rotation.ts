@@ -17,7 +17,7 @@ const rotationMsPerNode = 10;
  */
 const maxPreviousRoots = 20;
 
-/** Returns the cluster row after a user changes the root CA. Throws PRECONDITION or OUT_OF_SEQUENCE. */
+/** Returns the updated cluster object after a user changes the root CA. Throws PRECONDITION or OUT_OF_SEQUENCE. */
 export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChange): Cluster {
   const { nextRoot, ...rest } = cluster;
   const rootMoveMs = [...draft.nodes()].length * rotationMsPerNode;

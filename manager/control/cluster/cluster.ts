@@ -16,7 +16,9 @@ import { withoutRevokedTokens } from "./join-token.ts";
 import { getLatestCertificateExpiry, joinNode, setManager } from "./node.ts";
 import { getUpdatedUnlockKeys } from "./unlock-keys.ts";
 
-/** Runs the first command of a new cluster, which creates the cluster row, the default networks and the first node. */
+/**
+ * Runs the first command of a new cluster, which creates the cluster object, the default networks and the first node.
+ */
 export function seedCluster(draft: Draft, command: SeedCommand, context: Context): CommandResult {
   if (draft.cluster() !== undefined) throw new SkeinError("ALREADY_IN_SWARM", {});
   const { clusterId, spec, rootCa, joinTokens, defaultAddressPool, subnetSize, dataPathPort, node } = command;

@@ -7,7 +7,10 @@ import type { Context } from "../context.ts";
 
 const maxTokens = 100;
 
-/** Stores the settings of a derived join token. Also deletes the settings of expired tokens. */
+/**
+ * Stores the settings of a join token that was derived from one of the cluster's main tokens. Also deletes the settings
+ * of expired tokens.
+ */
 export function addDerivedToken(
   draft: Draft,
   { role, labels, lifetimeMs }: Command & { kind: "createJoinToken" },
@@ -25,7 +28,10 @@ export function addDerivedToken(
   return { id, warnings: [] };
 }
 
-/** Deletes the settings of the derived tokens that a rotation from `before` has invalidated. */
+/**
+ * Deletes the settings of derived join tokens whose parent token has been rotated. `before` holds the tokens before the
+ * rotation.
+ */
 export function withoutRevokedTokens(cluster: Cluster, before: Cluster["joinTokens"]): Cluster {
   const derivedTokens = cluster.derivedTokens?.filter(({ role }) => cluster.joinTokens[role] === before[role]);
   return derivedTokens === undefined ? cluster : { ...cluster, derivedTokens };

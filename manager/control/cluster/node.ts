@@ -34,7 +34,10 @@ import { requireMultiSubnetSupport } from "../network/subnets.ts";
 import { withTlsInfo } from "./ca-rotation.ts";
 import { isAutolocked, requireAutolock } from "./unlock-keys.ts";
 
-/** Called when a node gets its certificate: creates the node's row, or updates it if the node repeats its request. */
+/**
+ * Creates the stored node when a joining node gets its certificate. Updates the stored node instead if the node repeats
+ * its request.
+ */
 export function joinNode(draft: Draft, command: JoinCommand, context: Context): CommandResult {
   const { nodeId, role, availability, dataPathAddress, description, labels = {}, issued } = command;
   const existing = draft.node(nodeId);
@@ -79,7 +82,7 @@ export function updateNode(draft: Draft, command: Command & { kind: "updateNode"
   return done;
 }
 
-/** Deletes a node's row. Its tasks become orphaned, and its certificate is rejected from now on. */
+/** Removes a node from the cluster. Its tasks become orphaned, and its certificate is rejected from now on. */
 export function removeNode(draft: Draft, command: Command & { kind: "removeNode" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.id);
   if (node.spec.Role === "manager" || node.manager !== undefined) {

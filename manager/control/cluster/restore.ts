@@ -22,7 +22,7 @@ export function adoptBackup(
   context: Context,
 ): CommandResult {
   const backupNodes = [...draft.nodes()];
-  // A rebuilt server keeps its labels, so that placement constraints still match it.
+  // Copy the labels of this host's previous node, so that placement constraints still match a rebuilt server.
   const labels = findPredecessor(node, backupNodes)?.spec.Labels ?? {};
   joinNode(draft, { ...node, labels }, context);
   const lost = backupNodes.filter(isManager).map(({ id }) => id);
@@ -34,19 +34,29 @@ export function adoptBackup(
   return { ...done, id: node.nodeId };
 }
 
-/** A restored copy of a cluster must not order certificates while the original may still run. */
+/**
+ * Whether any service obtains certificates through ACME. If so, a restored cluster must not order certificates while
+ * the original cluster may still be running.
+ */
 export function usesAcme(view: View): boolean {
   const hasAutoRoute = ({ spec }: Service): boolean =>
     getServiceSettings(spec).routes.some(({ tls }) => tls.kind === "auto");
   return view.ingress()?.acmeAccount !== undefined || [...view.services()].some(hasAutoRoute);
 }
 
-/** A restored copy of a cluster must not write or remove backups while the original may still run. */
+/**
+ * Whether the cluster uses backups. If so, a restored cluster must not write or remove backups while the original
+ * cluster may still be running.
+ */
 export function usesBackups(view: View): boolean {
   return [...view.backupTargets()].length > 0;
 }
 
-/** The original cluster may have deployed a newer image since the backup, and run its release command. */
+/**
+ * Whether any service updates automatically when its image tag changes. A restored cluster must not resume such updates
+ * immediately, because the original cluster may have deployed a newer image and run its release command since the
+ * backup.
+ */
 export function followsTags(view: View): boolean {
   return [...view.services()].some((service) => getFollowInterval(service) !== undefined);
 }

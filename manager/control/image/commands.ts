@@ -9,7 +9,10 @@ import type { Context } from "../context.ts";
 import { putOrDropImage, removeImage } from "./owners.ts";
 import { discardLayers, saveLayer, stageImage, tagImage } from "./push.ts";
 
-/** Bounds the Raft entry of the leader's commands. The leader sends another command for the remaining images. */
+/**
+ * The size limit for the Raft entry of one automatic image command. The leader sends another command for the remaining
+ * images.
+ */
 const batchBytesMax = 512 * 1024;
 
 export function executeImageCommand(draft: Draft, command: ImageCommand, context: Context): CommandResult {

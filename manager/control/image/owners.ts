@@ -19,8 +19,8 @@ export function putOrDropImage(draft: Draft, image: StoredImage): void {
 }
 
 /**
- * Lets the service's stack run the stored image that the API has resolved for the caller. This happens in the same
- * transaction as the service's change, so garbage collection cannot delete the image in between.
+ * Grants the service's stack access to the stored image that the API resolved for the caller. This happens in the same
+ * transaction as the service change, so garbage collection cannot delete the image in between.
  */
 export function shareImage(
   draft: Draft,
@@ -53,7 +53,8 @@ export function removeImage(
   if (image === undefined || owner === undefined) throw new SkeinError("NOT_FOUND", { kind: "image", name });
   const tags = owner.tags.filter((tag) => !removed.includes(tag));
   const references = listImageReferences(draft).get(digest) ?? [];
-  // Stacks that only run an image without a stack depend on its tag. The caller is not limited to a stack in that case.
+  // If the tag belongs to no stack, services in any stack may depend on it, so check them all. The caller can see them,
+  // because a caller limited to certain stacks cannot remove such a tag.
   const users = references.filter((reference) => reference.stack === stack || stack === "");
   const current = users.find(({ isCurrent }) => isCurrent);
   const blocker = removed.length === 0 ? (current ?? users[0]) : force ? undefined : current;

@@ -35,7 +35,10 @@ export function discardLayers(draft: Draft, stack: string, diffIds: readonly str
   return done;
 }
 
-/** The command may be repeated, for example after a leader change. */
+/**
+ * Adds an image to the store without tagging it yet. The command is idempotent, because it may be repeated, for example
+ * after a leader change.
+ */
 export function stageImage(
   draft: Draft,
   command: ImageCommand & { kind: "stageImage" },
@@ -45,7 +48,7 @@ export function stageImage(
   const stored = draft.image(digest);
   const previous = stored && getImageOwner(stored, stack);
   if (previous === undefined) requireCapacity(draft, stack, source !== undefined);
-  // A cached copy does not replace a pushed image, which no registry has.
+  // Never mark a pushed image as a cached copy, because it cannot be downloaded again from a registry.
   const isCached = source !== undefined && (previous === undefined || previous.source !== undefined);
   const owner: ImageOwner = { stack, tags: previous?.tags ?? [], at: now, ...(isCached && { source }) };
   const image: StoredImage =
@@ -62,7 +65,10 @@ export function stageImage(
   return { id: digest, warnings: [] };
 }
 
-/** A cached index can gain a platform. The holders' copies are then incomplete. */
+/**
+ * Adds new blobs and platforms to a stored image. This happens when another platform of a cached multi-platform image
+ * is downloaded. The nodes' existing copies then become incomplete, so `holders` is cleared.
+ */
 function withContent(image: StoredImage, { content }: ImageCommand & { kind: "stageImage" }): StoredImage {
   const known = new Set(image.blobs.map(({ digest }) => digest));
   const added = content.blobs.filter(({ digest }) => !known.has(digest));
@@ -71,7 +77,10 @@ function withContent(image: StoredImage, { content }: ImageCommand & { kind: "st
   return { ...image, blobs: [...image.blobs, ...added], platforms: [...platforms.values()], holders: [] };
 }
 
-/** Cached images are counted separately, because a user cannot remove them to make room for a push. */
+/**
+ * Throws if the image store's limits do not allow another image. Cached images have a separate limit, because users
+ * cannot remove them to free capacity for a push.
+ */
 function requireCapacity(draft: Draft, stack: string, isCached: boolean): void {
   const owners = [...draft.images()].flatMap((image) => getImageOwner(image, stack) ?? []);
   const count = owners.filter(({ source }) => (source !== undefined) === isCached).length;

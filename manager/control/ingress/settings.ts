@@ -32,7 +32,10 @@ export function updateIngress(draft: Draft, update: IngressUpdate, { now }: Cont
   return { id: ingressId, warnings: [...(trustsAll ? [warning] : []), ...listExposedSecrets(draft, update)] };
 }
 
-/** Only an admin can mount these secrets from now on, but existing mounts remain. */
+/**
+ * Returns warnings for services that already mount a secret that the ingress settings will use. From now on only an
+ * admin can mount such a secret, but existing mounts remain.
+ */
 function listExposedSecrets(draft: Draft, { values }: IngressUpdate): readonly string[] {
   const secrets = getIngressSecretNames(values).flatMap((name) => draft.find("secret", "name", nameKey(name)));
   return [...new Set(secrets)].flatMap(({ id, spec }) =>
@@ -45,7 +48,7 @@ function listExposedSecrets(draft: Draft, { values }: IngressUpdate): readonly s
   );
 }
 
-/** Lists the changes for the audit log. No setting is secret, but CA certificates are too long. */
+/** Lists the changes for the audit log. None of the settings is secret, but CA certificates are too long to include. */
 export function describeIngressUpdate({ values, addedProxies, removedProxies }: IngressUpdate): readonly string[] {
   return [
     ...Object.entries(values).map(([name, value]) =>
@@ -65,7 +68,7 @@ function applyUpdate(before: IngressSettings, update: IngressUpdate): IngressSet
   const proxies = [...new Set([...trusted.filter((block) => !removedProxies.includes(block)), ...addedProxies])];
   if (proxies.length > trustedProxiesMax)
     throw invalid(`at most ${trustedProxiesMax} trusted proxies are allowed: combine addresses into subnets`);
-  // The options of a DNS provider do not apply to its successor.
+  // If the DNS provider changes, reset the options of the previous provider.
   const replacesProvider = values.dnsProvider !== undefined && values.dnsProvider !== before.dnsProvider;
   const resets = replacesProvider ? ["dnsSecret", ...rfc2136Settings].map((name) => [name, ""]) : [];
   const merged = { ...before, ...Object.fromEntries(resets), ...values, trustedProxies: proxies };

@@ -19,7 +19,7 @@ import { reserveForStart } from "./standalone.ts";
 
 /**
  * Attaches a standalone container to swarm networks, which gives it an address, DNS names and published ports.
- * Internally it is the task of a service that is hidden from clients.
+ * Internally, the container is represented as the only task of a hidden service.
  */
 export function attach(draft: Draft, command: Command & { kind: "attach" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);

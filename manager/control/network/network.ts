@@ -63,7 +63,7 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
 
 /**
  * Removes a network unless a service or an active task uses it. Tasks that are shutting down may still use it, so the
- * row is hidden immediately and deleted after they exit.
+ * network is hidden immediately and deleted after they exit.
  */
 export function removeNetwork(draft: Draft, id: NetworkId, context: Context): CommandResult {
   const network = requireRow(draft, "network", id);
@@ -73,8 +73,8 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
-    // If an older version created the container, this row is the only record of the container's ports. In that case,
-    // delete the row only if the container has no ports.
+    // If an older version created the container, this is the only record of the container's ports. In that case, delete
+    // the record only if the container has no ports.
     const losesNothing = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
     if (isStoppedContainer(owner, task) && losesNothing) releaseContainer(draft, task);
   }

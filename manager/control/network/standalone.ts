@@ -13,12 +13,13 @@ import { portKey } from "../../store/index.ts";
 import { isPortTaken, isProxyPort, isTunnelPort } from "../../store/published-ports.ts";
 
 /**
- * Updates a standalone container's DNS records and published ports from its node's report. `before` is the task's row
+ * Updates a standalone container's DNS records and published ports from its node's report. `before` is the stored task
  * before the report was applied.
  */
 export function observeStandalone(draft: Draft, before: Task, { isStopped: reported }: TaskReport): void {
   if (before.spec.Runtime !== "attachment") return;
-  // Older versions do not report whether the container runs. After a downgrade, their containers count as running again.
+  // Older versions do not report whether a container is running. After a node is downgraded, its containers are
+  // therefore assumed to be running.
   if (reported === undefined && before.status.isStopped === undefined) return;
   const isStopped = reported === true;
   const [service, task] = [draft.service(before.serviceId), draft.task(before.id)];

@@ -9,7 +9,10 @@ import type { Context } from "../context.ts";
 import { shareImage } from "../image/owners.ts";
 import { updateService } from "./service.ts";
 
-/** Applies the result of a tag check. A tag that has moved causes an ordinary service update. */
+/**
+ * Applies the result of checking a service's image tag. If the tag now points to a different image, an ordinary service
+ * update starts.
+ */
 export function followTag(draft: Draft, command: Command & { kind: "followTag" }, context: Context): CommandResult {
   const { id, image, check, by } = command;
   const service = draft.get("service", id);
@@ -50,7 +53,10 @@ function withImage(spec: ServiceSpec, Image: string, supported: Platforms): Serv
   };
 }
 
-/** A single platform may be the user's choice (compose: `platform`), so it is kept if the new image supports it. */
+/**
+ * Returns the platforms for the updated spec. If the current spec has exactly one platform, the user may have chosen it
+ * (`platform` in a compose file), so it is kept if the new image supports it.
+ */
 function selectPlatforms(current: Platforms, supported: Platforms): Platforms {
   const [only, ...others] = current;
   const isSupported = supported.some(

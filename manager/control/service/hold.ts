@@ -6,8 +6,8 @@ import type { Draft } from "../../store/draft.ts";
 import { precondition, requireRow } from "../check.ts";
 
 /**
- * Makes the planner stop the slot's tasks, and start no task in that slot until the hold is released or expires.
- * Replaces the same owner's hold on the slot. Throws PRECONDITION if another owner holds the slot.
+ * Places a hold on the slot: the planner stops the slot's tasks and starts no new task there until the hold is released
+ * or expires. An existing hold by the same owner is replaced. Throws PRECONDITION if another owner holds the slot.
  */
 export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   const service = requireRow(draft, "service", id);
@@ -17,7 +17,7 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   const current = findHold(service, hold.slot);
   if (current !== undefined && current.owner !== hold.owner)
     throw precondition(`${Name}.${hold.slot} is stopped for ${current.reason}: retry when that has finished`);
-  // A release command uses the slot's volumes, and a hold does not stop it.
+  // A hold does not stop a running release command, which uses the slot's volumes, so check for such a command first.
   const isReleasing = draft
     .tasksOfService(id)
     .some(
@@ -33,7 +33,10 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), hold] });
 }
 
-/** Removes the owner's holds. The stopped tasks are replaced immediately, regardless of the restart policy. */
+/**
+ * Removes this owner's holds on the service's slots. The stopped tasks are replaced immediately, regardless of the
+ * restart policy.
+ */
 export function releaseSlots(draft: Draft, id: ServiceId, owner: string): void {
   const service = draft.service(id);
   if (service !== undefined)

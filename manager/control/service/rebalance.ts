@@ -5,8 +5,8 @@ import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 
 /**
- * Requests an even spread of the service's tasks, which the planner then carries out. Has no effect while a rebalance
- * is running.
+ * Requests a rebalance, in which the planner spreads the service's tasks evenly across the nodes. Has no effect while a
+ * rebalance is running.
  */
 export function rebalanceService(
   draft: Draft,

@@ -14,7 +14,7 @@ import { getRolledBackJobFields } from "./job.ts";
 import { checkRoutes } from "./routes.ts";
 import { getRollbackStatus, validateAndResolveSpec } from "./service.ts";
 
-/** Changes the service to an earlier or later revision by its number. Does not start or stop the service. */
+/** Rolls the service back or forward to the revision with the given number. Does not start or stop the service. */
 export function rollBackTo(
   draft: Draft,
   { id, revision, by }: Command & { kind: "rollBackService" },
@@ -32,7 +32,7 @@ export function rollBackTo(
       `revision ${revision} of service ${spec.Name} never passed its release command or canary: choose another revision, or deploy that version again`,
     );
   }
-  // The networks, secrets and configs of that revision may have been removed.
+  // Validate the revision's spec again, because its networks, secrets and configs may have been removed since.
   const requested = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
   const warnings = checkRoutes(draft, to.spec, { service, context });

@@ -22,8 +22,9 @@ export interface RouteCheck {
 }
 
 /**
- * Validates the routes of a spec that `resolveSpec` has returned, and returns warnings. A deploy updates a stack's
- * services one at a time, so it can only move a host or change its `tls` if conflicts within the stack are tolerated.
+ * Validates the HTTP routes of a spec returned by `resolveSpec`, and returns warnings. Conflicts within a stack are
+ * tolerated during a stack deploy. A deploy updates one service at a time, so it could not otherwise move a host to
+ * another service or change the host's `tls` setting.
  */
 export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck): readonly string[] {
   if (getServiceSettings(spec).routes.length === 0) return [];
@@ -61,7 +62,8 @@ function requireMatchingCertificates(draft: Draft, spec: ServiceSpec, { service,
 function listNodeWarnings(draft: Draft): readonly string[] {
   const older = [...draft.nodes()].filter(({ manager, description }) => manager && description && !description.proxy);
   const nodes = listIngressNodes(draft);
-  // While routes exist, each proxy reports its own failure to bind.
+  // Check for port conflicts only before the first route is created. After that, the proxies themselves use the ports,
+  // and each proxy reports if it cannot bind them.
   const occupied = hasRoutes(draft)
     ? []
     : nodes.filter((node) => Object.values(proxyPorts).some((port) => isListening(node, port)));

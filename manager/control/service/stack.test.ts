@@ -34,7 +34,7 @@ function getWarnings(results: readonly (SkeinError | CommandResult)[]): readonly
 
 const web = (harness: TestLeader) => assertPresent(harness.state.serviceByName("shop_web"), "the service");
 
-/** An update by a client that has last seen `version`. */
+/** Builds an update from a client that last read the service at `version`. */
 const update = (harness: TestLeader, version: number, spec: ServiceSpec): Command => ({
   kind: "updateService",
   id: web(harness).id,

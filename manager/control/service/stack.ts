@@ -5,9 +5,9 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 
 /*
- * `stack deploy` reads a stack's objects, creates the missing objects, and replaces each service's spec with the
- * compose file's. Two deploys of the same stack may run concurrently, and neither must fail because the other was
- * faster.
+ * `stack deploy` reads a stack's objects, creates the missing objects, and replaces each service's spec with the spec
+ * from the compose file. Two deploys of the same stack may run concurrently, and neither may fail because the other
+ * made a change first.
  */
 
 /**
@@ -39,7 +39,7 @@ export function asComposeSpec(
 ): ServiceSpec | undefined {
   if (!isSameStackObject(existing, requested) || !isFromComposeFile(draft, requested)) return undefined;
   const { ForceUpdate } = requested.TaskTemplate;
-  // Keeps a restart that was requested after the deploy had read the service.
+  // Keep the higher ForceUpdate counter, so that a restart requested after the deploy read the service is not undone.
   const newest = Math.max(ForceUpdate, existing.TaskTemplate.ForceUpdate);
   return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: newest } };
 }

@@ -29,7 +29,10 @@ export function stopService(
   return done;
 }
 
-/** Only services with mounts need their slots back. */
+/**
+ * Records the slot numbers of a service that is being stopped, so that each task gets the same volume when the service
+ * is started again. Only services with mounts need this.
+ */
 function getStoppedSlots(draft: Draft, { id, spec }: Service): Pick<Service, "stoppedSlots"> {
   if (spec.Mode.Replicated === undefined || (spec.TaskTemplate.ContainerSpec.Mounts ?? []).length === 0) return {};
   const tasks = [...draft.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");

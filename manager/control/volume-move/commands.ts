@@ -26,7 +26,9 @@ import { createCopy, switchVolumes } from "./switch.ts";
 
 type Of<Kind> = MoveCommand & { readonly kind: Kind };
 
-/** Starts a move, and reserves the volume names on the target so that no task mounts an incomplete copy. */
+/**
+ * Starts a volume move. Reserves the volume names on the destination node, so that no task mounts an incomplete copy.
+ */
 export function moveService(draft: Draft, command: Of<"moveService">, context: Context): CommandResult {
   const service = requireRow(draft, "service", command.id);
   const target = requireRow(draft, "node", command.nodeId);
@@ -67,7 +69,10 @@ export function cancelMove(draft: Draft, { id }: Of<"cancelMove">, { now }: Cont
   return done;
 }
 
-/** Throws PRECONDITION if the move has ended, or if the cluster state no longer allows the step. */
+/**
+ * Applies the next step of a volume move. Throws PRECONDITION if the move has ended, or if the cluster state no longer
+ * allows the step.
+ */
 export function advanceMove(draft: Draft, { id, moveId, step }: Of<"advanceMove">, { now }: Context): CommandResult {
   const service = draft.service(id);
   const move = service?.move;
@@ -89,7 +94,10 @@ export function advanceMove(draft: Draft, { id, moveId, step }: Of<"advanceMove"
   return done;
 }
 
-/** Changes the owner of the data and releases the slot. The planner starts the new task in the same Raft entry. */
+/**
+ * Switches the slot to the copied data on the destination node, and allows the slot's task to start again. The planner
+ * starts the new task in the same Raft entry.
+ */
 function commitMove(
   draft: Draft,
   service: Service,
@@ -109,7 +117,10 @@ function commitMove(
   releaseSlots(draft, service.id, move.id);
 }
 
-/** The reservations remain until the target has deleted what it received (see `releaseVolume`). */
+/**
+ * Marks the move as failed. The volume names stay reserved until the destination node has deleted the data that it
+ * received (see `releaseVolume`).
+ */
 function failMove(
   draft: Draft,
   service: Service,
@@ -136,7 +147,7 @@ export function noteBlockedMove(
 
 export function releaseVolume(draft: Draft, { id, moveId, outcome }: Of<"releaseVolume">): CommandResult {
   const copy = draft.volume(id);
-  // A user may have chosen the copy, or another move may have reserved it, while the node was working.
+  // Do nothing if, while the node was cleaning up, a user selected this copy for use or another move reserved it.
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
   if (outcome === "absent") draft.drop("volume", id);
   else if (outcome === "modified") draft.put("volume", omit(copy, ["reservedBy", "expiresAt", "fingerprint"]));

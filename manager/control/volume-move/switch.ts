@@ -12,22 +12,22 @@ import { requireRow } from "../check.ts";
 
 export interface VolumeSwitch {
   readonly serviceId: ServiceId;
-  /** The slot must be held (see `holdSlot`), so that its tasks have been asked to stop. */
+  /** The slot whose data is switched. Call `holdSlot` first, so that its tasks have been told to stop. */
   readonly slot: number;
   readonly names: readonly string[];
   /** The node that has the complete data. */
   readonly to: NodeId;
   /**
-   * The node whose copies are superseded. If absent, all other copies are superseded, except for copies that a task of
-   * another slot or service is using.
+   * The node whose volume copies become obsolete. If absent, the copies on all other nodes become obsolete, except for
+   * copies that a task of another slot or service is using.
    */
   readonly from?: NodeId;
   readonly now: Instant;
 }
 
 /**
- * Makes the copies on one node the slot's data. No task is placed on a superseded copy until a user chooses it again
- * with `skein volume use`. This function deletes no files.
+ * Makes a slot use the volume copies on one node, and marks the previous copies as superseded. No task is scheduled
+ * onto a superseded copy unless a user selects it again with `skein volume use`. This function deletes no files.
  */
 export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, now }: VolumeSwitch): void {
   const node = requireRow(draft, "node", to);
@@ -43,7 +43,8 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
   for (const name of names) {
     const stored = draft.volume(volumeId(to, name));
     const copy = { ...(stored && withoutAbandonment(stored)), ...createCopy(draft, node, name, now) };
-    // `isChosen` keeps the row until a task has used the copy, even if a report from before the switch omits the volume.
+    // `isChosen` prevents this record from being deleted until a task has used the copy. Otherwise a node report from
+    // before the switch, which does not list the volume, would delete it.
     draft.put("volume", { ...copy, meta: stored?.meta ?? copy.meta, content: "data", isChosen: true });
   }
   for (const task of draft.tasksOfService(serviceId))
@@ -52,7 +53,7 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
   draft.put("service", { ...service, homes: { ...service.homes, [slot]: to } });
 }
 
-/** Returns the row for a volume that the node has not reported yet. */
+/** Creates the record for a volume that the node has not reported yet. */
 export function createCopy(draft: Draft, node: Node, name: string, now: Instant): Volume {
   const storeId = draft.volumeReport(node.id)?.storeId;
   return {

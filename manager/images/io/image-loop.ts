@@ -16,7 +16,7 @@ interface SessionClient {
   sendQuery(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
 }
 
-/** The image loop's access to the leader. */
+/** The leader functions that the image loop depends on. */
 export interface ImageLoopPort {
   readonly leaderId: NodeId;
   readonly view: () => View;
@@ -29,7 +29,10 @@ export interface ImageLoopPort {
   readonly signal: AbortSignal;
 }
 
-/** The node checks its files on every query, so this is also how soon a lost file is noticed. */
+/**
+ * The duration of a long poll. The node checks its files at the start of every poll, so a lost file is also detected
+ * within this time.
+ */
 const longPollMs = 30_000;
 /** Limits how often one node's reports can cause a Raft entry. */
 const pollDelayMs = 10;
@@ -37,8 +40,8 @@ const retryMs = 2_000;
 const collectIntervalMs = 60_000;
 
 /**
- * Keeps enough copies of every stored image, and deletes unused images. Runs on the leader, and is idle while the store
- * is empty. A successor needs only the rows and new reports.
+ * Keeps enough copies of every stored image, and deletes unused images. Runs on the leader, and is idle while the image
+ * store is empty. A new leader needs only the cluster state and fresh node reports to continue.
  */
 export class ImageLoop {
   readonly #port: ImageLoopPort;
@@ -67,7 +70,10 @@ export class ImageLoop {
       this.#wake();
   }
 
-  /** Call after each status report, because a node that reconnects quickly gets a new session without a change to its row. */
+  /**
+   * Call after each status report from a node. Watching the stored nodes is not enough, because a node that reconnects
+   * quickly gets a new session without any change to its stored state.
+   */
   onObservation(nodeId: NodeId): void {
     if (this.#targets.has(nodeId)) this.#startPoll(nodeId);
   }
@@ -92,7 +98,7 @@ export class ImageLoop {
       if (!signal.aborted) this.#collectionTimer ??= setTimeout(() => this.#onCollectionDue(), collectIntervalMs);
     } catch (error) {
       if (!signal.aborted) log("failed to update the image store; retrying", { error: getErrorMessage(error) });
-      await wait(retryMs, signal).catch(() => undefined); // Rejects when leadership is lost.
+      await wait(retryMs, signal).catch(() => undefined); // The wait rejects when leadership is lost, which can be ignored here.
       this.#wake();
     }
   }
@@ -103,7 +109,10 @@ export class ImageLoop {
     this.#wake();
   }
 
-  /** The command plans again on the rows at that time, so a concurrent push or removal is not overwritten. */
+  /**
+   * Updates the placement of images if needed. The submitted command recomputes the placement from the latest state, so
+   * it cannot overwrite a concurrent push or removal.
+   */
   async #place(): Promise<void> {
     const { view, leaderId, submit, signal } = this.#port;
     this.#targets = new Set([...view().images()].flatMap(({ targets }) => targets));
@@ -126,7 +135,7 @@ export class ImageLoop {
     void this.#poll(nodeId, client);
   }
 
-  /** Runs until the session ends or the node is no longer a target. Never rejects. */
+  /** Polls a node for image reports until its session ends or it no longer has to store any image. Never rejects. */
   async #poll(nodeId: NodeId, client: SessionClient): Promise<void> {
     const signal = AbortSignal.any([this.#port.signal]);
     const isOpen = (): boolean => !signal.aborted && client.supports(imageStoreTopic);
@@ -148,9 +157,9 @@ export class ImageLoop {
         lastLoggedError = reason;
         delayMs = retryMs;
       }
-      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // Rejects when leadership is lost.
+      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // The wait rejects when leadership is lost, which can be ignored here.
     }
-    // The node's next session may have reported already.
+    // Delete only this session's report, because a newer session of the node may already have replaced it.
     if (this.#reports.get(nodeId) === copies) this.#reports.delete(nodeId);
     this.#polledClients.delete(client);
   }

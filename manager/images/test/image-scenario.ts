@@ -10,7 +10,7 @@ import { nodeStatus } from "../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 
-/** Returns a readable stand-in for a digest. Commands do not parse digests. */
+/** Returns a readable fake digest. That is safe because commands do not parse digests. */
 export const digestOf = (name: string): string => `sha256:${name}`;
 
 export const blobOf = (name: string, size = 1): BlobDescriptor => ({
@@ -39,7 +39,7 @@ export class ImageScenario extends ScenarioRunner {
     this.world.observe(...names.map((name) => nodeStatus(asId(name), state)));
   }
 
-  /** Returns "ok", or the status and message of the error. */
+  /** Submits a command. Returns "ok", or the status and message of the error. */
   submit(command: Command): string {
     const [result] = this.world.turn([command]).results;
     return result instanceof SkeinError ? `${result.http} ${result.message}` : "ok";
@@ -55,7 +55,7 @@ export class ImageScenario extends ScenarioRunner {
     return this.submit({ kind: "stageImage", stack, digest: digestOf(name), content, seeds: [asId(seed)], ...cached });
   }
 
-  /** Stages the image, lets its targets fetch it, and tags it. */
+  /** Stages the image, simulates its download by the selected nodes, and tags it. */
   push(name: string, tag: string, options: Parameters<ImageScenario["stage"]>[1] = {}): void {
     this.stage(name, options);
     this.place();
@@ -75,12 +75,15 @@ export class ImageScenario extends ScenarioRunner {
     this.place();
   }
 
-  /** Returns the number of changed rows. */
+  /** Runs image placement, and returns the number of changed records. */
   place(leader = "m1"): number {
     return this.world.mustRun({ kind: "placeImages", leaderId: asId(leader), reports: this.reports }).changes.length;
   }
 
-  /** Creates or updates a service that uses the image. With `isShared`, the caller may see the image. */
+  /**
+   * Creates or updates a service that uses the image. `isShared` simulates a caller who has access to the image, which
+   * shares the image with the service's stack.
+   */
   deploy(service: string, image: string, { stack = "", isShared = false, options = "" } = {}): string {
     const parsed = serviceSpec(service, [`image=app:1@${digestOf(image)}`, ...options.split(" ").filter(Boolean)]);
     const spec = { ...parsed, Labels: stack === "" ? {} : { [stackLabel]: stack } };

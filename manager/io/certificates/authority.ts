@@ -23,7 +23,9 @@ export interface AuthorityPort {
   readonly self: NodeId;
   /** Throws NotLeaderError. */
   readonly leader: () => Leader;
-  /** Returns undefined while the cluster has a known leader. */
+  /**
+   * Returns the context for issuing certificates without a leader, or undefined while the cluster has a known leader.
+   */
   readonly leaderless: () => LeaderlessContext | undefined;
   readonly clock: Clock;
 }
@@ -87,7 +89,7 @@ export async function issueCertificate(
     role,
     certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`,
     rootCertificate: roots,
-    // The leader comes first, so that the new node connects to it.
+    // List the leader first, so that the new node connects to it.
     managers: [...leader.managers].sort(
       (left, right) => Number(right.nodeId === port.self) - Number(left.nodeId === port.self),
     ),
@@ -214,7 +216,7 @@ async function registerNode(
   await leader.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: getAddress(peer) }, signal);
 }
 
-/** A manager is issued a worker certificate only after it has left the Raft cluster. */
+/** Throws if a worker certificate is requested for a manager that has not left the Raft cluster yet. */
 function requireNotRaftMember(leader: Leader, { nodeId, role }: CertificateSubject): void {
   const node = leader.view().node(nodeId);
   if (node === undefined || node.role === role || role === "manager" || node.manager === undefined) return;

@@ -10,8 +10,8 @@ export type CaRotationStep =
    */
   | { readonly kind: "finish" }
   /**
-   * The only nodes that have not switched to the new root CA are unreachable. They switch automatically when they
-   * reconnect.
+   * All reachable nodes have switched to the new root CA. The unreachable nodes listed here switch automatically when
+   * they reconnect.
    */
   | { readonly kind: "expect"; readonly nodes: readonly NodeId[] };
 

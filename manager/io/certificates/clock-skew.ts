@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { formatClockTime } from "../../ca/renewal.ts";
 
-/** Certificates are backdated by one hour, so a smaller clock skew is harmless. */
+/** The smallest clock skew that is reported. Certificates are backdated by one hour, so a smaller skew is harmless. */
 const minReportedSkewMs = 3_600_000;
 
 /** Describes the skew between two clocks for an error message. Returns undefined if the skew is harmless. */

@@ -41,7 +41,7 @@ export class JoinConnection {
       },
     );
     const session = http2.connect(`https://${commonServerName}`, { createConnection: () => socket });
-    // Pending calls receive the error on their own streams.
+    // Ignore session errors, because each pending call receives the error on its own stream.
     session.on("error", () => undefined);
     return new JoinConnection(socket, session);
   }

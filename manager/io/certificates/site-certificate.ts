@@ -1,6 +1,9 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 
-/** Returns why a user's certificate chain and key cannot serve the hosts, with the fix. Never quotes the content. */
+/**
+ * Checks that a user-supplied certificate chain and key are valid for the hosts. If not, returns the problem and its
+ * fix. The message never quotes the PEM content.
+ */
 export function findCertificateProblem(pem: string, hosts: readonly string[]): string | undefined {
   const parsed = parsePem(pem);
   if (parsed === undefined)
@@ -23,7 +26,10 @@ function parsePem(pem: string): { readonly leaf: X509Certificate; readonly key: 
   }
 }
 
-/** Browsers ignore the common name, and wildcards that are only part of a label. */
+/**
+ * Whether the certificate is valid for the host. Like browsers, this ignores the common name and partial wildcards such
+ * as "w*.example.com".
+ */
 function covers(leaf: X509Certificate, host: string): boolean {
   if (host.startsWith("*.")) return (leaf.subjectAltName ?? "").toLowerCase().split(", ").includes(`dns:${host}`);
   return leaf.checkHost(host, { subject: "never", partialWildcards: false }) !== undefined;

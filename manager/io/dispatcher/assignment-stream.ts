@@ -67,8 +67,8 @@ export class AssignmentStream {
   }
 
   /**
-   * Whether some secrets or configs were deferred from the last assignment set. If so, `next` has more to send even if
-   * nothing changes.
+   * Whether some secrets or configs were left out of the last assignment set to limit its size. If so, `next` has more
+   * to send even if nothing changes.
    */
   get payloadsFollow(): boolean {
     return this.#payloadsFollow;

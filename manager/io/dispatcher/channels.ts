@@ -36,14 +36,20 @@ export interface ChannelRelayPort {
   readonly signal: AbortSignal;
 }
 
-/** The number of channels that one node may have open. Each channel costs the leader two sockets and their buffers. */
+/**
+ * The maximum number of channels that one node may have open. Each channel uses two sockets and their buffers on the
+ * leader.
+ */
 const maxChannelsPerNode = 64;
 
-/** Connects the two ends of node channels. The target node connects after it receives a query over its session. */
+/**
+ * Relays channels, which are byte streams between two nodes. The leader asks the target node over its session to
+ * connect, and then joins the two connections.
+ */
 export class ChannelRelay {
   readonly #port: ChannelRelayPort;
   readonly #pending = new Map<string, { readonly node: NodeId; readonly resolve: (socket: Socket) => void }>();
-  /** The open sockets and their nodes. `opened` marks the sockets that count towards the node's limit. */
+  /** Maps each open socket to its node. Only sockets with the role "opened" count toward the node's channel limit. */
   readonly #sockets = new Map<Socket, { readonly node: NodeId; readonly role: "opened" | "accepted" }>();
 
   constructor(port: ChannelRelayPort) {
@@ -76,7 +82,10 @@ export class ChannelRelay {
     relay(socket, target);
   }
 
-  /** Closes the node's channels. Otherwise, their other ends would wait for a failed host until TCP times out. */
+  /**
+   * Closes all channels of a node whose session has closed. Otherwise the nodes at the other end would wait for the
+   * failed host until TCP times out.
+   */
   onSessionClosed(closed: NodeId): void {
     for (const [socket, { node }] of this.#sockets) if (node === closed) socket.destroy();
   }
@@ -107,7 +116,8 @@ export class ChannelRelay {
     this.#pending.set(id, { node: to, resolve });
     try {
       return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
-        // The node replies only after the handshake, so a reply matters only if it is an error.
+        // Ignore a successful reply and handle only errors, because the node replies only after the channel handshake
+        // has completed.
         client.sendQuery(channelTopic(kind), { ...request, id } satisfies ChannelQuery, timeout).catch(reject);
         return abortable(promise, timeout);
       });

@@ -23,7 +23,7 @@ interface PendingDrain {
 
 /** How often to check for timeouts and for nodes that have reconnected or gone down. */
 const retryMs = 250;
-/** No more drains are added to a request once it contains this many tasks. */
+/** The task limit for one drain request. Once it is reached, no further drains are added to the request. */
 const tasksPerRequest = 2_000;
 
 /**
@@ -50,10 +50,13 @@ export class DrainCoordinator {
       queryClientOf: (node) => options.queryClientOf(node),
       onEnd: (drain) => this.#release(drain),
     });
-    this.#begin(options.assigner.beginDrains()); // The previous leader may not have finished its drains.
+    this.#begin(options.assigner.beginDrains()); // Drain all stopping tasks, because the previous leader may not have finished draining them.
   }
 
-  /** Must be called before the nodes are sent the assignments that follow from these changes. */
+  /**
+   * Starts connection drains for the tasks that these changes stop. Must be called before the resulting assignments are
+   * sent to the nodes.
+   */
   committed(changes: readonly AppliedChange[]): void {
     this.#begin(this.#options.assigner.beginDrains(changes));
   }
@@ -103,7 +106,7 @@ export class DrainCoordinator {
     try {
       await queries.sendQuery(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
-      return; // The next retry sends the request again.
+      return; // Ignore the error. The request is sent again at the next retry.
     } finally {
       this.#inFlight.delete(node);
     }

@@ -20,7 +20,10 @@ export interface ProxyDrainOptions {
 interface PendingDrain {
   readonly drain: Drain;
   readonly startedAt: number;
-  /** The nodes that have not confirmed, each with the time of its last reply, or else the start of the drain. */
+  /**
+   * The nodes that have not confirmed the drain yet. Each maps to the time of its last reply, or to the start of the
+   * drain if it has not replied.
+   */
   readonly unconfirmed: Map<NodeId, number>;
 }
 
@@ -28,8 +31,8 @@ const pollMs = 250;
 const tasksPerRequest = 2_000;
 
 /**
- * Polls the ingress nodes until their proxies have no request in progress to a stopping task. Only a node that keeps
- * replying can extend a drain beyond the timeout of the load balancers, so a failed node causes no additional delay.
+ * Polls the ingress nodes until their proxies have no in-flight requests to a stopping task. A drain lasts longer than
+ * the load balancers' drain timeout only while a node keeps replying, so a failed node causes no additional delay.
  */
 export class ProxyDrainCoordinator {
   readonly #options: ProxyDrainOptions;
@@ -92,7 +95,10 @@ export class ProxyDrainCoordinator {
     for (const pending of batch) if (!pending.drain.tasks.some(({ id }) => busy.has(id))) this.#confirm(node, pending);
   }
 
-  /** Returns undefined if there is no valid reply. The next round repeats the query. */
+  /**
+   * Queries the node for the tasks that still have in-flight requests. Returns undefined if there is no valid reply, in
+   * which case the next round repeats the query.
+   */
   async #queryBusyTasks(node: NodeId, batch: readonly PendingDrain[]): Promise<ReadonlySet<unknown> | undefined> {
     const queries = this.#options.queryClientOf(node);
     if (queries === undefined || this.#inFlight.has(node)) return undefined;

@@ -39,11 +39,11 @@ export interface SessionPort {
   isCaughtUp(): boolean;
   /** Called for every message from a node. Its next heartbeat is due after `periodMs`. */
   recordHeartbeat(node: NodeId, periodMs: number): void;
-  /** Resolves when the observation is committed. */
+  /** Records a status report from the node. Resolves when the resulting changes are committed. */
   observe(observation: Observation): Promise<void>;
   /** Returns undefined if the node is no longer part of the swarm. */
   getAssignments(node: NodeId): DesiredAssignments | undefined;
-  /** Returns the same array as long as nothing has changed. */
+  /** Returns the managers' addresses. The same array instance is returned until they change. */
   managers(): ManagerAddresses;
 }
 
@@ -122,8 +122,9 @@ export class Session {
       return;
     }
     this.#sendManagers();
-    // After a downgrade, the node's row announces a proxy until its new description is committed. The older version would
-    // write the proxy's keys to disk.
+    // Withhold the proxy's assignments from a node that was just downgraded. Its stored description still claims proxy
+    // support until the new description is committed, and the older version would write the proxy's private keys to
+    // disk.
     const isUnsupported = desired.proxy !== undefined && !this.queryClient.supports(proxyDrainTopic);
     const parts = stream.next(
       isUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,

@@ -26,7 +26,8 @@ test("batches the broadcasts for consecutive node joins", async () => {
   join(world, "w3");
   await pass(1);
   expect(takeSent()).toEqual(["w1 peer/w3", "w2 peer/w3"]);
-  // Updating two workers took 20 ms, so the next broadcast is delayed by 2 s, however many nodes join in between.
+  // Updating two workers took 20 ms, so the next broadcast is delayed by 2 s, regardless of how many nodes join in the
+  // meantime.
   for (const name of ["w4", "w5"]) join(world, name);
   await pass(1_900);
   expect(takeSent()).toEqual([]);

@@ -14,7 +14,7 @@ export class Sessions {
   readonly #sessions = new Map<NodeId, Session>();
   #urgentNodes = new Set<NodeId>();
   #urgentFlush: NodeJS.Immediate | undefined;
-  /** Nodes with deferrable changes, and the timer that flushes them. */
+  /** The nodes with delayed updates. A timer sends these updates later. */
   #deferredNodes = new Set<NodeId>();
   #deferredTimer: NodeJS.Timeout | undefined;
   readonly #debounce = new AdaptiveDebounce(deferralMs);

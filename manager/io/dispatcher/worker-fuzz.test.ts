@@ -38,7 +38,7 @@ class FakeStream extends EventEmitter {
 /** A leader without a network or a quorum. Its proposals commit immediately. */
 class TestLeader {
   readonly store = new Store();
-  /** Rejects with any error that would terminate the process. */
+  /** Rejects if an error occurs that would terminate a real leader process. */
   readonly ended = Promise.withResolvers<never>();
   readonly mistakes: string[] = [];
   now = 1_800_000_000_000;
@@ -85,7 +85,7 @@ class TestLeader {
     line.emit("data", message);
   }
 
-  /** Resolves when all sent messages have been applied to the rows. */
+  /** Resolves when all sent messages have been applied to the cluster state. */
   async waitUntilApplied(): Promise<void> {
     const recordHeartbeat = this.leading.loop.observe({ kind: "reports", nodeId: asId("m1"), reports: [] });
     await Promise.race([recordHeartbeat, this.ended.promise]);
@@ -232,7 +232,7 @@ async function swarm(): Promise<void> {
   await leader.waitUntilApplied();
 }
 
-/** All rows except those of w9 and of the service that runs only there. */
+/** Returns all stored objects, except for those that belong to w9 or to the service that runs only on w9. */
 function otherRows(): readonly string[] {
   const { state } = leader.store;
   const nodes = [...state.nodes()].filter(({ id }) => id !== "w9");

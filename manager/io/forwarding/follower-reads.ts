@@ -80,7 +80,10 @@ export class FollowerReads {
   }
 }
 
-/** A healthy follower applies an entry within a few milliseconds of the leader. */
+/**
+ * The maximum time to wait for this follower to catch up. A healthy follower applies an entry within a few milliseconds
+ * of the leader.
+ */
 const maxLagMs = 100;
 
 class FollowerReadView implements ReadBackend {
@@ -114,8 +117,8 @@ class FollowerReadView implements ReadBackend {
   }
 
   /**
-   * The local state may be newer than the leader's list of no-op updates, so an entry in the list may be outdated. If
-   * the service is listed, throw so that the leader serves the read instead.
+   * Returns false if the service is not in the leader's list of no-op updates. If it is listed, throws so that the
+   * leader serves the read instead. The local state may be newer than the list, so the list entry could be outdated.
    */
   wasLastUpdateNoOp({ id }: Service): boolean {
     if (this.#repeatedUpdates.has(id)) throw new SkeinError("NO_LEADER", {});

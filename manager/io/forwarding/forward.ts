@@ -30,7 +30,10 @@ export function serveForward(call: ForwardCall, handle: Handle): void {
   );
 }
 
-/** The request had no effect, so return an error that makes followers of any version retry with the next leader. */
+/**
+ * Converts an error from a request that had no effect into a redirect, which makes followers of any version retry with
+ * the next leader.
+ */
 function toRedirectError(error: unknown): unknown {
   return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeaderError(undefined) : error;
 }

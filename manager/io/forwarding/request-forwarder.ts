@@ -36,8 +36,8 @@ interface RequestForwarderOptions {
  */
 export const leaderTimeoutMs = 15_000;
 /**
- * How long a write waits for a response from a deposed leader. The deposed leader needs this time to learn from the new
- * leader which entries were committed.
+ * How long a write waits for a response from a leader that has lost leadership. That manager needs this time to learn
+ * from the new leader which entries were committed.
  */
 const deposedGraceMs = 2_000;
 
@@ -47,7 +47,7 @@ export class RequestForwarder {
   #client:
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
-  /** The Raft term of a leader whose version does not support the ReadPoint RPC. */
+  /** Set to the current Raft term if that term's leader runs a version without the ReadPoint RPC. */
   #termWithoutReadIndex: number | undefined;
 
   constructor(options: RequestForwarderOptions) {

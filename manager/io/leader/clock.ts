@@ -1,6 +1,9 @@
 import type { Clock, Instant } from "../../../base/clock.ts";
 
-/** If the wall clock is further behind than this, assume that the earlier time was wrong and follow the wall clock. */
+/**
+ * If the wall clock is more than this far behind the leader's last recorded time, that time is assumed to be wrong and
+ * the wall clock is used.
+ */
 const maxBehindMs = 24 * 3_600_000;
 /** The wall clock must be behind by more than this before a warning is logged. */
 const behindWarningMs = 1_000;

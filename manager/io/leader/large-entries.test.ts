@@ -17,7 +17,7 @@ import { type Input, type Outcome, runPlanningCycle } from "./planning-cycle.ts"
 import { splitReports } from "./split-reports.ts";
 
 /*
- * After the managers accept a change, every Raft entry that results from it must fit the size limit. These tests run
+ * Once the managers have accepted a change, every resulting Raft entry must fit within the size limit. These tests run
  * the real planning cycle, commands and planner, without Raft.
  */
 
@@ -73,7 +73,7 @@ class Leader {
     apply(this.state, { index: this.state.index + 1, nowMs: this.#world.now, changes });
   }
 
-  /** Stores rows as an older leader would have, and plans everything again. */
+  /** Stores objects directly, as an older leader would have stored them, and then replans everything. */
   inherit(changes: readonly Change[]): void {
     this.store(changes);
     this.#planning.markLost();

@@ -225,7 +225,7 @@ export class Leader implements ManagerBackend {
     this.#shutdown.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
 
-  /** Checks the Raft members for full disks, and reconciles them with the node rows. */
+  /** Checks the Raft members for full disks, and reconciles the Raft membership with the stored nodes. */
   checkManagers(): void {
     this.#diskGuard.check();
     this.#scheduleReconcile();
@@ -519,8 +519,8 @@ export class Leader implements ManagerBackend {
         await this.#reconcileMembers();
         await this.#advanceCaRotation();
       } catch (error) {
-        // The next reconciliation retries. Until then, a member that could not be removed, for example for lack of a
-        // quorum, stays in Raft.
+        // The next reconciliation retries the step. Until then, a member that could not be removed (for example,
+        // because there was no quorum) stays in Raft.
         if (!this.#shutdown.signal.aborted)
           this.#options.log("failed to reconcile Raft membership", { error: getErrorMessage(error) });
       }
@@ -585,7 +585,7 @@ export class Leader implements ManagerBackend {
   }
 }
 
-/** Whether the change affects a manager. Raft membership does not depend on worker rows. */
+/** Whether the change affects a manager node. Changes to workers never affect Raft membership. */
 function affectsManager({ change, before }: CommittedChange): boolean {
   // The casts are safe because the caller passes only node changes.
   const rows = [change.row as Node | undefined, before as Node | undefined];

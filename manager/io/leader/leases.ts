@@ -10,8 +10,8 @@ interface Lease {
 }
 
 /**
- * A node times out when its heartbeat is late by more than this factor multiplied by the longest of its recent
- * heartbeat delays.
+ * The multiplier for the adaptive heartbeat timeout. A node times out when its heartbeat is later than this many times
+ * its longest recent heartbeat delay.
  */
 const delayMultiplier = 4;
 /** The adaptive timeout never exceeds the normal timeout multiplied by this factor. */
@@ -20,7 +20,10 @@ const maxExtensionFactor = 5;
 /** Tracks each node's liveness deadline on the monotonic clock. */
 export class Leases {
   readonly #leases = new Map<NodeId, Lease>();
-  /** A lower bound on the next expiry. Renewals only extend leases, so they do not need to update it. */
+  /**
+   * A lower bound on the next expiry time. It need not be updated when a lease is renewed, because a renewal only makes
+   * the lease expire later.
+   */
   #earliestExpiry = Number.POSITIVE_INFINITY;
 
   /** Sets the liveness deadline of a node that has not sent a heartbeat yet. */

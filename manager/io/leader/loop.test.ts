@@ -163,7 +163,7 @@ test("skips unreadable rows after an election, and logs the problem once", async
   const status = { state: "ready", message: "", address: "" };
   const row = { ...node, status, description: { hostname: "w1", genericResources: 5 } };
   const lacking = { ...node, id: "w2", status: undefined };
-  const changes = [row, lacking].map((one) => ({ table: "node", id: one.id, row: one }) as Change); // Simulates corrupt rows left by an older version.
+  const changes = [row, lacking].map((one) => ({ table: "node", id: one.id, row: one }) as Change); // Simulates corrupt records left by an older version.
   await quorum.port.propose(encodeEntry(0, changes));
   const logged: string[] = [];
   loop = getLoop({ log: (message) => logged.push(message) });

@@ -44,7 +44,7 @@ interface QueuedInput {
   readonly input: Input;
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: unknown) => void;
-  /** True if the caller has aborted. The input is dropped unless a planning cycle has already taken it. */
+  /** True if the caller has aborted. The input is then dropped, unless a planning cycle is already processing it. */
   isAborted: boolean;
   readonly isOwn: boolean;
 }
@@ -113,7 +113,10 @@ export class LeaderLoop {
     return this.#enqueue({ kind: "command", command }, signal);
   }
 
-  /** Resolves when the changes caused by the observation are committed. Throws SkeinError. */
+  /**
+   * Submits an observation, such as a status report or a heartbeat timeout. Resolves when the resulting changes are
+   * committed. Throws SkeinError.
+   */
   async observe(observation: Observation): Promise<void> {
     const parts = splitReports(this.#options.store.state, observation);
     await Promise.all(parts.map((part) => this.#enqueue({ kind: "observation", observation: part }, undefined)));
@@ -165,12 +168,12 @@ export class LeaderLoop {
     const expected: NodeId[] = [];
     let isLate = this.#options.leaderlessMs > times.leaderlessBackoffAfterMs;
     for (const { id, status } of store.state.nodes()) {
-      if (status?.state === "down") continue; // A row written by an older version may lack any field.
+      if (status?.state === "down") continue; // A node stored by an older version may lack any field.
       const isNew = status?.address === "";
-      // A node that connected before this point already has a lease, which must not be replaced.
+      // A node that has already connected to this leader has a lease, which must not be replaced.
       if (isNew && !this.#leases.has(id)) this.expect(id);
       if (!this.#leases.has(id)) expected.push(id);
-      // The node did not connect to the previous leader either.
+      // A node that is already "unknown" never connected to the previous leader either, so allow a longer grace period.
       if (status?.state === "unknown" && !isNew) isLate = true;
       if (status?.state === "unknown") continue;
       const message = 'Node moved to "unknown" state due to leadership change in cluster';
@@ -219,7 +222,10 @@ export class LeaderLoop {
     }
   }
 
-  /** A locked manager cannot report that it is locked, so the leader adds this hint. */
+  /**
+   * Returns a hint that the manager may be locked by autolock. The leader adds this hint because a locked manager
+   * cannot report its own state.
+   */
   #unlockHint({ manager }: Node): string {
     const cluster = this.#options.store.state.cluster();
     if (manager === undefined || cluster === undefined || getActiveUnlockKeys(cluster).length === 0) return "";
@@ -255,8 +261,8 @@ export class LeaderLoop {
     } catch (error) {
       this.#planning.markLost();
       const failure = toProposalError(error);
-      // Requeue the observations that the leader made itself, such as heartbeat timeouts, because no node will send
-      // them again.
+      // Requeue the events that the leader generated itself, such as heartbeat timeouts, because no node will send them
+      // again.
       this.#queue.unshift(...decided.filter(({ isOwn }) => isOwn));
       if (failure.code === "OUTCOME_UNKNOWN") this.#respondWhenResolved(decided, cycle, failure);
       else for (const queued of decided) queued.reject(failure);
@@ -338,7 +344,10 @@ export class LeaderLoop {
 }
 
 const stallCheckMs = 250;
-/** If this process was busy for more than this fraction of a stall check interval, it may have unread heartbeats. */
+/**
+ * The load threshold for detecting a stall. If this process was busy for more than this fraction of the check interval,
+ * it may have unread heartbeats.
+ */
 const busyThreshold = 0.9;
 const firstSessionMs = 30_000;
 
@@ -356,7 +365,7 @@ function getStack({ cause, stack }: Error): string | undefined {
   return cause instanceof Error ? cause.stack : stack;
 }
 
-/** Wraps an observation that the leader made itself, so no caller is waiting for it. */
+/** Creates a queue entry for an event that the leader generated itself. No caller is waiting for its result. */
 function ownInput(observation: Observation): QueuedInput {
   const noop = (): void => undefined;
   return { input: { kind: "observation", observation }, resolve: noop, reject: noop, isAborted: false, isOwn: true };
@@ -373,7 +382,7 @@ function toProposalError(error: unknown): SkeinError {
   if (!(error instanceof RaftError)) throw error;
   switch (error.code) {
     case "NOT_LEADER":
-    case "DISK_FULL": // Nothing was written, and this manager steps down.
+    case "DISK_FULL": // Nothing was written and this manager will step down, so report that there is no leader.
       return new SkeinError("NO_LEADER", {}, error);
     case "QUEUE_FULL":
       return new SkeinError("BUSY", { queue: "the Raft proposal queue", limit: "too many pending changes" }, error);

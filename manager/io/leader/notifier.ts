@@ -25,5 +25,8 @@ export class Notifier {
   }
 }
 
-/** Longer timers would overflow and fire immediately. One spurious wake-up per hour is harmless. */
+/**
+ * The maximum timer duration. Very long timers would overflow and fire immediately, and one spurious wake-up per hour
+ * is harmless.
+ */
 const maxWaitMs = 3_600_000;

@@ -40,7 +40,7 @@ export interface CycleOptions {
    * UnplannableError.
    */
   readonly plan: (draft: Draft) => Instant;
-  /** Quarantines the rows that the error identifies. */
+  /** Quarantines the nodes and services that the error identifies, so that the planner skips them. */
   readonly quarantine: (error: UnplannableError) => void;
   /** Called on an internal error. The cluster continues without the input that caused it. */
   readonly onInternalError: (error: Error) => void;
@@ -76,8 +76,8 @@ function attemptPlannableCycle(
   for (;;) {
     const cycle = tryAttemptCycle(state, inputs, options);
     if (!(cycle instanceof UnplannableError)) return cycle;
-    // If planning also fails without the inputs, the cause is in the stored rows. Each pass quarantines some rows, so
-    // the loop terminates.
+    // If planning also fails without the inputs, the cause is in the stored state. Each iteration quarantines at least
+    // one more object, so the loop terminates.
     const before = cycle.isOld || inputs.length === 0 ? cycle : tryAttemptCycle(state, [], options);
     if (before instanceof UnplannableError) {
       quarantine(before);
@@ -116,8 +116,8 @@ function tryAttemptCycle(
 }
 
 /**
- * Estimates from the number of task reports how many inputs fit into one Raft entry. An overestimate is expensive,
- * because a discarded cycle costs as much as a committed cycle.
+ * Estimates how many inputs fit into one Raft entry, based on their number of task reports. Overestimating is
+ * expensive, because a planning cycle that must be discarded takes as long as one that is committed.
  */
 function countFittingInputs(inputs: readonly Input[]): number {
   let reports = 0;

@@ -50,8 +50,8 @@ export class IncrementalPlanner {
   }
 
   /**
-   * Quarantines the rows that made the last plan fail. If those rows are unknown, suspends planning for a while.
-   * Returns the messages to log.
+   * Quarantines the nodes and services that made the last plan fail. If the cause is unknown, suspends planning for a
+   * while. Returns the messages to log.
    */
   quarantine({ faultyRows: culprits, message }: UnplannableError, now: Instant): readonly string[] {
     const messages = this.#draft === undefined ? undefined : this.#quarantine.add(culprits, this.#draft, now);

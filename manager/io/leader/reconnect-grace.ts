@@ -7,8 +7,8 @@ export interface ReconnectGraceTimes {
   /** A missing node is not marked down until this much time has passed since any node last reconnected. */
   readonly quietMs: number;
   /**
-   * Used instead of `quietMs` while many nodes are missing, because that many nodes are probably slow to reconnect
-   * rather than down. After each reconnect, the heartbeat timeouts of connected nodes are also suspended for this long.
+   * Used instead of `quietMs` while many nodes are missing, because they are then probably slow to reconnect rather
+   * than down. After each reconnect, the heartbeat timeouts of connected nodes are also suspended for this long.
    */
   readonly graceMs: number;
   /** After this time, all missing nodes are marked down unconditionally. */

@@ -4,8 +4,8 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 
 /**
- * Tracks services whose last update repeated their current spec. In that case Docker also reports the current spec as
- * the previous spec.
+ * Tracks the services whose last update was a no-op. For such a service, Docker reports the current spec as the
+ * previous spec too.
  */
 export class RepeatedUpdates {
   readonly #specs = new Map<ServiceId, ServiceSpec>();

@@ -72,7 +72,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
     },
     write: (seconds: number, text: string, stream: "stdout" | "stderr" = "stdout"): void =>
       source().onLine({ stream, timestamp: new Date(seconds * 1_000).toISOString(), text: Buffer.from(text) }),
-    /** Ends the stream, and returns the texts, warnings and other records that the client received. */
+    /** Ends the stream, and returns the log lines, warnings and other records that the client received. */
     received: async (): Promise<string[]> => {
       reader.close();
       const records = (await Array.fromAsync(reader.records)).filter(({ kind }) => kind !== "heartbeat");

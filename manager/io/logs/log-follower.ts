@@ -4,7 +4,7 @@ import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
 import { getNodeName, getTargetTasks, hasLog, type LogReader, type PlacedTask, type RelayPort } from "./log-source.ts";
 import { type FollowContext, TaskFollower } from "./task-follower.ts";
 
-/** The period of retries and heartbeats. */
+/** The interval between retries, and between heartbeats. */
 export const followTickMs = 1_000;
 /**
  * The number of ticks to wait before warning about a node that has no session but is not marked down. Workers need a
@@ -17,7 +17,7 @@ export class LogFollower {
   readonly #context: FollowContext;
   readonly #followers = new Map<TaskId, TaskFollower>();
   readonly #finishedTasks: Set<TaskId>;
-  /** For each node without a session, the number of checks that it has missed. */
+  /** For each node without a session, the number of ticks that it has been missing. */
   readonly #missedTicksByNode = new Map<NodeId, number>();
   readonly #warnedNodes = new Set<NodeId>();
 
@@ -134,7 +134,8 @@ export class LogFollower {
 
   #warn({ id: taskId, serviceId, nodeId }: PlacedTask, message: string, { isResumed = false } = {}): void {
     const { reader, port } = this.#context;
-    // The docker CLI inspects the task of each line, and exits if the task does not exist.
+    // Skip lines of deleted tasks, because the docker CLI inspects the task of each line and exits if the task does not
+    // exist.
     if (port.view().task(taskId) === undefined) return;
     reader.records.push({ kind: "warning", nodeId, serviceId, taskId, at: port.now(), message, isResumed });
   }

@@ -67,7 +67,7 @@ export function getNodeName(view: View, id: NodeId): string {
 export class LogReader {
   readonly records: AsyncQueue<LogRecord>;
   readonly #port: RelayPort;
-  /** The open log requests of all clients, by request ID. */
+  /** The open log requests of all clients, keyed by request ID. */
   readonly #registry: Map<string, LogSource>;
   readonly #sources = new Set<LogSource>();
   readonly #pausedCalls = new Set<{ resume(): unknown }>();

@@ -22,7 +22,7 @@ export interface FollowContext {
   /** When the client started following the logs, possibly under a previous leader. */
   readonly startedAt: Instant;
   warn(task: PlacedTask, message: string): void;
-  /** Called once, when the task has no more lines. */
+  /** Called once, when the task's log has ended. */
   onFinished(task: PlacedTask): void;
 }
 

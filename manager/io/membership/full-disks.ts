@@ -8,7 +8,7 @@ import type { RaftStatus } from "../../../raft/io/types.ts";
 
 type Members = Pick<RaftStatus, "members">;
 
-/** Whether the member counts towards a quorum. */
+/** Whether the member can contribute to a quorum: it is reachable and its disk is not full. */
 export function isHealthy({ reachable, fullDirectory }: RaftStatus["members"][number]): boolean {
   return reachable === true && fullDirectory === undefined;
 }
@@ -38,7 +38,7 @@ export function lacksQuorumForSpace({ members }: Members): boolean {
   return votersWithSpace.length < voters.length && 2 * usableVoters.length <= voters.length;
 }
 
-/** Returns the observations that update `fullLogDirectory` in the node rows. */
+/** Returns the status updates that bring `fullLogDirectory` of the stored nodes up to date. */
 export function getLogDiskChanges({ members }: Members, view: View): readonly Observation[] {
   return [...view.nodes()].flatMap(({ id: nodeId, manager, fullLogDirectory }) => {
     const member = manager && members.find(({ id }) => id === manager.raftId);

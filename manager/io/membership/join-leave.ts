@@ -63,7 +63,8 @@ export async function addManager(
   leader.joining.add(raftId);
   try {
     const before = row.manager;
-    // The manager lost its disk, so its old Raft member will never respond again.
+    // The manager has a new Raft ID because it lost its disk. Remove its old Raft member, which will never respond
+    // again.
     if (before !== undefined && before.raftId !== raftId) await raft.removeMember(before.raftId, { signal });
     if (member !== undefined && member.address !== address)
       await raft.updateMember({ id: raftId, address }, { signal });

@@ -11,13 +11,16 @@ export type MembershipAction =
    * this manager's previous Raft ID, and still lists managers that are no longer members.
    */
   | { readonly kind: "takeOver"; readonly manager: Member; readonly lost: readonly NodeId[] }
-  /** Demotes a manager: removes it from Raft, then updates its row. */
+  /** Demotes a manager: removes it from Raft, and then updates the stored node. */
   | { readonly kind: "demote"; readonly nodeId: NodeId; readonly raftId: number }
   /** The leader itself is being demoted, so it must transfer leadership first. */
   | { readonly kind: "handOver" }
-  /** Removes a member that has no node row, because its node was removed or its join was abandoned. */
+  /**
+   * Removes a Raft member that has no node in the cluster state, because the node was removed or never finished
+   * joining.
+   */
   | { readonly kind: "removeStray"; readonly raftId: number }
-  /** Raft has removed the member, but its row still lists the node as a manager. */
+  /** Raft has removed the member, but the cluster state still lists the node as a manager. */
   | { readonly kind: "clearRow"; readonly nodeId: NodeId };
 
 export interface MembershipState {
@@ -26,13 +29,13 @@ export interface MembershipState {
   readonly raftId: number;
   readonly nodes: Iterable<Node>;
   readonly members: RaftStatus["members"];
-  /** Raft IDs of members that have no node row and are no longer joining. */
+  /** The Raft IDs of members that have no node in the cluster state and are no longer joining. */
   readonly forgotten: ReadonlySet<number>;
 }
 
 /**
- * Returns the next step, or undefined if the rows match the Raft members. Steps run one at a time, because each step
- * changes the quorum for the next. A member is not removed while its removal would cause a loss of quorum.
+ * Returns the next step, or undefined if the stored managers match the Raft members. Steps run one at a time, because
+ * each step changes the quorum that the next step needs. A member is not removed if that would cause loss of quorum.
  */
 export function nextMembershipAction(state: MembershipState): MembershipAction | undefined {
   const { self, raftId, members, forgotten } = state;
@@ -68,18 +71,18 @@ export function getVoters({ members }: Pick<RaftStatus, "members">): readonly Vo
 }
 
 /**
- * How long a Raft member may exist without a node row before it is removed. The member may have started joining under
- * the previous leader.
+ * How long a Raft member without a node in the cluster state is tolerated before it is removed. The member may have
+ * started joining under the previous leader.
  */
 export const unknownMemberTimeoutMs = 30_000;
 
-/** Tracks Raft members that have no node row, and reports them for removal after a timeout. */
+/** Tracks Raft members that have no node in the cluster state, and reports them for removal after a timeout. */
 export class UnknownMembers {
   readonly #unknownSince = new Map<number, number>();
 
   /**
-   * Returns the Raft IDs of members that have had no node row for longer than the timeout. Members in `joining` are
-   * exempt, because a join can take several attempts.
+   * Returns the Raft IDs of members that have had no node in the cluster state for longer than the timeout. Members in
+   * `joining` are exempt, because a join can take several attempts.
    */
   forgotten(
     { nodes, members }: Pick<MembershipState, "nodes" | "members">,

@@ -45,7 +45,9 @@ function addNode(name: string, architecture = "x86_64"): void {
   leader.observe(nodeStatus(asId(name), "ready"));
 }
 
-/** Sends a request for the task on the node `owner`. Skips the time for which the leader holds the request. */
+/**
+ * Sends a cache request from `node` for the task that runs on `owner`. Advances the clock past the leader's long poll.
+ */
 async function send(node: string, step: CacheStep | object, owner = node): Promise<CacheResponse> {
   const taskId = leader.state.tasksOfNode(asId(owner))[0]?.id;
   const response = coordinator.handle(asId(node), Buffer.from(JSON.stringify({ taskId, ...step })), signal);

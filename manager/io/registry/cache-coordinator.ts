@@ -42,7 +42,7 @@ interface Lease {
   readonly ended: PromiseWithResolvers<void>;
 }
 
-/** A task that needs an outside image. */
+/** A task that needs an image from an external registry. */
 interface Claimant {
   readonly taskId: TaskId;
   readonly node: Node;
@@ -52,14 +52,20 @@ interface Claimant {
 const useEngine: CacheResponse = { action: "useEngine" };
 
 /**
- * Selects one task to download each outside image, and adds the result to the image store. Leases are kept only in
- * memory, because a lost lease costs at most a second download.
+ * Selects one task to download each image from its external registry, and adds the downloaded image to the cluster's
+ * image store. Download leases are kept only in memory, because losing a lease causes at most one extra download.
  */
 export class ImageCacheCoordinator {
   readonly #port: CachePort;
-  /** The key includes the repository, so that a slow registry cannot hold up the same digest from another registry. */
+  /**
+   * The download leases, keyed by repository and digest. Including the repository prevents a slow registry from
+   * delaying a download of the same digest from another registry.
+   */
   readonly #leases = new Map<string, Lease>();
-  /** The key includes the stack, because another stack may have valid credentials. */
+  /**
+   * When each failed download may be retried. The key includes the stack, because another stack may have valid
+   * credentials.
+   */
   readonly #failedUntil = new Map<string, MonotonicTime>();
 
   constructor(port: CachePort) {
@@ -91,7 +97,10 @@ export class ImageCacheCoordinator {
     }
   }
 
-  /** Returns undefined unless the cache applies to the task. The image and the stack come from the leader's own rows. */
+  /**
+   * Returns the task's image and stack, or undefined if the image cache does not apply to the task. Both are read from
+   * the cluster state rather than from the node's request.
+   */
   #findClaimant(nodeId: NodeId, taskId: TaskId): Claimant | undefined {
     const view = this.#port.view();
     const [node, task] = [view.node(nodeId), view.task(taskId)];
@@ -105,7 +114,8 @@ export class ImageCacheCoordinator {
     const response = this.#decide(claimant);
     const lease = this.#leases.get(getLeaseKey(claimant.wanted));
     if (response.action !== "wait" || lease === undefined) return response;
-    // The next claim makes the decision, so that a worker that has disconnected never receives the lease.
+    // Wait until the current lease ends, but do not grant the lease here. The worker must ask again, so a worker that
+    // has disconnected in the meantime never receives the lease.
     await withTimeout(cacheTimes.pollMs, signal, (limited) => abortable(lease.ended.promise, limited)).catch(() =>
       signal.throwIfAborted(),
     );
@@ -165,18 +175,23 @@ export class ImageCacheCoordinator {
     { manifests, downloaded }: CacheRequest & { readonly step: "finish" },
     signal: AbortSignal,
   ): Promise<CacheResponse> {
-    // The download is planned again, because a reused image may have been removed in the meantime.
+    // Plan the download again, because an image whose blobs were going to be reused may have been removed in the
+    // meantime.
     const { content, plan } = this.#plan(claimant, manifests);
     if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngine;
     const seeds = [claimant.node.id, ...plan.seeds];
-    // Any deployer can cause a download, so a cached copy must not make a later push of the same digest count as trusted.
+    // Mark the image as unprivileged, because any deployer can trigger a download. Otherwise the cached copy would make
+    // a later push of the same digest appear trusted.
     await this.#port.submit({ kind: "stageImage", ...claimant.wanted, content, seeds, isUnprivileged: true }, signal);
     this.#release(claimant, false);
     return { action: "useStore", blobCount: content.blobs.length };
   }
 }
 
-/** A single node would only store every image twice. */
+/**
+ * Whether the cluster has enough nodes for caching to be useful. On a single node, the cache would only store every
+ * image twice.
+ */
 function hasSeveralNodes(view: View): boolean {
   return [...view.nodes()].filter(({ description }) => description?.hasImageStore === true).length >= copyCount;
 }
@@ -211,6 +226,6 @@ function parseObject(json: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     return asObject(JSON.parse(Buffer.from(json).toString("utf8")));
   } catch {
-    return {}; // The caller rejects a request without a step.
+    return {}; // Treat invalid JSON as an empty request, which the caller rejects because it has no step.
   }
 }

@@ -16,7 +16,7 @@ export interface FollowPort {
   readonly random: Pick<Random, "fraction">;
   readonly checkTag: (service: Service, signal: AbortSignal) => Promise<TagCheck>;
   readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
-  /** Returns a function that removes the listener. */
+  /** Registers a commit listener. Returns a function that removes the listener. */
   readonly onCommit: (listener: (changes: readonly CommittedChange[]) => void) => () => void;
   readonly log: (message: string, fields: Record<string, unknown>) => void;
   readonly onFatal: (error: unknown) => void;
@@ -25,13 +25,16 @@ export interface FollowPort {
 
 /** The first check is at a random time within this period, so that a new leader sends no burst of requests. */
 const firstCheckMs = 30_000;
-/** The delay while an update is in progress, and the first delay after a network error. */
+/** The retry delay while a service update is in progress, and the initial retry delay after a network error. */
 const retryMs = 10_000;
 const backoffMaxMs = 3_600_000;
-/** Network errors are reported only when they repeat, so that a brief outage causes no alert. */
+/** The number of consecutive network errors that are not reported, so that a brief outage causes no alert. */
 const toleratedFailures = 2;
 
-/** Checks the tags of services with the label `skein.follow` until the signal aborts. Other services have no timer. */
+/**
+ * Periodically checks the image tags of services with the label `skein.follow`, until the signal aborts. No timer runs
+ * for other services.
+ */
 export function followTags(port: FollowPort): void {
   if (port.signal.aborted) return;
   const followers = new Map<ServiceId, { readonly key: string; readonly stop: AbortController }>();
@@ -53,7 +56,7 @@ export function followTags(port: FollowPort): void {
     try {
       reconcile(id);
     } catch {
-      // The row is invalid. The planner quarantines the service and reports the problem.
+      // The stored service is invalid. The planner quarantines it and reports the problem.
     }
   };
   const stopListening = port.onCommit((changes) => {
@@ -67,7 +70,10 @@ export function followTags(port: FollowPort): void {
   for (const { id } of port.view().services()) reconcileSafely(id);
 }
 
-/** A new tag, interval or credentials restart the schedule, so that a user's fix does not wait for a backoff. */
+/**
+ * Returns a key that changes with the tag, the interval or the credentials. A change restarts the checks, so that a
+ * user's fix takes effect without waiting for the backoff.
+ */
 function getScheduleKey({ spec, registryAuth }: Service, intervalMs: number): string {
   return JSON.stringify([getTaggedName(spec.TaskTemplate.ContainerSpec.Image), intervalMs, registryAuth]);
 }
@@ -84,15 +90,16 @@ async function followService(port: FollowPort, id: ServiceId, intervalMs: number
     failures = reason === undefined ? 0 : failures + 1;
     delayMs = getDelay(intervalMs, failures, reason) * (0.9 + 0.2 * port.random.fraction());
     if (reason === undefined || (failures <= toleratedFailures && !isRejection(reason))) continue;
-    // Network errors name varying ports and addresses. Keeping the recorded reason avoids a write for every check.
+    // Keep the recorded failure if the network error persists. Such errors contain varying ports and addresses, so
+    // updating the reason would cause a write for every check.
     if (service.follow?.failure !== undefined && !isRejection(reason) && failures > toleratedFailures + 1) continue;
     port.log("failed to follow image tag", { service: service.spec.Name, error: reason });
-    // If the write fails, the next failed check repeats it.
+    // Ignore a failed write, because the next failed check writes the failure again.
     await submitCheck(port, service, { kind: "failed", reason }, signal).catch(() => undefined);
   }
 }
 
-/** Returns the reason if the check or the update has failed. */
+/** Checks the tag, and updates the service if the tag has changed. Returns the reason if either step fails. */
 async function checkAndUpdate(port: FollowPort, service: Service, signal: AbortSignal): Promise<string | undefined> {
   try {
     const check = await port.checkTag(service, signal);
@@ -112,14 +119,20 @@ async function submitCheck(port: FollowPort, service: Service, check: TagCheck, 
   await port.submit({ kind: "followTag", ...command, ...(check.kind === "moved" && { by: followAuthor }) }, signal);
 }
 
-/** A network error is retried early. A registry that rejects requests receives them less and less often. */
+/**
+ * Returns the delay before the next check. A network error is retried sooner than the normal interval. If the registry
+ * rejects the requests, the delay increases with each failure.
+ */
 function getDelay(intervalMs: number, failures: number, reason: string | undefined): number {
   if (reason === undefined) return intervalMs;
   if (!isRejection(reason)) return Math.min(intervalMs, backoffDelay({ first: retryMs, max: intervalMs }, failures));
   return backoffDelay({ first: intervalMs, max: Math.max(intervalMs, backoffMaxMs) }, failures);
 }
 
-/** Matches on the text, because the engine does not pass on the registry's status code. */
+/**
+ * Whether the registry rejected the request. This matches the error text, because Docker Engine does not pass on the
+ * registry's status code.
+ */
 function isRejection(reason: string): boolean {
   return /unauthorized|denied|credentials|not found|unknown:|too ?many ?requests|rejected/i.test(reason);
 }

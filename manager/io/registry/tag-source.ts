@@ -21,12 +21,18 @@ import { asObject } from "../../api/json.ts";
 
 const timeoutMs = { head: 15_000, engine: 30_000 } as const;
 
-/** A service follows the source of its current image, so that a push can never replace an image from a registry. */
+/**
+ * Checks the service's tag where its current image came from: the cluster's image store or a registry. A push to the
+ * store can therefore never replace an image from a registry.
+ */
 export async function checkTag(engine: Engine, view: View, service: Service, signal: AbortSignal): Promise<TagCheck> {
   return checkStoredTag(view, service) ?? (await checkRegistryTag(engine, service, signal));
 }
 
-/** Returns undefined if the service does not run a pushed image. Throws FORBIDDEN if the pusher lacked a privilege. */
+/**
+ * Checks the service's tag in the cluster's image store. Returns undefined if the service does not run a pushed image.
+ * Throws FORBIDDEN if the user who pushed the new image lacks a privilege that the service has.
+ */
 export function checkStoredTag(view: View, service: Service): TagCheck | undefined {
   const { spec } = service;
   const stack = getStackName(spec.Labels);
@@ -34,7 +40,8 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
   const owner = current && getImageOwner(current, stack);
   if (owner === undefined || owner.source !== undefined) return undefined;
   const tag = normalizeTag(spec.TaskTemplate.ContainerSpec.Image);
-  // A deployer can write any name before a digest, which must not give access to another image without a stack.
+  // Use a tag that belongs to no stack only if it was explicitly shared with this stack. A deployer can put any name
+  // before a digest, and must not gain access to another image that way.
   const shared = owner.sharedTags?.includes(tag) === true ? resolveStoredTag(view, "", tag) : undefined;
   const image = resolveStoredTag(view, stack, tag) ?? shared;
   if (image === undefined) {
@@ -47,8 +54,8 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
 }
 
 /**
- * Checks a service's tag in its registry. A check normally costs one HEAD request. The engine, which downloads the
- * manifest, is used only for the platforms of a new digest, and for a registry that Skein cannot reach itself.
+ * Checks a service's tag in its registry, normally with a single HEAD request. Docker Engine downloads the whole
+ * manifest, so it is used only to get the platforms of a new digest, or if Skein cannot reach the registry directly.
  */
 export async function checkRegistryTag(engine: Engine, service: Service, signal: AbortSignal): Promise<TagCheck> {
   const image = getTaggedName(service.spec.TaskTemplate.ContainerSpec.Image);
@@ -76,7 +83,10 @@ export async function checkRegistryTag(engine: Engine, service: Service, signal:
     : { kind: "known", digest: resolution.digest };
 }
 
-/** Returns undefined if the engine must resolve the tag. Throws if the registry has rejected the request. */
+/**
+ * Resolves the tag with a HEAD request. Returns undefined if Docker Engine must resolve the tag instead. Throws if the
+ * registry rejects the request.
+ */
 async function sendHead(
   engine: Engine,
   image: string,
@@ -89,8 +99,9 @@ async function sendHead(
     const origins = listRegistryOrigins(registry, toRegistrySettings(info), hasOwnProxy());
     return origins.length === 0 ? undefined : await new RegistryClient({ origins, path, auth }).resolveTag(tag, signal);
   } catch (error) {
-    // A second attempt through the engine would count against a rate limit or a limit on failed logins.
+    // Do not retry through Docker Engine, because a second attempt would count against a rate limit or a limit on
+    // failed logins.
     if (error instanceof RegistryError && [401, 404, 429].includes(error.status)) throw error;
-    return undefined; // The engine may have a CA or client certificate for this registry.
+    return undefined; // Fall back to Docker Engine, which may have a CA certificate or client certificate for this registry.
   }
 }

@@ -14,11 +14,13 @@ import type { ServerNames } from "../../ca/io/server-certificate.ts";
 import type { SignerOptions } from "../../ca/io/signer.ts";
 
 /*
- * A worker or a locked manager cannot sign a server certificate, and must not be given one: it could then collect the tokens of clients.
- * Such a node relays a client's TLS connection to a manager's port instead. The manager completes the handshake and responds to every
- * request with the reason why that node cannot serve it. The key stays on the manager, and no request is ever served this way.
+ * A worker or a locked manager cannot sign a server certificate for the API. It must not be given one either, because
+ * it could then collect clients' tokens. Instead, such a node relays a client's TLS connection to a manager. The
+ * manager completes the handshake, and responds to every request with an error that explains why the node cannot serve
+ * it. The private key stays on the manager, and relayed requests are never executed.
  *
- * The node sends one line of JSON. The manager replies with one byte if it accepts. The client's bytes follow.
+ * Protocol: the node sends one line of JSON, the manager replies with one byte if it accepts, and then the client's
+ * bytes follow.
  */
 
 /** The ALPN name of relayed connections. */

@@ -41,7 +41,7 @@ export function createClient(address: string, credentials: grpc.ChannelCredentia
     ...channelNames,
     // A proxy configured in the environment is for internet access, and cannot reach other nodes.
     "grpc.enable_http_proxy": 0,
-    // Reconnects quickly to a restarted manager.
+    // Use a short backoff in order to reconnect quickly to a restarted manager.
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 1_000,
     // Closes streams to a manager whose host disappeared without closing its connections.
@@ -143,8 +143,8 @@ export async function callLeader<Request, Response>(
       }
       const redirect = getRedirect(error);
       lastError = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
-      // The only known address presented an untrusted certificate. That manager belongs to another swarm, so a retry
-      // would not help.
+      // Give up if the only known address presents an untrusted certificate. That manager belongs to another swarm, so
+      // a retry would not help.
       if (isCertificateError(error) && addresses.length === 1) throw lastError;
       if (redirect === undefined && !(lastError instanceof SkeinError && lastError.code === "UNAVAILABLE"))
         throw lastError;

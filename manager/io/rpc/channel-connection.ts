@@ -7,7 +7,7 @@ import { parseChannelHeader } from "../dispatcher/channels.ts";
 import type { Leader } from "../leader/leader.ts";
 
 /**
- * Authenticates a connection of the channel protocol with the same rules as an RPC, and passes it to the leader's
+ * Authenticates an incoming channel connection with the same rules as an RPC, and passes it to the leader's channel
  * relay. Never rejects, because errors are sent to the caller.
  */
 export async function serveChannelConnection(

@@ -94,7 +94,7 @@ export class ManagerListener {
       ...toTlsContext(trust.credentials),
       ALPNProtocols: ["h2", apiRelayProtocol, channelProtocol],
       requestCert: true,
-      // A joining node has no certificate yet.
+      // Accept clients without a certificate, because a joining node does not have one yet.
       rejectUnauthorized: false,
       handshakeTimeout: handshakeTimeoutMs,
     });

@@ -13,7 +13,7 @@ import { channelNames } from "./trust.ts";
 
 /*
  * Calls every RPC as an authorized caller, with a wrong type, size or content in each field. The manager must keep
- * running, and only the caller's own rows may change.
+ * running, and only the caller's own stored objects may change.
  */
 
 /** Encodes a protobuf field without regard to the message definition. */
@@ -122,7 +122,10 @@ async function runAdminCommand(name: string): Promise<void> {
   await leader.submit({ kind: "createNetwork", spec: networkSpec(name, []) }, signal);
 }
 
-/** Returns all rows except those of the calling nodes. The status of nodes that never started is ignored. */
+/**
+ * Returns all stored objects, except for those that belong to the calling nodes. The status of nodes that never started
+ * is ignored.
+ */
 function getRows(state: State): readonly string[] {
   const nodes = [...state.nodes()].filter(({ id }) => id !== asId("w1") && id !== asId("m2"));
   const still = nodes.map(({ meta, status, ...row }) => row);

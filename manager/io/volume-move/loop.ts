@@ -13,23 +13,26 @@ import { parseRemovalOutcome } from "../../volume/move-replies.ts";
 import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
 
-/** How often a drain or a cleanup is reconsidered while it waits for a node. */
+/** The polling interval while a volume move off a drained node, or a cleanup, is waiting for a node. */
 const recheckMs = 2_000;
-/** A drain without a target also waits for capacity, and finding a target reads all tasks. */
+/**
+ * The polling interval while no destination node can be found for a drained node's volumes. It is longer, because each
+ * search for a destination reads all tasks.
+ */
 const blockedRecheckMs = 10_000;
 const retryMs = 30_000;
-/** Limits the effect of a clock jump on the timer. */
+/** The maximum sleep time, which limits how long a clock jump can delay the timer. */
 const maxSleepMs = 3_600_000;
 
 /**
- * Runs the active moves, starts moves for drained nodes, and deletes the data of failed moves and expired copies. It
- * derives all of its work from the rows, and has no timer while there is nothing to wait for.
+ * Runs the active volume moves, starts moves for drained nodes, and deletes the data of failed moves and expired
+ * copies. All of its work is derived from the cluster state. No timer runs while there is nothing to wait for.
  */
 export class MoveLoop {
   readonly #port: MovePort;
   /** The keys of the jobs in progress. */
   readonly #jobs = new Set<string>();
-  /** The monotonic time before which a failed job is not repeated. */
+  /** For each failed job, the earliest time (on the monotonic clock) at which it may be retried. */
   readonly #retryAt = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
   #isScheduled = false;
@@ -94,7 +97,9 @@ export class MoveLoop {
     if (wakeAt < never) this.#timer = setTimeout(() => this.#reconcile(), Math.min(wakeAt - now, maxSleepMs));
   }
 
-  /** Starts the service's next move off a drained node. Each node sends one volume at a time. */
+  /**
+   * Starts the service's next volume move off a drained node. Each node is the source of at most one move at a time.
+   */
   #drain(service: Service, moving: readonly Service[], now: Instant): Instant {
     const view = this.#port.view();
     const drained = isMoveActive(service.move) ? undefined : findDrainedSlot(view, service);
@@ -121,7 +126,7 @@ export class MoveLoop {
     if (moveId === undefined ? expiresAt > now : moving.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;
     if (getAvailability(view, copy) !== "available") return never;
-    // An old copy is better than no copy, so it outlives its time while the current copy is unavailable.
+    // Keep an expired copy while the current copy is unavailable, because outdated data is better than no data.
     const hasSuccessor = [...view.volumesNamed(name)].some(
       (other) => holdsData(other) && getAvailability(view, other) === "available",
     );

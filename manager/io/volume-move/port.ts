@@ -20,7 +20,7 @@ export interface MovePort {
   readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
   readonly queryClientOf: (node: NodeId) => NodeClient | undefined;
   readonly openChannel: (node: NodeId, request: ChannelRequest, signal: AbortSignal) => Promise<Duplex>;
-  /** Returns a function that removes the listener. */
+  /** Registers a commit listener. Returns a function that removes the listener. */
   readonly onCommit: (listener: (changes: readonly { readonly change: Change }[]) => void) => () => void;
   readonly onFatal: (error: unknown) => void;
   /** Aborts when leadership is lost. */

@@ -21,17 +21,26 @@ import { findMoveProblem, hasSlotStopped, mayStopSlot } from "../../volume/move-
 import { parseFingerprints, parseSourceReport } from "../../volume/move-replies.ts";
 import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./port.ts";
 
-/** The passes while the task runs end when a pass is this short, or is not much shorter than the previous pass. */
+/**
+ * The limits for the copy passes that run before the task is stopped. These passes end once a pass takes less than
+ * `shortMs`, is not much faster than the previous pass, or reaches the count `max`.
+ */
 const passes = { shortMs: 1_000, minGain: 0.75, max: 6 } as const;
-/** How often the copy resumes after a node or a connection has failed. The target keeps what it has received. */
+/**
+ * How many times, and after what delay, copying resumes after a node or connection failure. The destination keeps the
+ * data that it has already received.
+ */
 const resume = { max: 5, delayMs: 1_000 } as const;
 const connectTimeoutMs = 60_000;
-/** The opening of a session causes no commit if the node's row is unchanged. */
+/**
+ * The interval for polling whether a node has connected. Watching commits is not enough, because a new session causes
+ * no commit if the stored node is unchanged.
+ */
 const sessionCheckMs = 250;
 
 /**
- * Performs one move on the leader. Only the `commit` step changes which copy the service uses. Every other outcome,
- * including a leader change after the task has stopped, releases the slot on the source.
+ * Performs one volume move on the leader. Only the `commit` step changes which copy the service uses. After any other
+ * outcome, including a leader change after the task has stopped, the task restarts on the source node.
  */
 export class MoveRunner {
   readonly #port: MovePort;
@@ -53,7 +62,8 @@ export class MoveRunner {
     const stopListening = this.#port.onCommit(() => this.#checkConditions());
     try {
       this.#checkConditions();
-      // Restarting the task is quicker and more certain than finding out how far the previous leader got.
+      // Fail the move, which restarts the task on the source node. That is faster and more reliable than determining
+      // how far the previous leader got.
       if (this.#move.state === "switching") throw new Error("the leader changed while the task was stopped");
       await this.#switchNodes(await this.#copyWhileRunning());
     } catch (error) {
@@ -79,7 +89,8 @@ export class MoveRunner {
 
   async #prepare(): Promise<SourceReport> {
     const { from, to } = this.#move;
-    // After a leader change, a node's session opens before its status is committed.
+    // Check both the session and the stored status, because after a leader change a node's session opens before its
+    // status is committed.
     const isReady = (id: NodeId): boolean =>
       acceptsMoves(this.#port, id) && this.#port.view().node(id)?.status.state === "ready";
     await this.#waitUntil(() => isReady(from) && isReady(to), {
@@ -136,7 +147,7 @@ export class MoveRunner {
       const problem = isCurrent ? findMoveProblem(view, service, move) : "the move has ended";
       if (problem !== undefined) this.#stop.abort(new Error(problem));
     } catch (error) {
-      this.#stop.abort(error); // This method runs while an entry is applied, and must not throw.
+      this.#stop.abort(error); // Abort instead of throwing, because this method runs while a Raft entry is being applied.
     }
     this.#committed.resolve();
     this.#committed = Promise.withResolvers();
@@ -179,7 +190,7 @@ export class MoveRunner {
     };
   }
 
-  /** Returns the parts of the slot's next task that determine its image. */
+  /** Builds a partial assignment for the slot's next task, with only the fields that determine its image. */
   #buildTaskItem(): TaskItem {
     const [view, service] = [this.#port.view(), this.#service];
     const spec = getTaskSpec(service);

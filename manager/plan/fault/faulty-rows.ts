@@ -4,8 +4,8 @@ import type { Draft } from "../../store/draft.ts";
 import { type FaultyRow, UnplannableError } from "./unplannable.ts";
 
 /**
- * Finds the rows that made planning fail. Node rows are checked for schema violations first, because one corrupt node
- * row makes many healthy services fail and would get those services blamed.
+ * Finds the stored objects that made planning fail. Nodes are checked for schema violations first, because one corrupt
+ * node makes many healthy services fail, and those services would be wrongly quarantined.
  */
 export function findFaultyRows(error: unknown, draft: Draft): UnplannableError {
   const nodes = [...draft.nodes()].filter((node) => getNodeQuarantineReason(node) === undefined);

@@ -1,25 +1,25 @@
 import { getErrorMessage } from "../../../base/error.ts";
 
-/** A row that makes planning fail, because it is corrupt or because of a bug. */
+/** A stored node or service that makes planning fail, because it is corrupt or because of a bug. */
 export interface FaultyRow {
   readonly table: "service" | "node";
   readonly id: string;
   readonly cause: unknown;
-  /** True if planning will keep failing until the row is modified, so timed retries are pointless. */
+  /** True if planning will keep failing until the object is modified, so periodic retries are pointless. */
   readonly isLasting?: boolean;
 }
 
 /**
- * Thrown when corrupt rows or a bug make planning fail. The caller must discard the uncommitted changes and plan again
- * without these rows, so that the rest of the cluster keeps working.
+ * Thrown when corrupt objects or a bug make planning fail. The caller must discard the uncommitted changes and plan
+ * again without those objects, so that the rest of the cluster keeps working.
  */
 export class UnplannableError extends Error {
   override readonly name = "UnplannableError";
-  /** Empty if the faulty rows are unknown. */
+  /** Empty if the faulty objects could not be identified. */
   readonly faultyRows: readonly FaultyRow[];
   /**
-   * True if the rows were already faulty before this planning cycle, so the commands and status reports of this cycle
-   * are not the cause.
+   * True if the objects were already faulty before this planning cycle, so the cycle's commands and status reports are
+   * not the cause.
    */
   readonly isOld: boolean;
 

@@ -10,8 +10,9 @@ export class AffinityIndex {
   readonly #antiAffinityByName = new Map<string, Set<ServiceId>>();
 
   /**
-   * Call when a service row is written. `undefined` means that the row does not exist. Returns what changed for
-   * placement: nothing, the set of services, or a service's affinity rules.
+   * Call when a service is created, updated or deleted. `undefined` means that the service does not exist. The result
+   * says how placement is affected: not at all, by a change to the set of services, or by a change to a service's
+   * affinity rules.
    */
   change(before: Service | undefined, after: Service | undefined): "no" | "presence" | "asked" {
     if (exists(before) !== exists(after)) {

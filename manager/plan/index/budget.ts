@@ -10,13 +10,13 @@ import { EntrySize, jsonBytes, type SizedTask } from "../../store/entry-size.ts"
  */
 export interface Budget {
   /**
-   * Returns whether the budget allows writing another task row. If so, deducts the size of the task row. Also deducts
-   * the size of the network rows, which are rewritten when the task's addresses are allocated.
+   * Returns whether the budget allows writing another task. If so, deducts the size of the task. Also deducts the size
+   * of the given networks, which are rewritten when the task's addresses are allocated.
    */
   spend(task: SizedTask, networks?: readonly Network[]): boolean;
   /**
-   * Like `spend`, but for a service row, whose size includes its previous specs. Each service is deducted once, even if
-   * it is written several times.
+   * Like `spend`, but for a service, whose size includes its previous specs. Each service is deducted only once, even
+   * if it is written several times.
    */
   spendService(service: Service): boolean;
   /** Whether enough budget remains to reconcile one more service. */
@@ -26,8 +26,8 @@ export interface Budget {
 }
 
 /**
- * Creates the budget for a planning cycle. `written` lists the rows that commands and status reports have already
- * changed, which count against the budget.
+ * Creates the budget for a planning cycle. `written` lists the changes that commands and status reports have already
+ * made, which count against the budget.
  */
 export function createBudget(written: readonly Change[]): Budget {
   /** Computed lazily, because most cycles write no rows. */
@@ -54,8 +54,8 @@ export function createBudget(written: readonly Change[]): Budget {
     spend(task, networks = []) {
       const entrySize = getSizeUnlessFull();
       if (entrySize === undefined) return false;
-      // Write the task even if its network rows have just used up the budget. Otherwise large network rows could
-      // prevent every cycle from writing a task.
+      // Allow the task to be written even if its networks have just used up the budget. Otherwise very large networks
+      // could prevent any task from ever being written.
       spendRows(networks);
       entrySize.addTask(task);
       return true;
@@ -79,5 +79,5 @@ function getSize(changes: readonly Change[]): EntrySize {
  * count: status changes and deletions.
  */
 const entryFraction = 0.75;
-/** Visiting this many tasks takes about ten milliseconds. */
+/** The maximum number of tasks to examine in one planning cycle. Examining this many takes about ten milliseconds. */
 const maxVisits = 20_000;

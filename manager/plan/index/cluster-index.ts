@@ -24,8 +24,8 @@ interface ClusterIndexOptions {
 }
 
 /**
- * The planner's cluster-wide index: node loads, each service's tasks per node, and pending tasks. It is built from the
- * rows once, and then updated incrementally on every write.
+ * The planner's cluster-wide index of node loads, each service's tasks per node, and pending tasks. It is built from
+ * the cluster state once, and then updated incrementally on every write.
  */
 export class ClusterIndex {
   readonly fleet = new Fleet();
@@ -59,8 +59,8 @@ export class ClusterIndex {
   #hasMembershipChanged = true;
 
   /**
-   * Rows that cannot be indexed are added to `errors`. The index is then incomplete: it can still be used to answer API
-   * requests, but not for planning.
+   * Errors for objects that cannot be indexed are added to `errors`. The index is then incomplete: it can still be used
+   * for API requests, but not for planning.
    */
   constructor(view: View, { wholeMax = 128, errors = new PlanErrors() }: ClusterIndexOptions = {}) {
     this.wholeMax = wholeMax;
@@ -83,7 +83,10 @@ export class ClusterIndex {
     }
   }
 
-  /** Call when a task row is written. `undefined` means that the row does not exist. Both rows have the same ID. */
+  /**
+   * Call when a task is created, updated or deleted. `before` and `after` are versions of the same task, and
+   * `undefined` means that it does not exist.
+   */
   changeTask(before: Task | undefined, after: Task | undefined): void {
     const task = after ?? before;
     if (task === undefined) return;
@@ -115,7 +118,9 @@ export class ClusterIndex {
     else this.#markHostChanged(this.fleet.get(id));
   }
 
-  /** Call when a service row is written. Pending tasks with affinity rules may then become schedulable. */
+  /**
+   * Call when a service is created, updated or deleted. Pending tasks with affinity rules may then become schedulable.
+   */
   changeService(before: Service | undefined, after: Service | undefined): void {
     this.missingVirtualIps.change(before, after);
     if (before !== undefined && (freesVirtualIp(before, after) || hasChangedNetworks(before, after)))
@@ -187,7 +192,7 @@ export class ClusterIndex {
     return this.mayAddress && (this.missingVirtualIps.size > 0 || this.queue.hasAddressless);
   }
 
-  /** Call after the service's row is deleted. */
+  /** Drops the indexed data of a service. Call after the service has been deleted. */
   forget(id: ServiceId): void {
     this.#slotIndexes.delete(id);
     this.#serviceLoads.delete(id);
@@ -236,7 +241,7 @@ export class ClusterIndex {
   }
 }
 
-/** Throws if the task row is so corrupt that it would later make the planning of other services fail or hang. */
+/** Throws if the stored task is so corrupt that it would later make the planning of other services fail or hang. */
 function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): void {
   const isKnown = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
   if (!isKnown) throw new Error(`task ${id} has an unknown state`);
@@ -248,8 +253,7 @@ function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): v
 function freesAddresses(before: Task, after: Task | undefined): boolean {
   if (before.attachments.length === 0 || isTerminal(before)) return false;
   if (after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length) return true;
-  // A stopped standalone container's address counts as freed, because the address can be reclaimed when the network is
-  // full.
+  // Treat a stopped standalone container's address as freed, because it can be reclaimed when the network is full.
   return after.status.isStopped === true && before.status.isStopped !== true;
 }
 

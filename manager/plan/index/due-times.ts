@@ -3,7 +3,7 @@ import { Heap } from "../../../base/heap.ts";
 
 /**
  * Timers for services, nodes and pending tasks that must be reconciled at a certain time even if nothing changes. The
- * leader keeps the timers between cycles, and a full plan rebuilds them from the rows.
+ * leader keeps the timers between planning cycles, and rebuilds them from the cluster state when it replans everything.
  */
 export class DueTimes {
   readonly #times = {

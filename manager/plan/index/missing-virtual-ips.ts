@@ -7,7 +7,7 @@ import { getNetworks } from "../../store/index.ts";
 export class MissingVirtualIps {
   readonly #services = new Map<ServiceId, number>();
 
-  /** Call when a service row is written. `undefined` means that the row does not exist. */
+  /** Call when a service is created, updated or deleted. `undefined` means that the service does not exist. */
   change(before: Service | undefined, after: Service | undefined): void {
     if (after !== undefined && getNetworksWithoutVirtualIp(after).length > 0)
       this.#services.set(after.id, after.meta.createdAt);
@@ -15,8 +15,8 @@ export class MissingVirtualIps {
   }
 
   /**
-   * Ignores a service until its row is written again. Used when the service lacks virtual IPs only on networks that do
-   * not support them.
+   * Stops tracking a service until it is next modified. Used when the service lacks virtual IPs only on networks that
+   * do not support them.
    */
   forget(id: ServiceId): void {
     this.#services.delete(id);

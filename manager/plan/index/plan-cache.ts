@@ -100,7 +100,7 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
   switch (write.table) {
     case "task":
       clusterIndex.changeTask(write.before, write.after);
-      // A task of a removed service may have released a volume.
+      // A task that is being removed may have released a volume, so retry the tasks that are waiting for volumes.
       if (write.after?.desiredState === "remove") clusterIndex.queue.wakeVolumeUsers();
       return;
     case "node":
@@ -109,7 +109,8 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "service":
       clusterIndex.changeService(write.before, write.after);
-      // The label lets tasks start on a drained node.
+      // If the label for moving volumes on drain has changed, retry all pending tasks, because that label allows tasks
+      // to start on a drained node.
       if (write.before && write.after && movesOnDrain(write.before.spec) !== movesOnDrain(write.after.spec))
         clusterIndex.queue.wake("all");
       clusterIndex.queue.wakeVolumeUsers();

@@ -9,7 +9,7 @@ export interface PlanContext {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
   readonly budget: Budget;
-  /** Updated on every write to the draft. */
+  /** The cluster-wide index, which is updated on every write during the planning cycle. */
   readonly clusterIndex: ClusterIndex;
   readonly errors: PlanErrors;
 }

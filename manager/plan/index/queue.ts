@@ -28,7 +28,7 @@ export class PendingQueue {
   readonly #tasksWithoutAddress = new Map<TaskId, WaitingTask>();
   #dequeuedGroups: WaitingGroup[] = [];
 
-  /** Call when a task row is written. `undefined` means that the row does not exist. */
+  /** Call when a task is created, updated or deleted. `undefined` means that the task does not exist. */
   change(before: Task | undefined, after: Task | undefined): void {
     const oldReason = getWaitReason(before);
     const newReason = getWaitReason(after);

@@ -42,8 +42,8 @@ export class SlotIndex {
   }
 
   /**
-   * Marks all slots as clean, except for the slots in `held`. A held slot has a task that cannot stop yet because of
-   * the disruption budget.
+   * Marks all slots as clean, except for the slots in `held`. Those slots have a task that the disruption budget does
+   * not allow to stop yet.
    */
   markClean(held: Iterable<SlotKey>): void {
     this.#dirtySlots.clear();
@@ -89,7 +89,7 @@ export class SlotIndex {
 /** Whether a task waits for its start time or for its node. */
 function isWaiting(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
-  // A release task waits for its timeout.
+  // A task that runs a release command is always waiting, because its timeout must be checked.
   if (task.release !== undefined) return isLive(task);
   // The task terminated before it was started. Its slot is retried at `startAfter`.
   if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined;
@@ -101,7 +101,7 @@ function isWaiting(task: Task): boolean {
 /** A slot's tasks, with counts by category. */
 interface SlotTasks {
   readonly ids: Set<TaskId>;
-  /** Replicas that are not marked for removal. */
+  /** The number of replica tasks that are not marked for removal. */
   staying: number;
   ready: number;
   /**
@@ -109,7 +109,7 @@ interface SlotTasks {
    * later.
    */
   away: number;
-  /** Live tasks on nodes that are not down. */
+  /** The number of live tasks on nodes that are not down. */
   here: number;
 }
 

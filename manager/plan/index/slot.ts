@@ -12,7 +12,9 @@ export interface Slot {
   readonly nodeId?: NodeId;
   /** The slot's tasks, oldest first, excluding tasks marked for removal. */
   readonly tasks: readonly Task[];
-  /** The tasks that are desired to run, including those that have terminated. */
+  /**
+   * The tasks that should be running according to their desired state, including tasks that have already terminated.
+   */
   readonly wanted: readonly Task[];
 }
 
@@ -33,8 +35,8 @@ export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
 }
 
 /**
- * Returns the `count` lowest unused slot numbers, starting at `first`. Returns no more numbers than one planning cycle
- * can place tasks. The next cycle creates the remaining tasks.
+ * Returns the `count` lowest unused slot numbers, starting at `first`. The result is capped at the number of tasks that
+ * one planning cycle can place. The next cycle creates the remaining tasks.
  */
 export function findLowestUnusedSlots(
   first: number,

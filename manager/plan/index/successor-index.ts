@@ -9,7 +9,7 @@ import type { SuccessorPair } from "../../../scheduler/service-load.ts";
 export class SuccessorIndex {
   readonly #byPredecessor = new Map<TaskId, Succession>();
 
-  /** Call when a task row is written. `getTask` looks up the predecessor. */
+  /** Call when a task is created, updated or deleted. `getTask` looks up the predecessor. */
   change(before: Task | undefined, after: Task | undefined, getTask: (id: TaskId) => Task | undefined): void {
     const id = (after ?? before)?.id;
     const own = id === undefined ? undefined : this.#byPredecessor.get(id);
@@ -37,7 +37,10 @@ export class SuccessorIndex {
       .filter(({ predecessor }) => predecessor.serviceId === id);
   }
 
-  /** If several tasks wait for the same predecessor, only the task with the lowest ID counts as its successor. */
+  /**
+   * Returns the task and its successor. If several tasks are waiting for the same predecessor, the task with the lowest
+   * ID is treated as the successor.
+   */
   #getPair(id: TaskId): SuccessorPair | undefined {
     const succession = this.#byPredecessor.get(id);
     if (succession?.predecessor === undefined || isTerminal(succession.predecessor)) return undefined;

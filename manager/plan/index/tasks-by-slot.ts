@@ -18,7 +18,7 @@ export class TasksBySlot {
     this.#clusterIndex = clusterIndex;
   }
 
-  /** Returns the current rows of a slot's tasks. */
+  /** Returns the current versions of a slot's tasks. */
   in(slotKey: SlotKey): readonly Task[] {
     return this.#getTaskIds(slotKey).flatMap((id) => this.#draft.task(id) ?? []);
   }

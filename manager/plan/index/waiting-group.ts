@@ -25,7 +25,10 @@ export class WaitingGroup {
    * Why no node can run the group's tasks. The scheduler skips the group until a change may have removed this cause.
    */
   failure: PlacementFailure | undefined;
-  /** True if the group's placement read volume rows, so it must be retried when volumes, nodes or services change. */
+  /**
+   * True if the group's placement depends on volume locations, so it must be retried when volumes, nodes or services
+   * change.
+   */
   dependsOnVolumes = false;
   /**
    * True if all tasks in the group are waiting for their volumes. The scheduler skips the group until a change may have

@@ -22,7 +22,8 @@ import { findNetworkReuseWait } from "./network-reuse.ts";
  * service.
  */
 export function allocateEndpoint(draft: Draft, service: Service): Service {
-  // The ports and networks of a held update take effect when the hold ends.
+  // While an update waits for its release command or canary, allocate for the previous spec. The new ports and networks
+  // take effect when the update proceeds.
   const serving = getServingService(service);
   const ports = allocatePorts(draft, serving);
   const virtualIps = allocateVirtualIps(draft, serving);
@@ -48,7 +49,8 @@ function allocateAttachments(
 ): { readonly attachments: readonly NetworkAttachment[] } | { readonly full: Network } {
   const attachments: NetworkAttachment[] = [];
   const found: FreeAddress[] = [];
-  // The tasks of a held update have different specs.
+  // While an update waits for its release command or canary, old and new tasks have different specs, so use the task's
+  // own networks.
   const networks = isHeld(service) ? (task.spec.Networks ?? []) : getNetworks(service);
   for (const { Target, Aliases = [], DriverOpts, Address } of networks) {
     const network = draft.get("network", Target);
@@ -185,8 +187,8 @@ function withPrefix(network: Network, address: string): Pick<FreeAddress, "addre
 }
 
 /**
- * Moves the network's address search position past this address. The address itself is recorded as taken in the task or
- * service row.
+ * Advances the network's search position past this address. The address itself is recorded as taken in the task or
+ * service that uses it.
  */
 function advanceNextHost(draft: Draft, { network, nextHost }: FreeAddress): void {
   draft.put("network", { ...network, nextHost });

@@ -9,9 +9,10 @@ import { getNetworks } from "../../store/index.ts";
 
 /*
  * A new network may reuse the subnet or the VXLAN ID of a removed network whose tasks are still stopping. Tasks on the
- * new network then wait until the old tasks have stopped. There are three reasons for the wait. A node has only one
- * interface per VXLAN ID. Docker Engine rejects overlapping macvlan pools. Two macvlan containers must not share an
- * address.
+ * new network must then wait until the old tasks have stopped, for three reasons:
+ * - A node has only one interface per VXLAN ID.
+ * - Docker Engine rejects overlapping macvlan pools.
+ * - Two macvlan containers must not share an address.
  */
 
 /** The reason why the service's new tasks must wait for a removed network; undefined if they need not wait. */

@@ -130,7 +130,7 @@ function allocateServiceVirtualIps(
   return next === service || budget.spendService(next);
 }
 
-/** Writes a pending task's new row. Returns false without writing if the budget ran out. */
+/** Writes the updated pending task. Returns false without writing if the planning cycle's budget is exhausted. */
 function writeWithinBudget(
   draft: Draft,
   cycle: PlanContext,
@@ -139,7 +139,7 @@ function writeWithinBudget(
   sizeTemplate: Pick<Task, "spec" | "ports"> = next,
 ): boolean {
   if (next === task) return true;
-  // A row already written in this cycle has already been deducted from the budget.
+  // A task that was already written in this cycle has already been deducted from the budget.
   if (!draft.touched("task", task.id) && !cycle.budget.spend(sizeTemplate)) return false;
   draft.replace("task", task, next);
   return true;
@@ -155,8 +155,8 @@ class Placer {
   /** Why no node can run the group's remaining tasks. */
   failure: PlacementFailure | undefined;
   /**
-   * True if the group is one individually scheduled task (see isPlacedAlone). Placing it may have run the filters on
-   * every host.
+   * True if the group consists of one individually scheduled task (see isPlacedAlone). Placing such a task may require
+   * running the filters on every host.
    */
   isAlone = false;
 
@@ -215,7 +215,10 @@ class Placer {
     return true;
   }
 
-  /** Returns the superseded copies that any task of the group would mount. */
+  /**
+   * Returns the outdated volume copies (left behind by a move or restore) that any task in the group would mount if it
+   * were placed on their nodes.
+   */
   #findSupersededCopies(first: Task): readonly Volume[] {
     if (!hasNodeVolumes(first.spec) || !this.#draft.has("volume", "superseded", "yes")) return [];
     const tasks = [...this.#group.inOrder()].flatMap(({ id }) => this.#draft.task(id) ?? []);
@@ -230,7 +233,7 @@ class Placer {
   }
 
   /**
-   * Returns the task, placed on the node that its volumes require or prefer. If that node cannot be determined yet, the
+   * Returns the task, pinned to the node that its volumes require or prefer. If that node cannot be determined yet, the
    * returned task records why it is waiting.
    */
   #followVolumes(
@@ -290,7 +293,10 @@ class Placer {
     return true;
   }
 
-  /** A drain that moves a task's volumes must not leave the slot empty if the task or the move fails. */
+  /**
+   * Treats a drained node as active if the task's volumes are still waiting to be moved off that node. Otherwise the
+   * slot would stay empty if the task or the move failed.
+   */
   #ignoreDrain(task: Task, host: Host): Host {
     const { node } = host;
     const isPinnedToDrained = task.homeId !== undefined && node.spec.Availability === "drain";
@@ -319,7 +325,8 @@ class Placer {
     const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = resolveAffinityRules(service, this.#cycle.clusterIndex.affinityLookup(this.#draft));
     if (neighbours === undefined) return first;
-    // A release task must fit even if every node already runs a replica.
+    // Exempt a release command's task from the service's anti-affinity with itself. The task must be schedulable even
+    // if every node already runs a replica.
     return {
       ...first,
       neighbours: task.release === undefined ? neighbours : { ...neighbours, isApartFromItself: false },

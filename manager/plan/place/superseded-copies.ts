@@ -7,11 +7,12 @@ import type { IndexedView } from "../../store/reads.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 
 /*
- * A superseded copy has outdated or incomplete data, but Docker Engine would mount it like any other volume of that
- * name. The scheduler therefore excludes its node for every task that mounts the name, whatever the service's labels.
+ * A superseded volume copy is left behind by a move or restore, and has outdated or incomplete data. Docker Engine
+ * would still mount it like any other volume with that name. The scheduler therefore excludes the copy's node for every
+ * task that mounts that volume name, regardless of the service's labels.
  */
 
-/** Returns the superseded copies that the task would mount on their nodes. */
+/** Returns the outdated volume copies that the task would mount if it were placed on their nodes. */
 export function findSupersededCopies(view: IndexedView, task: Task, nodeId?: NodeId): readonly Volume[] {
   if (!hasNodeVolumes(task.spec)) return [];
   return view.find("volume", "superseded", "yes").filter((copy) => {

@@ -27,9 +27,8 @@ import { withBlocked } from "./blocked.ts";
 
 /*
  * The "home" of a replica slot is the node on which its task last ran. The home is derived from the slot's tasks, and
- * is saved in the service row before the slot's last task is deleted. When a volume exists on several nodes, the copy
- * on the home node is used. For nodes that do not report their volumes, the home also takes the place of volume
- * records.
+ * is saved in the service before the slot's last task is deleted. If a volume exists on several nodes, the copy on the
+ * home node is used. If the home node does not report its volumes, the slot's volumes are assumed to be on that node.
  */
 
 /** Lazily locates the volume data of a service's slots. */
@@ -69,7 +68,7 @@ export class SlotVolumeLocator {
   }
 }
 
-/** Pins an unplaced task to the node that its volumes require. Returns the same row if nothing changes. */
+/** Pins an unscheduled task to the node that its volumes require. Returns the same object if nothing changes. */
 export function withLocation(task: Task, location: VolumeLocation): Task {
   if (location.kind === "node") {
     const { nodeId } = location;

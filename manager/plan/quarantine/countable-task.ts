@@ -8,8 +8,8 @@ import { SlotIndex } from "../index/slot-index.ts";
 const emptyState = createState();
 
 /**
- * Returns the task, or a placeholder if its row is corrupt, so that the planner can still count it towards the load of
- * its node. Returns undefined if the task is not assigned to a node.
+ * Returns the task, or a placeholder if the stored task is corrupt, so that the planner can still count it toward its
+ * node's load. Returns undefined if the task is not assigned to a node.
  */
 export function toCountableTask(task: Task): Task | undefined {
   const { nodeId } = task;
@@ -27,8 +27,8 @@ export function toCountableTask(task: Task): Task | undefined {
 }
 
 /**
- * Builds a placeholder for a task with a corrupt row. It counts as running on its node and keeps its mesh address
- * reserved.
+ * Builds a placeholder for a corrupt task. The placeholder is treated as running on the task's node, and keeps the
+ * task's mesh address reserved.
  */
 function createPlaceholderTask({ id, serviceId, gatewayAddress }: Task, nodeId: NonNullable<Task["nodeId"]>): Task {
   return {

@@ -4,8 +4,8 @@ import type { IndexName } from "../../store/index.ts";
 import { BaseView, type IndexedView, type IsHidden } from "../../store/reads.ts";
 
 /**
- * Hides rows from the planner, or replaces them with placeholders. For a given row, it must always return the same
- * object.
+ * Hides stored objects from the planner, or replaces them with placeholders. For a given object, it must always return
+ * the same instance.
  */
 export interface RowMask {
   /** Returns undefined if the row is hidden. */
@@ -15,8 +15,8 @@ export interface RowMask {
 }
 
 /**
- * A view of the cluster state in which some rows are hidden or replaced. The names, ports and addresses of hidden rows
- * still count as taken.
+ * A view of the cluster state in which some objects are hidden or replaced. The names, ports and addresses of hidden
+ * objects remain in use.
  */
 export class MaskedView extends BaseView {
   readonly #source: IndexedView;
@@ -51,7 +51,10 @@ export class MaskedView extends BaseView {
   }
 }
 
-/** A draft with masked rows. Writes go to the underlying draft, except writes to read-only rows, which are ignored. */
+/**
+ * A transaction in which some objects are hidden or replaced. Writes go to the underlying transaction, except that
+ * writes to read-only objects are ignored.
+ */
 export class MaskedDraft extends MaskedView implements Draft {
   readonly base: IndexedView;
   readonly #draft: Draft;

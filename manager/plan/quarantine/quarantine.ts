@@ -21,13 +21,16 @@ interface Entry {
    * cluster.
    */
   readonly delayMs: number;
-  /** While the row is quarantined, the time of the next retry. Afterwards, the time at which this entry expires. */
+  /**
+   * While the object is quarantined, this is the time of the next retry. Afterwards, it is the time at which this entry
+   * expires.
+   */
   until: Instant;
   /** False while the planner is retrying the row. */
   isQuarantined: boolean;
   /**
-   * True if the row was quarantined in the current cycle. A change to the row in the same cycle does not trigger a
-   * retry, because planning already failed with that change.
+   * True if the object was quarantined in the current cycle. A change to the object in that same cycle does not trigger
+   * a retry, because planning has already failed with that change.
    */
   isNew: boolean;
 }
@@ -39,7 +42,7 @@ const [delayMsMin, delayMsMax] = [10_000, 600_000];
 const maxStatusUpdates = 100;
 
 /**
- * Tracks the nodes and services that the planner skips because of a corrupt row or a bug. A quarantined node keeps its
+ * Tracks the nodes and services that the planner skips because of corrupt data or a bug. A quarantined node keeps its
  * tasks and gets no new tasks. For a quarantined service, the planner sees only the resources that its tasks hold, and
  * never modifies the service or its tasks.
  */
@@ -49,8 +52,8 @@ export class Quarantine implements RowMask {
   #base: { readonly of: IndexedView; readonly view: IndexedView } | undefined;
 
   /**
-   * Releases the rows whose delay has elapsed or that were modified, so that the planner retries them. Returns true if
-   * any were released.
+   * Releases the objects whose retry delay has elapsed or that were modified, so that the planner tries them again.
+   * Returns true if any were released.
    */
   retry(changes: readonly Change[], now: Instant): boolean {
     if (this.#size === 0) return false;
@@ -75,7 +78,7 @@ export class Quarantine implements RowMask {
     return due.size > 0;
   }
 
-  /** Returns the draft as the planner sees it, with quarantined rows masked. */
+  /** Returns the transaction as the planner must see it, with quarantined objects hidden or replaced. */
   mask(draft: Draft): Draft {
     if (this.#listEntries().every(({ isQuarantined }) => !isQuarantined)) return draft;
     if (this.#base?.of !== draft.base) this.#base = { of: draft.base, view: new MaskedView(draft.base, this) };
@@ -83,8 +86,8 @@ export class Quarantine implements RowMask {
   }
 
   /**
-   * Quarantines nodes and services. Returns the reasons that are new, or undefined if every given row was already
-   * quarantined.
+   * Quarantines nodes and services. Returns the reasons that are new, or undefined if all of the given objects were
+   * already quarantined.
    */
   add(faultyRows: readonly FaultyRow[], view: IndexedView, now: Instant): readonly string[] | undefined {
     const newFaults = faultyRows.filter(({ table, id }) => !this.#isQuarantined(table, id));

@@ -8,8 +8,8 @@ import type { UpdateStatus } from "../../../model/service/service.ts";
 import type { DesiredState, Task, TaskRestart } from "../../../model/task/task.ts";
 
 /**
- * An action that a reconciler requests. Reconcilers are pure functions of the rows and the time. `applyActions`
- * generates IDs and allocates addresses.
+ * An action that a reconciler requests. Reconcilers are pure functions of the cluster state and the time, so
+ * `applyActions` generates the IDs and allocates the addresses.
  */
 export type Action =
   | StartAction
@@ -18,7 +18,9 @@ export type Action =
   /** Sets `wasHeld`. */
   | { readonly kind: "held"; readonly task: Task }
   | { readonly kind: "updateStatus"; readonly status: UpdateStatus | undefined }
-  /** Changes whether a canary task receives traffic. Without a role, the task becomes a replica. */
+  /**
+   * Sets whether a canary task receives traffic. If `role` is undefined, the task is promoted to an ordinary replica.
+   */
   | { readonly kind: "canary"; readonly task: Task; readonly role: Task["canary"] }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
   /** Updates the task that represents a standalone container, so that its networks match those of its service. */
@@ -46,7 +48,7 @@ export interface StartAction {
   readonly replaces?: TaskId;
   readonly evacuates?: true;
   readonly restart?: TaskRestart;
-  /** The task runs this command for the service's held update. */
+  /** If set, the task runs this release command, which must succeed before the service's update proceeds. */
   readonly release?: ReleaseCommand;
   readonly canary?: NonNullable<Task["canary"]>;
 }

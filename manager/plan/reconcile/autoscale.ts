@@ -83,8 +83,8 @@ function roundUp(replicas: number): number {
 }
 
 /**
- * Returns the number of cores that counts as 100% usage. This is the task's CPU reservation if set, otherwise its CPU
- * limit, and otherwise one core.
+ * Returns the number of cores that corresponds to 100% usage. This is the task's CPU reservation if set, otherwise its
+ * CPU limit, and otherwise one core.
  */
 function getCores({ TaskTemplate: { Resources } }: ServiceSpec): number {
   return (Resources?.Reservations?.NanoCPUs || Resources?.Limits?.NanoCPUs || 1e9) / 1e9;

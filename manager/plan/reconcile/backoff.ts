@@ -8,16 +8,17 @@ import type { Task, TaskRestart } from "../../../model/task/task.ts";
 
 export interface NextRestart {
   readonly delayMs: number;
-  /** Stored in the successor's row. Absent if the task did not fail. */
+  /** The restart details to store in the replacement task. Absent if the task did not fail. */
   readonly restart?: TaskRestart;
 }
 
 /**
  * Returns the restart delay after a task exits. The delay starts at the restart policy's delay and doubles with each
  * consecutive failure, up to a limit. The failure count resets after a task that ran stably, exited successfully or had
- * a different spec. The count is stored in the task rows, so it survives history pruning and leader changes. A policy
- * that limits the number of attempts within a time window gets no backoff. Longer delays would spread the attempts so
- * far apart that they would never reach that limit.
+ * a different spec. The count is stored in each task, so it survives history pruning and leader changes.
+ *
+ * No backoff applies if the policy limits the number of attempts within a time window. Longer delays would spread the
+ * attempts so far apart that they would never reach that limit.
  */
 export function nextRestart(ended: Task, service: Service | undefined): NextRestart {
   const delayMs = restartDelayMs(ended);

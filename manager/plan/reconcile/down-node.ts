@@ -35,8 +35,8 @@ export function markUnreachableTasks(
 
 /**
  * Returns the surplus tasks in a slot whose original task was replaced while its node was down (marked `away`). The
- * oldest running task that is not `away` is kept, along with any task created to replace it. Older tasks that are still
- * `away` are also kept, because they take precedence if their node returns.
+ * oldest running task on a reachable node is kept, along with any task created to replace it. Older tasks that are
+ * still `away` are also kept, because they take precedence if their node returns.
  */
 export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));

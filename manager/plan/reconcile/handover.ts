@@ -6,8 +6,8 @@ import { isRejectedBy, lacksAddressOn } from "../place/blocked.ts";
 import { isUnkillable } from "./stopping.ts";
 
 /*
- * Pull before stop: an update prepares a slot's new task (placement, image pull, container creation) while the old task
- * is still running. The new task references the old task in `startAfterTask`.
+ * An update pulls the new image before it stops the old task. The slot's new task is prepared (placement, image pull,
+ * container creation) while the old task is still running, and references the old task in `startAfterTask`.
  */
 
 /**

@@ -8,7 +8,9 @@ import { noActions, type ReconcileResult, type StartAction, setDesiredStates } f
 import { markAsUpdateStep } from "./restart.ts";
 import { isStopping } from "./stopping.ts";
 
-/** Removes the holds whose time has passed, and returns the current row. */
+/**
+ * Removes expired slot holds, which keep a replica stopped during a backup or volume move. Returns the updated service.
+ */
 export function expireHolds(draft: Draft, service: Service, now: Instant): Service {
   if (service.holds === undefined) return service;
   const next = filterHolds(service, ({ until = never }) => until > now);
@@ -21,12 +23,18 @@ export function getNextHoldExpiry({ holds, removedAt }: Service): Instant {
   return getMinimum(holds.map(({ until = never }) => until));
 }
 
-/** Whether a hold stopped the slot's last task. The slot keeps its number, and therefore its volumes. */
+/**
+ * Whether the slot's last task was stopped for a backup or volume move. The slot then keeps its number, and therefore
+ * its volumes.
+ */
 export function isSuspended(slot: Slot): boolean {
   return slot.wanted.length === 0 && slot.tasks.at(-1)?.wasHeld === true;
 }
 
-/** Stops the tasks of a held slot, or restarts a slot that has been released. Returns undefined for other slots. */
+/**
+ * Stops a slot's tasks while a backup or volume move holds the slot, and restarts the slot once the hold is released.
+ * Returns undefined for other slots.
+ */
 export function reconcileHold(slot: Slot, service: Service): ReconcileResult | undefined {
   const newest = slot.tasks.at(-1);
   if (findHold(service, slot.number) !== undefined) {

@@ -91,7 +91,7 @@ function isIncomplete({ status }: Task): boolean {
   return status.state !== "complete";
 }
 
-/** Returns the run's outcome once every slot has finished for good. */
+/** Returns the job run's outcome once every slot has finished and will not be restarted. */
 function getRunOutcome(slots: readonly Slot[]): Pick<JobResult, "ended"> {
   if (!slots.every(isFinished)) return {};
   const last = slots.flatMap(({ tasks }) => tasks.find(({ status }) => status.state === "complete") ?? tasks.slice(-1));

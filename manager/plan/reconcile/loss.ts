@@ -90,7 +90,7 @@ export function isDisplaced(loss: Loss | undefined): loss is Displacement {
   return loss === "drained" || loss === "unfit" || loss === "crowded";
 }
 
-/** Whether the task is lost no matter what the planner decides, as opposed to being stopped voluntarily. */
+/** Whether the task is lost regardless of the planner's decision, rather than being stopped voluntarily. */
 export function isLostAnyway({ node, loss }: TaskEvaluation): boolean {
   return node?.status.state === "down" || (loss !== undefined && !isDisplaced(loss));
 }

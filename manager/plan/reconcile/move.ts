@@ -23,7 +23,7 @@ export function move(
   evaluations: readonly TaskEvaluation[],
   context: ReconcileContext,
 ): MoveResult | undefined {
-  // This includes tasks marked `away`, because they may still be running. Their node was down and has not reported them
+  // Include tasks marked `away`, because they may still be running. Their node was down, and has not reported on them
   // since.
   const displacedTasks = evaluations
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
@@ -91,7 +91,10 @@ function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], c
   );
 }
 
-/** Stops a successor that is not running yet if the task that it would replace can stay after all. */
+/**
+ * Cancels a move that is no longer needed: if the original task can stay on its node after all, stops the replacement
+ * unless it is already running.
+ */
 function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
   const successors = evaluations.filter(({ task }) => task.evacuates === true && isLive(task));
   if (successors.length === 0) return undefined;

@@ -37,7 +37,7 @@ function hostModePorts(ports: readonly PortConfig[]): readonly PortConfig[] {
   return ports.filter((port) => port.PublishMode === "host");
 }
 
-/** Masks the automatically assigned host-mode ports, which do not count as a spec difference. */
+/** Masks automatically assigned host-mode ports, so that they are not seen as a difference between specs. */
 function maskAssignedPorts(ports: readonly PortConfig[], requested: readonly PortConfig[]): readonly PortConfig[] {
   return ports.map((port, index) => {
     const desired = requested[index];
@@ -47,7 +47,7 @@ function maskAssignedPorts(ports: readonly PortConfig[], requested: readonly Por
   });
 }
 
-/** Masks a log driver that came from the cluster defaults, which does not count as a spec difference. */
+/** Masks a log driver that came from the cluster defaults, so that it is not seen as a difference between specs. */
 function toComparableSpec(spec: TaskSpec, desired: TaskSpec): unknown {
   return { ...spec, Placement: undefined, ForceUpdate: undefined, LogDriver: desired.LogDriver && spec.LogDriver };
 }

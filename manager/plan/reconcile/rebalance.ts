@@ -28,7 +28,7 @@ interface RebalanceContext {
 
 /**
  * Rebalances a service that is otherwise converged. Tasks are moved start-first, with the service's update parallelism.
- * The service row records only that a rebalance is running. The remaining moves are recomputed every time, so a
+ * The service stores only the fact that a rebalance is running. The remaining moves are recomputed every time, so a
  * rebalance survives a leader change.
  */
 export function reconcileRebalance(service: Service, context: RebalanceContext): ReconcileResult {
@@ -120,7 +120,8 @@ function isUnplaced(task: Task): boolean {
 }
 
 /**
- * A move counts towards `Parallelism` until the old task is stopped, and for `Delay` after the new task starts running.
+ * Returns the time until which a move counts toward `Parallelism`. A move counts while the old task is live and the new
+ * task is still starting, and then for `Delay` after the new task starts running.
  */
 function busyUntil(task: Task, delayMs: number, view: View): readonly Instant[] {
   if (!isLive(task)) return [];

@@ -76,7 +76,10 @@ export function reconcileReplicated(
   ]);
 }
 
-/** Prefers the slots that the service had before it was stopped, and then the lowest unused numbers. */
+/**
+ * Selects the numbers for new slots. Prefers the slots that the service had before it was stopped, and then the lowest
+ * unused numbers.
+ */
 function chooseVacantSlots(service: Service, count: number, isUsed: (slot: number) => boolean): readonly number[] {
   if (count <= 0) return [];
   const wanted = Math.min(count, limits.placementsPerCycleMax);
@@ -94,7 +97,8 @@ interface EvaluatedSlot {
 
 function repairOrMove({ slot, evaluations }: EvaluatedSlot, context: ReconcileContext) {
   const hold = reconcileHold(slot, context.service);
-  // Like a slot whose task is leaving its node, a held slot gets the current spec with its next task.
+  // Set `isMoving`, so that rolling updates skip a slot that is stopped for a backup or volume move. Its next task gets
+  // the current spec anyway.
   if (hold !== undefined) return { slot, isMoving: true, ...hold };
   if (isHealthy(evaluations)) return { slot, isMoving: false, ...noActions };
   return { slot, isMoving: false, ...(move(slot, evaluations, context) ?? repairSlot(slot, context, evaluations)) };
@@ -107,8 +111,8 @@ function isHealthy(evaluations: readonly TaskEvaluation[]): boolean {
 }
 
 /**
- * Whether the slot's last task terminated and the restart policy forbids a replacement. The slot then counts as filled
- * until the service is updated.
+ * Whether the slot's last task terminated and the restart policy forbids a replacement. The slot is then treated as
+ * filled until the service is updated.
  */
 function hasExitedPermanently(slot: Slot, service: Service): boolean {
   const newest = slot.tasks.at(-1);

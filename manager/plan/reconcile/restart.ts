@@ -73,8 +73,8 @@ function mustStop({ loss }: TaskEvaluation): boolean {
 }
 
 /**
- * During an update or rollback, a task that replaces a task with an older spec counts as an update step and is
- * monitored as such.
+ * During an update or rollback, marks the replacement of a task with an older spec as a step of that update, so that it
+ * is monitored for failures.
  */
 export function markAsUpdateStep(start: StartAction, previous: Task, service: Service): StartAction {
   return isUpdating(service) && previous.specVersion !== service.specVersion ? { ...start, byUpdate: true } : start;
@@ -117,8 +117,8 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
 }
 
 /**
- * Starts the replacement tasks whose delay has elapsed and whose predecessor has stopped. `tasks` must contain all
- * tasks of each slot that it covers. `steady` lists the slots that need no other action.
+ * Starts the replacement tasks whose delay has elapsed and whose predecessor has stopped. If `tasks` contains any task
+ * of a slot, it must contain all of that slot's tasks. `steady` lists the slots that need no other action.
  */
 export function promote(
   steady: readonly Slot[],

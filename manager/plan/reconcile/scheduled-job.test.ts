@@ -7,8 +7,8 @@ import type { AppliedChange } from "../../store/state.ts";
 import { ScenarioRunner } from "../scenario/runner.ts";
 
 /*
- * Runs a job that is due every minute, with random delays, completions and leader changes. Each due time must be
- * handled exactly once.
+ * Runs a job that is due every minute, with random delays, completions and leader changes. Each scheduled run must be
+ * started or skipped exactly once.
  */
 
 const step = fc.oneof(

@@ -32,7 +32,7 @@ import { isOutdated } from "./outdated.ts";
 
 export interface UpdateInput {
   readonly service: Service;
-  /** All replica slots that the service keeps, excluding those that are being scaled away. */
+  /** All of the service's replica slots, except for slots that are being removed by scaling down. */
   readonly slots: readonly Slot[];
   /** The slots that need no other action. */
   readonly steady: readonly Slot[];
@@ -47,8 +47,8 @@ export interface UpdateInput {
 
 /**
  * Performs one step of a rolling update. The update's progress is not kept in memory, so it survives a leader change.
- * Each call derives the progress from the rows: which slots still have outdated tasks, and the state of the tasks that
- * the update created.
+ * Each call derives the progress from the cluster state: which slots still have outdated tasks, and the state of the
+ * tasks that the update created.
  */
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
@@ -340,8 +340,8 @@ function completeUpdate(
 }
 
 /**
- * Returns the reason for the rollback, which is repeated in the "rollback completed" message. Clients may never see the
- * original message, because a rollback can finish instantly, for example if a new task could not be prepared. The
+ * Returns the reason for the rollback, so that the "rollback completed" message can repeat it. Clients may never see
+ * the original message, because a rollback can finish instantly, for example if a new task could not be prepared. The
  * prefix `rolledBack` must not change, because older versions store it and match on it.
  */
 function getRollbackReason({ message }: UpdateStatus): string {

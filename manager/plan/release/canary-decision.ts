@@ -4,7 +4,7 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import type { Canary } from "../../../model/release/canary.ts";
 import type { Task } from "../../../model/task/task.ts";
 
-/** The responses of the canary tasks that the leader has counted. */
+/** The number of requests to the canary tasks and of error responses, as counted by the leader. */
 interface ResponseCounts {
   readonly requests: number;
   readonly errors: number;
@@ -13,13 +13,19 @@ interface ResponseCounts {
 export interface CanaryObservation {
   /** The canary tasks, if all of them are running. Otherwise empty. */
   readonly running: readonly Task[];
-  /** Undefined if no route leads to the canary tasks. `since` is when the leader started to count. */
+  /**
+   * The response counts, or undefined if no HTTP route sends traffic to the canary tasks. `since` is the time at which
+   * the leader started counting.
+   */
   readonly responses: (ResponseCounts & { readonly since: Instant; readonly isCurrent: boolean }) | undefined;
 }
 
 export type CanaryDecision = { readonly kind: "wait" } | { readonly kind: "promote" | "fail"; readonly reason: string };
 
-/** Before the observation period ends, fewer errors than this may be bad luck among the first requests. */
+/**
+ * The minimum number of errors that fails a canary before its observation period ends. Fewer errors among the first
+ * requests could be due to chance.
+ */
 const earlyFailureErrorsMin = 10;
 
 /** Decides whether to promote a canary update or to fail it. The planner handles canary tasks that exit. */
@@ -30,7 +36,7 @@ export function evaluateCanary(
 ): CanaryDecision {
   const { promoteAfterMs, maxErrorRate = 1 } = canary;
   const { requests = 0, errors = 0, since = 0, isCurrent = true } = responses ?? {};
-  // A replaced canary task and a new leader both restart the observation period.
+  // The observation period restarts when a canary task is replaced, and after a leader change.
   const startedAt = getMaximum([since, ...running.map(({ status }) => status.runningAt ?? now)]);
   const isDue = promoteAfterMs !== undefined && running.length > 0 && isCurrent && now >= startedAt + promoteAfterMs;
   const summary = `${errors} of ${requests} responses had a 5xx status`;

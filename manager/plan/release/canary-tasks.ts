@@ -12,26 +12,32 @@ import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
 import { setPhase, setStatus } from "./status.ts";
 
 /*
- * A canary task shares a slot with an old task, but the other reconcilers do not see it. The promotion turns it into a
- * replica. The slot then looks like a step of a start-first update, so the rolling update stops the old task.
+ * A canary task shares a slot with an old task, but is hidden from the other reconcilers. When the update is promoted,
+ * the canary task becomes an ordinary replica. The slot then looks like a step of a start-first update, so the rolling
+ * update stops the old task.
  */
 
-/** Promotes or stops the canary tasks that no held update needs. */
+/**
+ * Handles canary tasks whose canary phase is over: promotes them to replicas if the update was promoted, and stops them
+ * otherwise.
+ */
 export function settleCanaryTasks(tasks: readonly Task[], service: Service): readonly Action[] {
   const { state = "", hold } = service.updateStatus ?? {};
   const { isStopped } = getServiceSettings(service.spec);
   return tasks.flatMap((task): readonly Action[] => {
-    // After a rollback, the tasks stay in the history until the next update, so that their logs can explain the failure.
+    // After a rollback, keep the canary tasks in the history until the next update, so that their logs can help explain
+    // the failure.
     if (task.specVersion !== service.specVersion)
       return setDesiredStates([task], state.startsWith("rollback") ? "shutdown" : "remove");
     if (!isStopped && hold !== undefined && hold.phase !== "canary_failed") return [];
-    // A task that is not running is not promoted, because a stop-first update would stop the old task for it.
+    // Promote only running canary tasks. Otherwise a stop-first update would stop the old task in favor of a task that
+    // is not serving traffic.
     const isPromoted = !isStopped && !isHeld(service) && isAvailable(task);
     return isPromoted ? [{ kind: "canary", task, role: undefined }] : setDesiredStates([task], "shutdown");
   });
 }
 
-/** Performs one step of the canary stage of a held update. */
+/** Performs one step of an update's canary phase. */
 export function advanceCanaries(
   tasks: { readonly canaries: readonly Task[]; readonly replicas: readonly Task[] },
   context: ReconcileContext & { readonly service: HeldService },
@@ -43,7 +49,8 @@ export function advanceCanaries(
   if (updateStatus.hold.phase === "canary_failed") return noActions;
   const count = countRequiredCanaries(service);
   if (isStopped || count === 0) {
-    // Scaling to zero must not promote an update that has not been verified.
+    // Stop the canary tasks, but keep the update on hold. Scaling to zero must not promote an update that has not been
+    // verified.
     const actions = setDesiredStates(tasks.canaries, "shutdown");
     if (actions.length > 0) return { actions, wakeAt: never };
     return setPhase(
@@ -85,7 +92,10 @@ function selectSlots(replicas: readonly Task[], canaries: readonly Task[], count
   return new Set(slots.slice(0, count));
 }
 
-/** A canary task whose node is lost or drained is replaced at once. That does not count as a restart. */
+/**
+ * Starts a canary task in each selected slot that needs one. If a canary task's node is lost or drained, the task is
+ * replaced immediately, and this is not counted as a restart.
+ */
 function fillSlots(
   alive: readonly Task[],
   slots: ReadonlySet<number>,

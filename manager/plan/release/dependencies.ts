@@ -4,7 +4,10 @@ import { getReportedUpdateState, isCanaryPhase, isReplica } from "../../../model
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isAvailable, isLive } from "../../../model/task/task.ts";
 
-/** Describes the first of these services that a release command cannot use yet, such as "service db to start". */
+/**
+ * Finds the first of the release command's dependencies that is not ready. Returns what the command is waiting for,
+ * such as "service db to start".
+ */
 export function findUnreadyDependency(service: Service, names: readonly string[], view: View): string | undefined {
   for (const name of names) {
     const dependency = findDependency(service, name, view);
@@ -15,7 +18,10 @@ export function findUnreadyDependency(service: Service, names: readonly string[]
   return undefined;
 }
 
-/** A service in a stack sees only that stack, because the status message would reveal the state of other stacks. */
+/**
+ * Looks up a dependency by name. A service in a stack can depend only on services in the same stack, because its status
+ * message would otherwise reveal the state of other stacks.
+ */
 function findDependency({ spec }: Service, name: string, view: View): Service | undefined {
   const stack = spec.Labels[stackLabel];
   if (stack === undefined) return view.serviceByName(name);
@@ -29,7 +35,7 @@ function getAwaitedEvent(service: Service, view: View): string | undefined {
   const mode = getMode(spec.Mode);
   const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
   if (mode.kind === "replicated-job" || mode.kind === "global-job") {
-    // As in `stack deploy`, nothing waits for the next run of a scheduled job.
+    // Like `stack deploy`, do not wait for the next run of a scheduled job.
     if (runs !== undefined) return undefined;
     const run = tasks.filter((task) => task.jobIteration === jobIteration);
     const completed = run.filter(({ status }) => status.state === "complete").length;
@@ -40,7 +46,8 @@ function getAwaitedEvent(service: Service, view: View): string | undefined {
   if (mode.kind === "replicated" && mode.replicas === 0) return undefined;
   if (!tasks.some(isAvailable)) return "start";
   if (updateStatus === undefined) return undefined;
-  // The dependency's own migration comes first, and a rolling update may stop its only task.
+  // Wait while the dependency is running its own release command, such as a migration. Also wait during its rolling
+  // update, which may stop its only task.
   const isMigrating = updateStatus.hold !== undefined && !isCanaryPhase(updateStatus.hold);
   const state = getReportedUpdateState(updateStatus);
   return isMigrating || state === "updating" || state === "rollback_started" ? "finish its update" : undefined;

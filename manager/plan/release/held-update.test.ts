@@ -148,7 +148,7 @@ test("runs an image only after its release command has succeeded, and repeats no
         const replicas = [...script.world.state.tasks()].filter(isReplica);
         if (isHeld(web)) expect(replicas.map(({ specVersion }) => specVersion)).not.toContain(web.specVersion);
       }
-      // Whatever has happened, a last deploy converges.
+      // Regardless of the earlier actions, a final deploy must converge.
       requested += 1;
       const finish = [
         "back w1",

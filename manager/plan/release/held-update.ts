@@ -9,8 +9,9 @@ import { advanceCanaries, settleCanaryTasks } from "./canary-tasks.ts";
 import { advanceRelease, superviseReleaseTasks } from "./release-task.ts";
 
 /**
- * Reconciles a service's release tasks and canary tasks, and advances its held update. The tasks can outlast the hold.
- * During a hold, `tasks` must contain all tasks of the service.
+ * Reconciles a service's release tasks and canary tasks, and advances an update that is waiting for them. These tasks
+ * can still exist after the update has stopped waiting. While the update is waiting, `tasks` must contain all of the
+ * service's tasks.
  */
 export function reconcileHeldUpdate(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   const { service } = context;

@@ -17,19 +17,22 @@ import { findUnreadyDependency } from "./dependencies.ts";
 import { setPhase, setStatus } from "./status.ts";
 
 /*
- * A release task is created with the desired state `ready`, so its node only pulls the image and creates the container.
- * In that state, the task can be replaced freely. Once its desired state is `complete`, the command may have started, and
- * only a user can cause another attempt.
+ * A release task runs the service's release command. It is created with the desired state `ready`, so its node only
+ * pulls the image and creates the container. In that state, the task can safely be replaced. Once its desired state is
+ * `complete`, the command may have started, so it is retried only if a user requests that.
  */
 
 type HeldContext = ReconcileContext & { readonly service: HeldService };
 
-/** No event reconciles a service when another service starts, so the dependencies are checked at this interval. */
+/**
+ * The interval for polling a release command's dependencies. Polling is needed because the start of one service does
+ * not trigger the reconciliation of another.
+ */
 const dependencyCheckMs = 1_000;
 
 /**
- * Stops the release tasks that have exited, timed out or are no longer needed. A command that has started is not
- * interrupted by a rollback or by another update, because half a migration is worse than a whole migration.
+ * Stops the release tasks that have exited, timed out or are no longer needed. Once a command has started, a rollback
+ * or another update does not interrupt it, because a half-applied migration is worse than a completed one.
  */
 export function superviseReleaseTasks(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   return mergeResults(
@@ -59,7 +62,7 @@ function getDeadline({ status, release }: Task): Instant {
   return (status.runningAt ?? status.timestamp) + (release?.timeoutMs ?? 0);
 }
 
-/** Performs one step of the release stage of a held update. `tasks` are all release tasks of the service. */
+/** Performs one step of an update's release command phase. `tasks` lists all of the service's release tasks. */
 export function advanceRelease(tasks: readonly Task[], context: HeldContext): ReconcileResult {
   const { service } = context;
   const { hold } = service.updateStatus;
@@ -88,7 +91,8 @@ function prepareTask(
   const slot = service.spec.Mode.Global === undefined ? 1 : 0;
   const slotHold = findHold(service, slot);
   if (slotHold !== undefined) return wait(`while the service is stopped for ${slotHold.reason}`);
-  // A user who deploys again while the earlier command's node is down has decided not to wait for that node.
+  // Do not wait for an earlier release command whose node is down. By deploying again, the user has chosen not to wait
+  // for that node.
   const isRunning = (task: Task) => mayRun(task) && !isUnkillable(task) && getNode(task, view)?.status.state !== "down";
   if (tasks.some(isRunning)) return wait("for the previous release command to exit");
   const dependency = findUnreadyDependency(service, release.waitFor, view);

@@ -4,21 +4,26 @@ import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { StartAction } from "../reconcile/action.ts";
 
-/** Returns the fields in which a new release task or canary task differs from a new replica with this spec. */
+/**
+ * Returns the fields that distinguish a new release task or canary task from an ordinary replica with the same spec.
+ */
 export function getHoldTaskFields(service: Service, spec: TaskSpec, { release, canary }: StartAction): Partial<Task> {
   if (canary !== undefined) return { canary, ports: getCanaryPorts(service) };
   if (release === undefined) return {};
   return {
     release: { timeoutMs: release.timeoutMs },
     spec: buildReleaseTaskSpec(spec, release),
-    // No service has this version. The scheduler therefore never groups the task with replicas, and a leader of an older
-    // version never takes it for the replacement of an old task.
+    // Use a version that no service has. The scheduler then never groups this task with the replicas, and a leader with
+    // an older version never mistakes it for the replacement of an old task.
     specVersion: 0,
     ports: [],
   };
 }
 
-/** The service's endpoint still has the ports of the previous spec, but a canary task listens on the new ports. */
+/**
+ * Returns the ports of a canary task, based on the new spec. The service's endpoint cannot be used directly, because it
+ * still has the ports of the previous spec.
+ */
 function getCanaryPorts({ spec, endpoint }: Service): readonly PortConfig[] {
   return (spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
     if (port.PublishMode === "host" || (port.PublishedPort ?? 0) > 0) return [port];

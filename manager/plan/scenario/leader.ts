@@ -30,10 +30,11 @@ export interface TestLeaderOptions {
   readonly rehearse?: boolean;
   /** The host networks of the first manager (see NodeDescription). */
   readonly networks?: readonly string[];
-  /** Wraps the view through which cycles read the committed rows. */
+  /** Wraps the view through which planning cycles read the committed state. */
   readonly wrapView?: (state: State) => IndexedView;
   /**
-   * Called with the changes of each cycle, and with the same changes after encoding and decoding them as a Raft entry.
+   * Called after each cycle with two versions of its changes: the originals, and the result of encoding and decoding
+   * them as a Raft entry.
    */
   readonly compare?: (decided: readonly Change[], read: readonly Change[]) => void;
 }
@@ -131,7 +132,10 @@ export class TestLeader {
     return turn;
   }
 
-  /** Runs a full plan on the committed rows with an empty cache. In a converged cluster, it must change nothing. */
+  /**
+   * Replans everything from the committed state, with an empty cache. In a converged cluster, this must produce no
+   * changes.
+   */
   replan(): readonly Change[] {
     const draft = createDraft(this.state);
     plan(draft, { now: this.now, mint: this.mint, dirty: "everything", cache: new PlanCache() });
@@ -166,7 +170,7 @@ export class TestLeader {
     const entry = decodeEntry(bytes);
     assert(entry.nowMs === this.now, "the entry has the cycle's timestamp");
     this.#options.compare?.(changes, entry.changes);
-    // Like a real leader, apply the original rows rather than the decoded rows.
+    // Like a real leader, apply the original objects rather than the decoded copies.
     const applied = apply(this.state, { index: this.state.index + 1, nowMs: this.now, changes });
     this.onApplied(applied);
     return applied;

@@ -19,8 +19,8 @@ test("finds the scenario files", () => {
 
 test.each(files)("%s", (file) => {
   const want = readFileSync(new URL(file, directory), "utf8");
-  // The leader applies its own rows without decoding its entry. Followers decode the entry, and must get identical
-  // rows.
+  // The leader applies its own objects without decoding the Raft entry. Followers decode the entry, and must get
+  // identical objects.
   const got = replay(want, { compare: (decided, read) => expect(read).toStrictEqual(decided) });
   if (process.env["REWRITE"] === "1") writeFileSync(new URL(file, directory), got);
   expect(got).toBe(want);

@@ -15,7 +15,10 @@ import { apply, createState } from "../../../store/state.ts";
 import { CertificateLoop } from "../certificate-loop.ts";
 import type { CertificatePort, Tuning } from "../port.ts";
 
-/** The real store and commands, with a replaceable leader, an adjustable clock and one ingress node on 127.0.0.1. */
+/**
+ * A test cluster that uses the real store and commands. It has a replaceable leader, an adjustable clock and one
+ * ingress node on 127.0.0.1.
+ */
 export class CertificateCluster {
   readonly state = createState();
   readonly logs: string[] = [];
@@ -40,7 +43,7 @@ export class CertificateCluster {
     this.put("node", { id, ...fields, description: { hostname: id, proxy: {} } });
   }
 
-  /** Writes a row that has only the fields that the certificate loop and the indexes read. */
+  /** Stores a partial object, which needs only the fields that the certificate loop and the indexes read. */
   put(table: Change["table"], row: { readonly id: string } & Record<string, unknown>): void {
     this.#commit([{ table, id: row.id, row: { ...row, meta: newMeta(0) } } as Change]);
   }
@@ -69,7 +72,7 @@ export class CertificateCluster {
     await this.#leader.loop.settle();
   }
 
-  /** Sets the clock, and then settles. */
+  /** Sets the clock, and then runs the leader until it is idle. */
   async settleAt(time: number | undefined): Promise<void> {
     if (time === undefined) throw new Error("the time is undefined");
     this.#offsetMs = Math.ceil(time) - realClock.now();

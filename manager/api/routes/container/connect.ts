@@ -86,7 +86,8 @@ async function runAction(
     if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
   }
   const response = await relay(context, call);
-  // The container may have gained or lost a network that provides its default route.
+  // Reconcile the swarm connections, because the container may have gained or lost an engine network that provides its
+  // default route.
   return response.status === 200 && attachedTask !== undefined
     ? await reconcileConnections(change, attachedTask.networking)
     : response;

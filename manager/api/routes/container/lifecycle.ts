@@ -73,8 +73,9 @@ async function reserve(context: LocalContext, call: Call, container: Container):
   );
   const requestAttachment = (request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment> =>
     withTimeout(timeoutMs, call.signal, async (signal) => {
-      // A report that the container is stopped releases its ports. Reports travel separately from this request, so one
-      // that is still on its way would cancel the reservation, and the node would wait for the ports in vain.
+      // First report the container's current state and wait for it to be committed. A "stopped" report releases the
+      // container's ports, and reports are sent separately from this request. If such a report arrived after the
+      // reservation, it would cancel the reservation, and the node would never receive the ports.
       if (request.Id !== undefined) await context.node.reportContainer(toContainerKey(container));
       return await context.node.attach(
         { ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) },

@@ -9,18 +9,21 @@ import { requireCreatedId } from "../../convert/meta.ts";
 import { readJson } from "../../http/body.ts";
 import { asObject } from "../../json.ts";
 
-/** A repeated request creates a second token, which is harmless because no client has received the first token. */
+/**
+ * Routes that create join tokens. The request is safe to retry: a retry creates a second token, but no client has
+ * received the first token.
+ */
 export function joinTokenRoutes(): readonly ClusterRoute[] {
   return [{ method: "POST", path: "/skein/v1/join-tokens", isRepeatable: true, handle: createJoinToken }];
 }
 
 const maxLifetimeSeconds = 10 * 365 * 86_400;
-/** The labels are stored in the cluster row, which must stay small. */
+/** The size limit for a token's labels. They are stored in the cluster object, which must stay small. */
 const maxLabelBytes = 4096;
 
 async function createJoinToken(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const { Role: role, Labels, ExpiresIn: seconds, ...rest } = asObject(readJson(call));
-  // A misspelled ExpiresIn must not create a token that never expires.
+  // Reject unknown fields. Otherwise a misspelled ExpiresIn would create a token that never expires.
   const [unknownField] = Object.keys(rest);
   if (unknownField !== undefined) throw badRequest(`unknown field "${unknownField}": use Role, Labels and ExpiresIn`);
   if (role !== "worker" && role !== "manager") throw badRequest('Role: must be "worker" or "manager"');

@@ -71,7 +71,10 @@ async function getMove(manager: ManagerBackend, { params, signal }: Call): Promi
 
 const progressTimeoutMs = 2_000;
 
-/** Progress changes constantly, so it is requested from the source and never stored. */
+/**
+ * Requests the copy progress from the source node. Progress changes constantly, so it is not stored in the cluster
+ * state.
+ */
 async function requestProgress(
   manager: ManagerBackend,
   move: ActiveMove,

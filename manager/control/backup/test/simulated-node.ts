@@ -5,7 +5,7 @@ export interface SimulatedSnapshot extends Snapshot {
   readonly data: number;
 }
 
-/** The snapshots of all repositories. */
+/** A simulated backup target, which stores the snapshots of all its repositories. */
 export class SimulatedTarget {
   snapshots: SimulatedSnapshot[] = [];
   #count = 0;
@@ -26,14 +26,15 @@ export class SimulatedTarget {
 }
 
 /**
- * A node whose volumes each hold a transaction counter. A job handles one volume in each step, so that faults and writes
- * can happen in the middle. The node does not check that a task is stopped, so that the tests check the leader.
+ * A simulated node whose volumes each hold a transaction counter. A job processes one volume per step, so that faults
+ * and writes can occur partway through. The node does not check that a task is stopped, because the tests must verify
+ * that the leader ensures this.
  */
 export class SimulatedNode {
   readonly volumes = new Map<string, number>();
   /** The volumes of the running containers, by task. */
   readonly containers = new Map<string, readonly string[]>();
-  /** Fails the jobs of this kind. */
+  /** If set, jobs of this kind fail. */
   failing: string | undefined;
   readonly #target: SimulatedTarget;
   readonly #progress = new Map<string, { steps: string[]; report?: JobReport }>();
@@ -48,13 +49,15 @@ export class SimulatedNode {
       this.volumes.set(name, (this.volumes.get(name) ?? 0) + 1);
   }
 
-  /** Only final reports survive a restart of skeind. */
+  /** Simulates a restart of skeind, which keeps only the reports of finished jobs. */
   restart(): void {
     this.#isPaused = false;
     for (const [id, { report }] of this.#progress) if (report === undefined) this.#progress.delete(id);
   }
 
-  /** Cancels the jobs and removes the staging volumes that are no longer assigned. Returns true if a volume was removed. */
+  /**
+   * Cancels jobs that are no longer assigned, and removes their staging volumes. Returns true if a volume was removed.
+   */
   cleanUp(items: readonly BackupJobItem[]): boolean {
     if (items.length === 0) this.#isPaused = false;
     const unused = [...this.volumes.keys()].filter(

@@ -24,7 +24,10 @@ export const targetSettings = {
   credentials: { secretAccessKey: "s3cr3t" },
 };
 
-/** The real store, commands, planner and assigner, with simulated nodes that take one small step at a time. */
+/**
+ * A simulation that uses the real store, commands, planner and assigner. Its nodes are simulated and advance in small
+ * steps.
+ */
 export class Simulation {
   readonly leader = new TestLeader();
   readonly target = new SimulatedTarget();
@@ -87,7 +90,7 @@ export class Simulation {
     this.run({ kind: "updateService", ...update, registryAuthFrom: "spec", rollback: false });
   }
 
-  /** Throws the command's error. */
+  /** Runs a command, and throws if it fails. */
   run(command: Command): CommandResult {
     const result = assertPresent(this.leader.turn([command]).results[0], "a result");
     if (result instanceof SkeinError) throw result;
@@ -111,7 +114,7 @@ export class Simulation {
     this.leader.observe(nodeStatus(asId(name), state));
   }
 
-  /** The new leader has only the rows. */
+  /** Simulates a leader change. The new leader starts with only the replicated state. */
   changeLeader(outageMs = 0): void {
     this.leader.now += outageMs;
     this.leader.changeLeader();
@@ -122,7 +125,7 @@ export class Simulation {
     }
   }
 
-  /** Lets time pass, and stops at every time at which the planner or the backup loop asks to run. */
+  /** Advances the clock by `ms`, running the planner and the backup loop at each wake-up time that they request. */
   wait(ms: number): this {
     const end = this.leader.now + ms;
     do {
@@ -200,7 +203,7 @@ export class Simulation {
     const report = node.getReport(item.id);
     if (report === undefined) node.work(item);
     else {
-      // A leader that does not know whether its entry was committed submits the report again.
+      // Submit the report twice, as a leader does if it cannot determine whether the first entry was committed.
       const command = { kind: "reportBackupJob", id: item.runId, jobId: item.id, report } as const;
       this.run(command);
       this.run(command);
