@@ -79,6 +79,8 @@ export interface AccessLogLine {
   readonly DurationMs: number;
   /** The task's mesh address, or "" if the proxy responded itself. */
   readonly Backend: string;
+  /** The task that had this address. Absent if that task has been removed. */
+  readonly TaskID?: string;
 }
 
 /** The largest `tail` of an access log request. */

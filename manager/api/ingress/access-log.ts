@@ -1,3 +1,4 @@
+import { asId } from "../../../base/id.ts";
 import type { AccessLogLine, AccessLogResponse } from "../../../model/api/route-responses.ts";
 import { type AccessLogEntry, type AccessLogRequest, accessLogTopic } from "../../../model/http/node-status.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -18,7 +19,18 @@ export async function fetchAccessLog(manager: ManagerBackend, request: AccessLog
     .filter(({ entry }) => entry.routeId.startsWith(prefix) && entry.time >= request.since)
     .sort((left, right) => getEnd(left) - getEnd(right));
   const newest = merged.slice(Math.max(0, merged.length - request.limit));
-  return { Entries: newest.map(({ node, entry }) => convertEntry(node, entry, prefix)), Warnings: warnings };
+  const tasks = [...manager.view().tasksOfService(asId(request.serviceId))];
+  const tasksByAddress = Map.groupBy(
+    tasks.sort((left, right) => right.meta.createdAt - left.meta.createdAt),
+    ({ gatewayAddress }) => gatewayAddress,
+  );
+  const Entries = newest.map(({ node, entry }) => {
+    // Addresses are reused, so the request went to the newest task that already existed at that time.
+    const candidates = entry.taskAddress === undefined ? undefined : tasksByAddress.get(entry.taskAddress);
+    const task = candidates?.find(({ meta }) => meta.createdAt <= entry.time);
+    return { ...convertEntry(node, entry, prefix), ...(task !== undefined && { TaskID: task.id }) };
+  });
+  return { Entries, Warnings: warnings };
 }
 
 function convertEntry(node: Node, entry: AccessLogEntry, routeIdPrefix: string): AccessLogLine {
