@@ -12,13 +12,15 @@ export interface SwarmEvent {
 
 const maxEvents = 500;
 
-/** Returns the leader's buffered events and all later events, newest first. */
-export function useEvents(): readonly SwarmEvent[] {
+/** Returns the leader's buffered events and all later events, newest first. `serviceId` limits them to one service. */
+export function useEvents(serviceId?: string): readonly SwarmEvent[] {
   const [events, setEvents] = useState<readonly SwarmEvent[]>([]);
   useEffect(() => {
     const controller = new AbortController();
+    setEvents([]);
     const read = async (signal: AbortSignal): Promise<void> => {
-      const path = `/api${withFilters("/events", { scope: "swarm" })}&since=1`;
+      const filters = { scope: "swarm", ...(serviceId !== undefined && { type: "service", service: serviceId }) };
+      const path = `/api${withFilters("/events", filters)}&since=1`;
       for await (const newEvents of readJsonLines<SwarmEvent>(
         await fetch(path, { signal, headers: getAuthHeaders() }),
       )) {
@@ -30,7 +32,7 @@ export function useEvents(): readonly SwarmEvent[] {
     };
     void followStream(read, () => undefined, controller.signal); // The app shell already reports a lost connection.
     return () => controller.abort();
-  }, []);
+  }, [serviceId]);
   return events;
 }
 

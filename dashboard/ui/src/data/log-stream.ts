@@ -22,17 +22,58 @@ export interface LogLine {
 const maxLineBytes = 64 * 1024;
 let linesRead = 0;
 
+export interface LogQuery {
+  /** The API path of a service or task. */
+  readonly path: string;
+  /** In milliseconds since the epoch. */
+  readonly since?: number | undefined;
+  readonly until?: number | undefined;
+  /** "stdout" or "stderr" selects one stream. Any other value selects both. */
+  readonly stream: string;
+  readonly follow: boolean;
+  /** The number of lines per task. */
+  readonly tail: number | "all";
+}
+
 /** Streams the logs of a service or task. Each line contains a timestamp, details such as the task ID, and the text. */
-export async function* followLogs(path: string, signal: AbortSignal): AsyncGenerator<readonly LogLine[]> {
-  const query = "stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=500";
-  const response = await fetch(`/api${path}/logs?${query}`, { signal, headers: getAuthHeaders() });
+export async function* readLogs(query: LogQuery, signal: AbortSignal): AsyncGenerator<readonly LogLine[]> {
+  const { path, since, until, stream, follow, tail } = query;
+  const params = new URLSearchParams({
+    stdout: String(stream !== "stderr"),
+    stderr: String(stream !== "stdout"),
+    follow: String(follow),
+    timestamps: "1",
+    details: "1",
+    tail: String(tail),
+    ...(since !== undefined && { since: (since / 1_000).toFixed(3) }),
+    ...(until !== undefined && { until: (until / 1_000).toFixed(3) }),
+  });
+  const response = await fetch(`/api${path}/logs?${params}`, { signal, headers: getAuthHeaders() });
   if (!response.ok || response.body === null) throw await toResponseError(response);
   const hasFrames = !(response.headers.get("content-type") ?? "").includes("raw-stream");
   const reader = response.body.getReader();
   const decode = hasFrames ? createFrameReader() : createLineReader();
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    yield decode(part.value).map((frame) => ({ ...parseLine(frame), key: linesRead++ }));
-  }
+  const toLines = (frames: readonly Frame[]): readonly LogLine[] =>
+    frames
+      .map((frame) => ({ ...parseLine(frame), key: linesRead++ }))
+      // A leader of an older version ignores `until`.
+      .filter(({ at, isWarning }) => until === undefined || isWarning || !(Date.parse(at) > until));
+  for (let part = await reader.read(); !part.done; part = await reader.read()) yield toLines(decode(part.value));
+  // The last line of a terminal's output may have no line break.
+  if (!hasFrames) yield toLines(decode(Uint8Array.of(10)).filter(({ text }) => text !== ""));
+}
+
+export function compareByTime(left: Pick<LogLine, "at">, right: Pick<LogLine, "at">): number {
+  return Number(left.at > right.at) - Number(left.at < right.at);
+}
+
+/** Whether a manager wrote the line to report missing logs. An error has no timestamp. */
+export function isManagerMessage({ at, isWarning }: LogLine): boolean {
+  return isWarning || at === "";
+}
+
+export function containsText({ text }: LogLine, search: string): boolean {
+  return text.toLowerCase().includes(search.toLowerCase());
 }
 
 interface Frame {

@@ -1,87 +1,60 @@
+import { History } from "lucide-react";
 import type { ReactNode } from "react";
 import type { AuditedChange } from "../../../../model/api/responses.ts";
-import { Badge, Heading, LoadingOrError, RelativeTime } from "../components/common.tsx";
-import { shortenDigests } from "../components/format.ts";
-import { Table } from "../components/table.tsx";
+import { ActivityList } from "../components/activity/activity-list.tsx";
+import { convertAuditEntry, convertEvent } from "../components/activity/entries.ts";
+import { LoadingOrError } from "../components/common.tsx";
 import { Tabs } from "../components/tabs.tsx";
-import { getEventKey, type SwarmEvent, useEvents } from "../data/events.ts";
-import { useRole } from "../data/navigation.ts";
-import { useFetch } from "../data/use-fetch.ts";
+import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
+import { getStackNames } from "../data/derive.ts";
+import { type SwarmEvent, useEvents } from "../data/events.ts";
+import { useCluster } from "../data/live.ts";
+import { usePermission } from "../data/permission.ts";
+import { usePolling } from "../data/use-polling.ts";
 
 /** Shows the audit log to admins and cluster events to all users, newest first. */
 export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
   const events = useEvents();
-  const isAdmin = useRole("admin");
+  const isAdmin = usePermission("admin");
+  const isAudit = isAdmin && tab === "changes";
+  const description = isAudit
+    ? "The changes that users have requested, including rejected requests."
+    : "Recent changes to services, nodes and other objects, including automatic changes.";
+  const noEvents = (
+    <EmptyState icon={History} title="No recent events">
+      An event appears here when an object is created, updated or removed.
+    </EmptyState>
+  );
   return (
     <>
-      <Heading>Activity</Heading>
+      <PageHeader title="Activity" description={description} />
       {isAdmin && <Tabs base="/activity" current={tab} names={{ changes: "Audit log", events: "Events" }} />}
-      {isAdmin && tab === "changes" ? (
-        <AuditLog version={events.find(({ Actor }) => "by" in Actor.Attributes)?.timeNano} />
+      {isAudit ? (
+        <AuditLog events={events} />
       ) : (
-        <Table
-          columns={{ Age: "5.5rem", Event: "3fr", Details: "4fr", User: "1fr" }}
-          rows={events}
-          renderRow={renderEvent}
-          empty="No recent events."
-        />
+        <ActivityList entries={events.map(convertEvent)} isAudit={false} empty={noEvents} />
       )}
     </>
   );
 }
 
-function AuditLog({ version }: { readonly version: unknown }): ReactNode {
-  const { data, error } = useFetch<readonly AuditedChange[]>("/skein/v1/audit", version);
+/** The API returns the whole audit log, whose size is limited, so the filters apply to every stored entry. */
+function AuditLog({ events }: { readonly events: readonly SwarmEvent[] }): ReactNode {
+  const stacks = getStackNames(useCluster());
+  // An event by a user triggers a refetch. Polling finds the rejected requests, which have no event.
+  const version = String(events.find(({ Actor }) => "by" in Actor.Attributes)?.timeNano);
+  const { data, error } = usePolling<readonly AuditedChange[]>("/skein/v1/audit", version);
   if (data === undefined) return <LoadingOrError error={error} />;
+  const empty = (
+    <EmptyState icon={History} title="No changes have been recorded yet">
+      An entry appears here when a user changes the cluster through the dashboard, the CLI or the API.
+    </EmptyState>
+  );
   return (
-    <Table
-      columns={{ Age: "5.5rem", User: "1fr", Change: "4fr", Result: "3fr" }}
-      rows={data}
-      renderRow={renderAuditEntry}
-      empty="No changes have been recorded yet."
+    <ActivityList
+      entries={data.map((change, index) => convertAuditEntry(change, index, stacks))}
+      isAudit
+      empty={empty}
     />
-  );
-}
-
-function renderAuditEntry({ Time, By, From, Asked, Details, Error: rejection, Count = 1 }: AuditedChange): ReactNode {
-  return (
-    <tr key={`${Time} ${By} ${Asked} ${Details}`}>
-      <td className="soft">
-        <RelativeTime at={Date.parse(Time)} />
-      </td>
-      <td title={From}>{By}</td>
-      <td className="said">
-        {Asked} <span className="soft">{shortenDigests(Details)}</span>
-      </td>
-      <td className="said">
-        {rejection === undefined ? <Badge tone="good">succeeded</Badge> : <Badge tone="bad">rejected</Badge>}{" "}
-        {rejection} {Count > 1 && <span className="soft">{Count} times</span>}
-      </td>
-    </tr>
-  );
-}
-
-function renderEvent(event: SwarmEvent): ReactNode {
-  const {
-    Type,
-    Action,
-    Actor: { Attributes },
-    timeNano,
-  } = event;
-  const changedKeys = Object.keys(Attributes).flatMap((key) => /^(.*)\.new$/.exec(key)?.[1] ?? []);
-  const details = changedKeys.map(
-    (key) => `${key} ${Attributes[`${key}.old`] || "none"} → ${Attributes[`${key}.new`] || "none"}`,
-  );
-  return (
-    <tr key={getEventKey(event)}>
-      <td className="soft">
-        <RelativeTime at={timeNano / 1e6} />
-      </td>
-      <td>
-        {Type} {Action} <b>{Attributes["name"]}</b>
-      </td>
-      <td className="soft">{shortenDigests(details.join(", "))}</td>
-      <td>{Attributes["by"]}</td>
-    </tr>
   );
 }

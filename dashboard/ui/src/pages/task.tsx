@@ -1,13 +1,16 @@
 import { lazy, type ReactNode, Suspense } from "react";
-import { Link } from "wouter";
 import type { Task } from "../../../../model/api/responses.ts";
 import { NodeLink, RelativeTime, TaskState } from "../components/common.tsx";
 import { Tabs } from "../components/tabs.tsx";
-import { Logs } from "../components/task/logs.tsx";
+import { TaskLogs } from "../components/task/logs.tsx";
 import { TaskEvents } from "../components/task/task-events.tsx";
+import { getTaskName } from "../components/task/task-list.ts";
+import { PageHeader } from "../components/ui/layout.tsx";
 import { Usage } from "../components/usage/usage.tsx";
 import { getTasksVersion } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
+import { getServicePath } from "../data/navigation.ts";
+import { hasPermission } from "../data/permission.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
 /** Loaded lazily, because the terminal is larger than the rest of the UI combined. */
@@ -19,7 +22,8 @@ const Files = lazy(() =>
 );
 
 export function TaskPage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
-  const { tables, caller } = useCluster();
+  const cluster = useCluster();
+  const { tables, caller } = cluster;
   // The live state omits finished tasks, so it is used only to trigger a refetch.
   const live = tables.task.get(id);
   const { data: task, error } = useFetch<Task>(`/tasks/${id}`, live && getTasksVersion([live]));
@@ -27,7 +31,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
   const { State: state, Timestamp, Err, ContainerStatus } = task.Status;
   const service = tables.service.get(task.ServiceID);
   const container = ContainerStatus?.ContainerID ?? "";
-  const mayExec = container !== "" && caller.role !== "view";
+  const mayExec = container !== "" && hasPermission(caller, "deploy", service?.stack ?? "");
   const names = {
     logs: "Logs",
     // Keep an open terminal and its output when the task exits.
@@ -37,27 +41,25 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
     events: "Events",
   };
   const activeTab = Object.hasOwn(names, tab) ? tab : "logs";
-  // A global service's task has no slot, so it is named after its node.
-  const slotOrNode = task.Slot ?? tables.node.get(task.NodeID ?? "")?.name;
-  const suffix = slotOrNode === undefined ? "" : `.${slotOrNode}`;
+  const name = getTaskName(cluster, task);
+  const description = (
+    <>
+      on <NodeLink id={task.NodeID} /> · {task.Spec.ContainerSpec.Image.split("@")[0]} · {state} for{" "}
+      <RelativeTime at={Date.parse(Timestamp)} />
+    </>
+  );
   return (
     <>
-      <title>{`${service?.name ?? `Task ${id}`}${suffix} · Skein`}</title>
-      <div className="title">
-        <h1>
-          {service === undefined ? `Task ${id}` : <Link href={`/services/${service.id}`}>{service.name}</Link>}
-          {suffix}
-        </h1>
-        <TaskState task={task} />
-      </div>
-      <p className="soft">
-        on <NodeLink id={task.NodeID} /> · {task.Spec.ContainerSpec.Image.split("@")[0]} · {state} for{" "}
-        <RelativeTime at={Date.parse(Timestamp)} />
-      </p>
+      <PageHeader
+        title={name}
+        parents={[["Services", "/services"], ...(service ? [[service.name, getServicePath(service)] as const] : [])]}
+        status={<TaskState task={task} />}
+        description={description}
+      />
       {Err !== undefined && <p className="said error">{Err}</p>}
       <Tabs base={`/tasks/${id}`} current={activeTab} names={names} />
       <Suspense fallback={<p className="empty">Loading…</p>}>
-        {activeTab === "logs" && <Logs path={`/tasks/${id}`} />}
+        {activeTab === "logs" && <TaskLogs task={task} />}
         {activeTab === "shell" && <Shell container={container} />}
         {activeTab === "files" && <Files container={container} />}
         {activeTab === "use" && <Usage subject="tasks" id={id} />}

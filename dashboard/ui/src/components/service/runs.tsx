@@ -1,3 +1,4 @@
+import { Play } from "lucide-react";
 import type { ReactNode } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { JobRun } from "../../../../../model/api/responses.ts";
@@ -64,13 +65,15 @@ export function RecentRuns(props: RunsProps): ReactNode {
   );
 }
 
-export function RunNow({ service: { id, name } }: { readonly service: LiveService }): ReactNode {
+export function RunNow({ service: { id, name, stack } }: { readonly service: LiveService }): ReactNode {
   return (
     <Action
       label="Run now"
+      icon={Play}
+      stack={stack}
       description={`Runs ${name} immediately, replacing any run in progress.`}
       command={`skein service restart ${name}`}
-      run={() => callApi(`/skein/v1/services/${id}/restart`, { method: "POST" })}
+      run={(signal) => callApi(`/skein/v1/services/${id}/restart`, { method: "POST", signal })}
     />
   );
 }

@@ -6,6 +6,7 @@ import { useClusterSelector } from "../../data/live.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { NodeLink, RelativeTime, TaskState } from "../common.tsx";
 import { splitIntoSections, TableSection } from "../table-section.tsx";
+import { getTaskName, isActive, sortTasks } from "./task-list.ts";
 
 interface TaskTableProps {
   readonly filters: Readonly<Record<string, string>>;
@@ -20,13 +21,17 @@ export function TaskTable({ filters, version, hidesNode = false }: TaskTableProp
   const { data, error } = useFetch<readonly Task[]>(withFilters("/tasks", filters), version);
   if (error !== "") return <p className="error">{error}</p>;
   if (data === undefined) return <p className="empty">Loading…</p>;
-  if (data.length === 0) return <p className="empty">No tasks.</p>;
-  const rows = data.toSorted(
-    (left, right) =>
-      Number(isActive(right)) - Number(isActive(left)) ||
-      (left.Slot ?? 0) - (right.Slot ?? 0) ||
-      right.Status.Timestamp.localeCompare(left.Status.Timestamp),
-  );
+  return <TaskRows rows={sortTasks(data)} hidesNode={hidesNode} />;
+}
+
+export function TaskRows({
+  rows,
+  hidesNode = false,
+}: {
+  readonly rows: readonly Task[];
+  readonly hidesNode?: boolean;
+}): ReactNode {
+  if (rows.length === 0) return <p className="empty">No tasks.</p>;
   return (
     <table className={hidesNode ? "tasks of-node" : "tasks"}>
       <thead>
@@ -50,15 +55,12 @@ export function TaskTable({ filters, version, hidesNode = false }: TaskTableProp
 }
 
 function Row({ task, hidesNode }: { readonly task: Task; readonly hidesNode: boolean }): ReactNode {
-  const service = useClusterSelector(({ tables }) => tables.service.get(task.ServiceID)?.name) ?? "";
-  const node = useClusterSelector(({ tables }) => tables.node.get(task.NodeID ?? "")?.name);
+  const name = useClusterSelector((cluster) => getTaskName(cluster, task));
   const { Timestamp, Err = "" } = task.Status;
   return (
     <tr className={isActive(task) ? "" : "past"}>
       <th scope="row">
-        <Link href={`/tasks/${task.ID}`}>
-          {service}.{task.Slot ?? node}
-        </Link>
+        <Link href={`/tasks/${task.ID}`}>{name}</Link>
       </th>
       <td>
         <TaskState task={task} />
@@ -74,8 +76,4 @@ function Row({ task, hidesNode }: { readonly task: Task; readonly hidesNode: boo
       <td className="said">{Err}</td>
     </tr>
   );
-}
-
-function isActive({ DesiredState }: Task): boolean {
-  return ["running", "ready", "complete"].includes(DesiredState);
 }

@@ -1,0 +1,202 @@
+import { ArrowUpFromLine } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { formatDuration } from "../../../../../cli/text/duration.ts";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import type { Revision, Service, Task } from "../../../../../model/api/responses.ts";
+import type { AccessLogLine, AccessLogResponse } from "../../../../../model/api/route-responses.ts";
+import { type Canary, parseCanary } from "../../../../../model/release/canary.ts";
+import type { HoldPhase } from "../../../../../model/release/hold.ts";
+import type { ServiceSpec } from "../../../../../model/service/spec.ts";
+import { describeChanges } from "../../../../../model/service/spec-change.ts";
+import { callApi } from "../../data/api.ts";
+import type { ServiceRow } from "../../data/derive.ts";
+import { useFetch } from "../../data/use-fetch.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import { Action } from "../action.tsx";
+import { Badge, RelativeTime, type Tone } from "../common.tsx";
+import { formatPercent, pluralize, shortenDigests } from "../format.ts";
+import { isActive, useServiceTasks } from "../task/task-list.ts";
+import { Card } from "../ui/layout.tsx";
+import { RollBack } from "./update-steps.tsx";
+import "./canary.css";
+
+const phases: Partial<Record<HoldPhase, readonly [Tone, string]>> = {
+  canary_starting: ["busy", "starting"],
+  canary_observing: ["busy", "under observation"],
+  canary_ready: ["good", "ready to promote"],
+  canary_failed: ["bad", "failed"],
+};
+
+export function isCanaryHeld({ update }: LiveService): boolean {
+  return update?.hold?.startsWith("canary_") === true;
+}
+
+/** Compares the replicas with the canary tasks of a held update, and offers the promotion and the rollback. */
+export function CanaryPanel({ row }: { readonly row: ServiceRow }): ReactNode {
+  const { service } = row;
+  const { id, update, updatedAt } = service;
+  const { data: details, error } = useFetch<Service>(`/services/${id}`, updatedAt);
+  const { data: tasks = [] } = useServiceTasks(row);
+  if (update?.hold === undefined) return undefined;
+  const [tone, label] = phases[update.hold] ?? ["busy", update.hold];
+  const canary = details && parseCanary(details.Spec.Labels);
+  const description = (
+    <>
+      <Badge tone={tone}>{label}</Badge> {describePhase(update.hold, canary)} Started <RelativeTime at={update.at} />{" "}
+      ago.
+    </>
+  );
+  const actions = (
+    <>
+      <Promote service={service} isHealthy={update.hold === "canary_ready" || update.hold === "canary_observing"} />
+      <RollBack service={service} />
+    </>
+  );
+  const title = canary?.receivesTraffic === false ? "Blue-green update" : "Canary update";
+  return (
+    <Card title={title} className="canary" description={description} actions={actions}>
+      {error !== "" && <p className="error">{error}</p>}
+      {details?.PreviousSpec !== undefined && (
+        <Comparison service={service} before={details.PreviousSpec} after={details.Spec} tasks={tasks} />
+      )}
+    </Card>
+  );
+}
+
+function describePhase(phase: HoldPhase, canary: Canary | undefined): string {
+  if (phase === "canary_failed") return "The canary tasks are stopped, and the current tasks keep running.";
+  if (phase === "canary_starting") return "Not all canary tasks are running yet.";
+  if (phase === "canary_observing" && canary?.promoteAfterMs !== undefined)
+    return `The update is promoted once the canary tasks have been healthy for ${formatDuration(canary.promoteAfterMs * 1e6)}.`;
+  return "The current tasks keep running until the update is promoted.";
+}
+
+function Promote({ service, isHealthy }: { readonly service: LiveService; readonly isHealthy: boolean }): ReactNode {
+  const { id, name, stack } = service;
+  const effect = `Replaces the remaining tasks of ${name} with the new revision in a rolling update.`;
+  // The key closes an open dialog if the canary tasks fail, so that a confirmation never turns into a forced promotion.
+  return (
+    <Action
+      key={String(isHealthy)}
+      label={isHealthy ? "Promote" : "Promote anyway"}
+      icon={ArrowUpFromLine}
+      variant={isHealthy ? "primary" : "danger"}
+      stack={stack}
+      description={isHealthy ? effect : `The canary tasks are not healthy. ${effect}`}
+      command={`skein service promote ${isHealthy ? "" : "--force "}${name}`}
+      run={(signal) => callApi(`/skein/v1/services/${id}/promote?force=${!isHealthy}`, { method: "POST", signal })}
+    />
+  );
+}
+
+interface ComparisonProps {
+  readonly service: LiveService;
+  readonly before: ServiceSpec;
+  readonly after: ServiceSpec;
+  readonly tasks: readonly Task[];
+}
+
+function Comparison(props: ComparisonProps): ReactNode {
+  return props.service.hasRoutes ? <RoutedComparison {...props} /> : <Versions {...props} />;
+}
+
+const sampleSize = 1_000;
+const pollIntervalMs = 5_000;
+
+function RoutedComparison(props: ComparisonProps): ReactNode {
+  const { id, update } = props.service;
+  const query = `tail=${sampleSize}&since=${((update?.at ?? 0) / 1_000).toFixed(3)}`;
+  const { data, error } = usePolling<AccessLogResponse>(
+    `/skein/v1/services/${id}/access-log?${query}`,
+    "",
+    pollIntervalMs,
+  );
+  const warning = [error, ...(data?.Warnings ?? [])].filter(Boolean).join(". ");
+  // A leader of an older version does not report the task of a request.
+  const isAttributed =
+    data?.Entries.every(({ Backend }) => Backend === "") || data?.Entries.some(({ TaskID }) => TaskID);
+  return (
+    <>
+      <Versions {...props} requests={isAttributed ? data?.Entries : undefined} />
+      {warning !== "" && <p className="said error warning">The request counts are incomplete: {warning}</p>}
+    </>
+  );
+}
+
+function Versions(props: ComparisonProps & { readonly requests?: readonly AccessLogLine[] | undefined }): ReactNode {
+  const { service, before, after, tasks, requests } = props;
+  const { data: history = [] } = useFetch<readonly Revision[]>(
+    `/skein/v1/services/${service.id}/history`,
+    service.revision,
+  );
+  // Scaling during the hold adds revisions, so each side shows the newest revision with its task template.
+  const findRevision = ({ TaskTemplate }: ServiceSpec): number | undefined =>
+    history.find(({ Spec }) => JSON.stringify(Spec.TaskTemplate) === JSON.stringify(TaskTemplate))?.Revision;
+  const sides = [
+    { title: "Current", spec: before, members: tasks.filter(({ Role }) => Role === undefined) },
+    { title: "New", spec: after, members: tasks.filter(({ Role }) => Role === "canary") },
+  ];
+  return (
+    <>
+      <div className="canary-versions">
+        {sides.map(({ title, spec, members }) => (
+          <Version key={title} {...{ title, spec, requests }} tasks={members} revision={findRevision(spec)} />
+        ))}
+      </div>
+      <p className="soft said">Changes: {shortenDigests(describeChanges(before, after).join(", "))}</p>
+    </>
+  );
+}
+
+interface VersionProps {
+  readonly title: string;
+  readonly revision: number | undefined;
+  readonly spec: ServiceSpec;
+  readonly tasks: readonly Task[];
+  readonly requests: readonly AccessLogLine[] | undefined;
+}
+
+function Version({ title, revision, spec, tasks, requests }: VersionProps): ReactNode {
+  const running = tasks.filter((task) => isActive(task) && task.Status.State === "running");
+  const newest = tasks.toSorted((left, right) => Date.parse(right.CreatedAt) - Date.parse(left.CreatedAt));
+  const logTask = running[0] ?? newest[0];
+  return (
+    <section aria-label={`${title} revision`}>
+      <h3>
+        {title} revision {revision}
+      </h3>
+      <code>{shortenDigests(spec.TaskTemplate.ContainerSpec.Image)}</code>
+      <span>
+        {pluralize(running.length, "task")} running
+        {logTask !== undefined && (
+          <>
+            {" · "}
+            <Link href={`/tasks/${logTask.ID}/logs`}>View a task's logs</Link>
+          </>
+        )}
+      </span>
+      {requests !== undefined && <Traffic requests={requests} tasks={tasks} />}
+    </section>
+  );
+}
+
+function Traffic({
+  requests,
+  tasks,
+}: {
+  readonly requests: readonly AccessLogLine[];
+  readonly tasks: readonly Task[];
+}): ReactNode {
+  const taskIds = new Set<string | undefined>(tasks.map(({ ID }) => ID));
+  const served = requests.filter(({ TaskID }) => taskIds.has(TaskID));
+  if (served.length === 0) return <span className="soft">No recent requests</span>;
+  const errors = served.filter(({ Status }) => Status >= 500).length;
+  const latencyMs = served.reduce((sum, { DurationMs }) => sum + DurationMs, 0) / served.length;
+  return (
+    <span>
+      {served.length} of the last {pluralize(requests.length, "request")} · {Math.round(latencyMs)} ms on average ·{" "}
+      <Badge tone={errors === 0 ? "good" : "bad"}>{formatPercent(errors / served.length)} 5xx</Badge>
+    </span>
+  );
+}

@@ -1,0 +1,115 @@
+import { Pencil, Play, RotateCw, Scaling, Shuffle, Square, Trash2 } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { Link, useLocation } from "wouter";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import type { Service } from "../../../../../model/api/responses.ts";
+import { callApi } from "../../data/api.ts";
+import { isJob } from "../../data/derive.ts";
+import { getServicePath } from "../../data/navigation.ts";
+import { usePermission } from "../../data/permission.ts";
+import { Action } from "../action.tsx";
+import { ActionMenu } from "../ui/action-menu.tsx";
+import { NumberField } from "../ui/form.tsx";
+import { RunNow } from "./runs.tsx";
+
+interface ServiceProps {
+  readonly service: LiveService;
+}
+
+/** The actions in the header of a service's page. */
+export function ServiceActions({ service }: ServiceProps): ReactNode {
+  const { id, name, stack, isStopped, mode } = service;
+  const [, navigate] = useLocation();
+  if (!usePermission("deploy", stack)) return undefined;
+  const post = (verb: string) => ({
+    stack,
+    command: `skein service ${verb} ${name}`,
+    run: (signal: AbortSignal) => callApi(`/skein/v1/services/${id}/${verb}`, { method: "POST", signal }),
+  });
+  const isScalable = mode === "replicated" && !isStopped;
+  return (
+    <>
+      <Link href={`${getServicePath(service)}/edit`} className="button primary">
+        <Pencil />
+        Edit
+      </Link>
+      {isStopped && (
+        <Action
+          label="Start"
+          icon={Play}
+          description={`Starts ${name} with its previous number of tasks.`}
+          {...post("start")}
+        />
+      )}
+      {isScalable && <ScaleAction service={service} />}
+      {!isStopped && isJob(service) && <RunNow service={service} />}
+      {!isStopped && !isJob(service) && (
+        <Action
+          label="Restart"
+          icon={RotateCw}
+          description={`Replaces the tasks of ${name} with a rolling restart.`}
+          {...post("restart")}
+        />
+      )}
+      <ActionMenu>
+        {isScalable && (
+          <Action
+            label="Rebalance"
+            icon={Shuffle}
+            description={`Moves the fewest tasks needed to spread ${name} evenly across the nodes.`}
+            {...post("rebalance")}
+          />
+        )}
+        {!isStopped && (
+          <Action
+            label="Stop"
+            icon={Square}
+            variant="danger"
+            description={`Stops all tasks of ${name}. You can start the service again later.`}
+            {...post("stop")}
+          />
+        )}
+        <Action
+          isIrreversible
+          label="Remove"
+          icon={Trash2}
+          stack={stack}
+          description={`Removes ${name}, including its tasks, logs and history. Volumes are not removed.`}
+          command={`skein service rm ${name}`}
+          run={(signal) => callApi(`/services/${id}`, { method: "DELETE", signal }).then(() => navigate("/services"))}
+        />
+      </ActionMenu>
+    </>
+  );
+}
+
+function ScaleAction({ service: { id, name, stack, replicas = 1 } }: ServiceProps): ReactNode {
+  const [input, setInput] = useState("");
+  const scale = async (signal: AbortSignal): Promise<void> => {
+    const { Version, Spec } = await callApi<Service>(`/services/${id}`, { signal });
+    const body = { ...Spec, Mode: { Replicated: { Replicas: Number(input) } } };
+    await callApi(`/services/${id}/update?version=${Version.Index}`, { method: "POST", body, signal });
+  };
+  return (
+    <Action
+      label="Scale"
+      icon={Scaling}
+      stack={stack}
+      description={`Set the number of replicas for ${name}.`}
+      command={`skein service scale ${name}=${input || "NUMBER"}`}
+      run={scale}
+      onOpen={() => setInput(String(replicas))}
+    >
+      <NumberField
+        label="Replicas"
+        min="0"
+        value={input}
+        set={setInput}
+        error={/^\d+$/.test(input) ? undefined : "Enter a whole number of replicas, such as 0 or 3."}
+        hint={
+          stack === "" ? undefined : `The next deploy of the stack ${stack} restores the number in its compose file.`
+        }
+      />
+    </Action>
+  );
+}

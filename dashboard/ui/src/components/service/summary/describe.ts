@@ -1,0 +1,82 @@
+import { formatDuration } from "../../../../../../cli/text/duration.ts";
+import type {
+  Healthcheck,
+  Placement,
+  ResourceLimits,
+  ResourceReservations,
+  RestartPolicy,
+  ServiceMode,
+  UpdateConfig,
+} from "../../../../../../model/service/spec.ts";
+import { formatBytes, pluralize, quoteShellArgument } from "../../format.ts";
+
+/* Describes parts of a service spec in words. */
+
+export function formatCores(cores: number): string {
+  const rounded = Number(cores.toFixed(cores < 0.1 ? 3 : 2));
+  return `${rounded} ${rounded === 1 ? "core" : "cores"}`;
+}
+
+function join(...parts: readonly (string | false | undefined)[]): string {
+  return parts.filter(Boolean).join(", ");
+}
+
+export function describeMode({ Replicated, ReplicatedJob, GlobalJob }: ServiceMode): string {
+  if (Replicated !== undefined) return `Replicated, ${pluralize(Replicated.Replicas ?? 1, "replica")}`;
+  if (ReplicatedJob === undefined) return `${GlobalJob === undefined ? "Global" : "Global job"}, one task on each node`;
+  const { MaxConcurrent = 1, TotalCompletions = MaxConcurrent } = ReplicatedJob;
+  return `Job, ${pluralize(TotalCompletions, "completion")}, ${MaxConcurrent} at a time`;
+}
+
+export function describeResources(resources: ResourceLimits & ResourceReservations = {}): string {
+  const { NanoCPUs = 0, MemoryBytes = 0, Pids = 0, GenericResources = [] } = resources;
+  const generic = GenericResources.flatMap((each) => each.DiscreteResourceSpec ?? each.NamedResourceSpec ?? []);
+  return join(
+    NanoCPUs > 0 && formatCores(NanoCPUs / 1e9),
+    MemoryBytes > 0 && `${formatBytes(MemoryBytes)} of memory`,
+    Pids > 0 && `${Pids} PIDs`,
+    ...generic.map(({ Kind, Value }) => `${Kind}=${Value}`),
+  );
+}
+
+export function describePlacement({
+  Constraints = [],
+  Preferences = [],
+  MaxReplicas = 0,
+}: Placement = {}): readonly string[] {
+  return [
+    ...Constraints,
+    ...Preferences.flatMap(({ Spread }) => (Spread === undefined ? [] : [`Spread over ${Spread.SpreadDescriptor}`])),
+    ...(MaxReplicas > 0 ? [`At most ${pluralize(MaxReplicas, "replica")} per node`] : []),
+  ];
+}
+
+const failureActions = { pause: "pause", continue: "continue", rollback: "roll back" } as const;
+
+export function describeUpdatePolicy({
+  Parallelism = 1,
+  Delay = 0,
+  Order,
+  FailureAction = "pause",
+}: UpdateConfig): string {
+  return join(
+    Parallelism === 0 ? "All tasks at once" : `${pluralize(Parallelism, "task")} at a time`,
+    Delay > 0 && `${formatDuration(Delay)} apart`,
+    Order === "start-first" ? "start first" : "stop first",
+    `${failureActions[FailureAction]} on failure`,
+  );
+}
+
+export function describeRestartPolicy({ Condition, Delay = 0, MaxAttempts = 0 }: RestartPolicy = {}): string {
+  if (Condition === "none") return "Never";
+  return join(
+    Condition === "on-failure" ? "On failure" : "Always",
+    Delay > 0 && `after ${formatDuration(Delay)}`,
+    MaxAttempts > 0 && `at most ${pluralize(MaxAttempts, "attempt")}`,
+  );
+}
+
+/** Returns "" if the spec sets no command, in which case the image's health check applies. */
+export function getHealthCommand({ Test: [kind, ...args] = [] }: Healthcheck = {}): string {
+  return kind === "CMD-SHELL" ? args.join(" ") : args.map(quoteShellArgument).join(" ");
+}

@@ -1,0 +1,94 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { LiveService } from "../../../../../../model/api/live.ts";
+import type { Task } from "../../../../../../model/api/responses.ts";
+import { type SwarmEvent, useEvents } from "../../../data/events.ts";
+import { type Cluster, useCluster } from "../../../data/live.ts";
+import { convertEvent } from "../../activity/entries.ts";
+import { RelativeTime, type Tone } from "../../common.tsx";
+import { getTaskName } from "../../task/task-list.ts";
+import { Card } from "../../ui/layout.tsx";
+
+const maxVisibleEvents = 8;
+
+interface RecentEvent {
+  readonly key: string;
+  readonly at: number;
+  readonly tone: Tone;
+  readonly title: string;
+  readonly details: string;
+}
+
+/** Merges the service's events with the latest state change of each task, for which there are no cluster events. */
+export function RecentEvents({
+  service,
+  tasks,
+}: {
+  readonly service: LiveService;
+  readonly tasks: readonly Task[];
+}): ReactNode {
+  const cluster = useCluster();
+  const events = [
+    ...useEvents(service.id).flatMap(describeServiceEvent),
+    ...tasks.flatMap((task) => describeTask(cluster, task)),
+  ]
+    .sort((left, right) => right.at - left.at)
+    .slice(0, maxVisibleEvents);
+  const href = `/activity?${new URLSearchParams({ object: service.name })}`;
+  return (
+    <Card title="Recent events" actions={<Link href={href}>Show all activity</Link>}>
+      {events.length === 0 && <p className="soft">No recent events.</p>}
+      <ol className="recent-events">
+        {events.map(({ key, at, tone, title, details }) => (
+          <li key={key} data-tone={tone}>
+            <span>
+              {title} <span className="soft said">{details}</span>
+            </span>
+            <span className="soft">
+              <RelativeTime at={at} /> ago
+            </span>
+          </li>
+        ))}
+      </ol>
+    </Card>
+  );
+}
+
+const updateStates: Readonly<Record<string, readonly [Tone, string]>> = {
+  updating: ["busy", "Update started"],
+  completed: ["good", "Update completed"],
+  paused: ["busy", "Update paused"],
+  rollback_started: ["bad", "Rollback started"],
+  rollback_paused: ["bad", "Rollback paused"],
+  rollback_completed: ["bad", "Update rolled back"],
+};
+
+function describeServiceEvent(event: SwarmEvent): readonly RecentEvent[] {
+  const { "updatestate.new": state = "", "updatestate.old": _, ...Attributes } = event.Actor.Attributes;
+  const { key, at, user, details } = convertEvent({ ...event, Actor: { ...event.Actor, Attributes } });
+  // The managers also store internal changes, such as a new address, which mean nothing to a user.
+  if (event.Action === "update" && user === "" && details === "" && state === "") return [];
+  const [tone, title] = updateStates[state] ?? [
+    "off",
+    event.Action === "create" ? "Service created" : "Service updated",
+  ];
+  return [{ key, at, tone, title: user === "" ? title : `${title} by ${user}`, details }];
+}
+
+const taskStates: Readonly<Record<string, readonly [Tone, string]>> = {
+  running: ["good", "started"],
+  complete: ["good", "completed"],
+  shutdown: ["off", "stopped"],
+  failed: ["bad", "failed"],
+  rejected: ["bad", "was rejected"],
+  orphaned: ["bad", "was orphaned"],
+};
+
+function describeTask(cluster: Cluster, task: Task): readonly RecentEvent[] {
+  const { State, Timestamp, Err = "" } = task.Status;
+  const [tone, verb] = taskStates[State] ?? [];
+  if (tone === undefined) return [];
+  const node = cluster.tables.node.get(task.NodeID ?? "")?.name;
+  const title = `Task ${getTaskName(cluster, task)} ${verb}${node === undefined ? "" : ` on ${node}`}`;
+  return [{ key: task.ID, at: Date.parse(Timestamp), tone, title, details: Err }];
+}

@@ -1,0 +1,77 @@
+import { Download } from "lucide-react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
+import { getErrorMessage } from "../../data/api.ts";
+import { compareByTime, containsText, isManagerMessage, type LogLine, readLogs } from "../../data/log-stream.ts";
+import { formatBytes } from "../format.ts";
+import type { LogSelection } from "./use-log-lines.ts";
+
+/** The lines of all tasks are sorted in the browser's memory. */
+const maxCharacters = 128 * 2 ** 20;
+
+interface LogDownloadProps {
+  /** The file name, without an extension. */
+  readonly name: string;
+  readonly selection: LogSelection;
+  /** Only lines that contain this text are saved. */
+  readonly search: string;
+  /** Returns the prefix that identifies a line's task. */
+  readonly getSource: (line: LogLine) => string;
+  /** Receives "" when a download starts. */
+  readonly onProblem: (message: string) => void;
+}
+
+/** Saves every line of the selection, including the lines that the page has not loaded. */
+export function LogDownload(props: LogDownloadProps): ReactNode {
+  const [isBusy, setBusy] = useState(false);
+  const controller = useRef<AbortController>(undefined);
+  useEffect(() => () => controller.current?.abort(), []);
+  const download = async (): Promise<void> => {
+    controller.current = new AbortController();
+    const { signal } = controller.current;
+    props.onProblem("");
+    setBusy(true);
+    try {
+      const { lines, problems } = await collectLines(props, signal);
+      saveFile(`${props.name}.log`, [...lines, ...problems.map((problem) => `skein: ${problem}\n`)]);
+      if (problems.length > 0) props.onProblem(`The downloaded file is incomplete. ${problems.join(". ")}`);
+    } catch (error) {
+      if (!signal.aborted) props.onProblem(`Failed to download the logs: ${getErrorMessage(error)}`);
+    }
+    controller.current.abort(); // Closes the stream if the download has failed.
+    setBusy(false);
+  };
+  return (
+    <button type="button" onClick={() => (isBusy ? controller.current?.abort() : void download())}>
+      <Download />
+      {isBusy ? "Cancel download" : "Download"}
+    </button>
+  );
+}
+
+async function collectLines(
+  { selection, search, getSource }: LogDownloadProps,
+  signal: AbortSignal,
+): Promise<{ readonly lines: readonly string[]; readonly problems: readonly string[] }> {
+  const lines: { readonly at: string; readonly text: string }[] = [];
+  const problems: string[] = [];
+  let characters = 0;
+  for await (const part of readLogs({ ...selection, follow: false, tail: "all" }, signal)) {
+    problems.push(...part.filter(isManagerMessage).map(({ text }) => text));
+    for (const line of part.filter((each) => !isManagerMessage(each) && containsText(each, search))) {
+      const text = `${line.at} ${getSource(line)} | ${line.text}\n`;
+      lines.push({ at: line.at, text });
+      characters += text.length;
+    }
+    if (characters > maxCharacters)
+      throw new Error(
+        `they exceed ${formatBytes(maxCharacters)}. Select a shorter time range, or use the command below.`,
+      );
+  }
+  return { lines: lines.sort(compareByTime).map(({ text }) => text), problems };
+}
+
+function saveFile(name: string, parts: string[]): void {
+  const href = URL.createObjectURL(new Blob(parts, { type: "text/plain" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}

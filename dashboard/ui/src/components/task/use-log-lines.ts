@@ -1,0 +1,87 @@
+import { useEffect, useState } from "react";
+import { ApiResponseError, getErrorMessage } from "../../data/api.ts";
+import { followStream } from "../../data/follow.ts";
+import { compareByTime, isManagerMessage, type LogLine, type LogQuery, readLogs } from "../../data/log-stream.ts";
+
+/** The maximum number of lines kept in memory. */
+const maxLines = 5_000;
+/** The number of lines per task that are loaded if no time range is selected. */
+const latestLines = 500;
+
+export type LogSelection = Omit<LogQuery, "follow" | "tail">;
+
+interface LogState {
+  readonly lines: readonly LogLine[];
+  /** Whether the selection may have older lines that are not loaded. */
+  readonly isTruncated: boolean;
+  /** Whether a range with an end is still being read. */
+  readonly isLoading: boolean;
+  readonly problem: string;
+}
+
+const initialState: LogState = { lines: [], isTruncated: false, isLoading: false, problem: "" };
+
+/** Loads the newest lines of the selection, and follows the log unless the selection has an end. */
+export function useLogLines(selection: LogSelection | undefined): LogState {
+  const [state, setState] = useState(initialState);
+  useEffect(() => {
+    const controller = new AbortController();
+    const update = (change: (before: LogState) => Partial<LogState>): void => {
+      if (!controller.signal.aborted) setState((before) => ({ ...before, ...change(before) }));
+    };
+    setState({ ...initialState, isLoading: selection?.until !== undefined });
+    if (selection === undefined) return undefined;
+    const follow = selection.until === undefined;
+    // The engine counts `tail` from the end of the whole log, so a range with an end must be read completely.
+    const tail = follow ? (selection.since === undefined ? latestLines : maxLines) : "all";
+    const read = createReader({ ...selection, follow, tail }, update);
+    const showError = (error: unknown): void => update(() => ({ problem: getErrorMessage(error) }));
+    if (follow)
+      void followStream(read, (error) => error instanceof ApiResponseError && showError(error), controller.signal);
+    else
+      void read(controller.signal)
+        .catch(showError)
+        .finally(() => update(() => ({ isLoading: false })));
+    return () => controller.abort();
+  }, [selection]);
+  return state;
+}
+
+/** Returns a function that reads the log into the state. It can be called again after the stream has ended. */
+function createReader(
+  query: LogQuery,
+  update: (change: (before: LogState) => Partial<LogState>) => void,
+): (signal: AbortSignal) => Promise<void> {
+  // The latest timestamp of each task. It is used to skip duplicates, because a reopened stream repeats lines that are
+  // already shown.
+  const latestTimestamps = new Map<string, string>();
+  const lineCounts = new Map<string, number>();
+  return async (signal) => {
+    const previousTimestamps = new Map(latestTimestamps);
+    /** The unresolved warnings from managers, keyed by node. Errors belong to no node, and use an empty key. */
+    const problems = new Map<string, string>();
+    for await (const part of readLogs(query, signal)) {
+      const newLines = part.filter(
+        (line) => !isManagerMessage(line) && line.at > (previousTimestamps.get(line.task) ?? ""),
+      );
+      for (const { task, at } of newLines) {
+        if (at >= (latestTimestamps.get(task) ?? "")) latestTimestamps.set(task, at);
+        lineCounts.set(task, (lineCounts.get(task) ?? 0) + 1);
+      }
+      // Warnings and errors appear above the log, where they do not scroll out of sight.
+      for (const line of part) trackProblem(problems, line);
+      const problem = [...problems.values()].join(". ");
+      const hasFilledTail = [...lineCounts.values()].some((count) => query.tail !== "all" && count >= query.tail);
+      update(({ lines, isTruncated }) => ({
+        problem,
+        isTruncated: isTruncated || hasFilledTail || lines.length + newLines.length > maxLines,
+        lines: newLines.length === 0 ? lines : [...lines, ...newLines].sort(compareByTime).slice(-maxLines),
+      }));
+    }
+  };
+}
+
+function trackProblem(problems: Map<string, string>, line: LogLine): void {
+  if (line.isResumed) problems.delete(line.node);
+  else if (isManagerMessage(line)) problems.set(line.node, line.text.replace(/^skein: warning: /, ""));
+}
