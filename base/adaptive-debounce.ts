@@ -12,8 +12,8 @@ export interface DebounceLimits {
  */
 export class AdaptiveDebounce {
   readonly #limits: DebounceLimits;
-  #lastMs = 0;
-  #endsAt: MonotonicTime = Number.NEGATIVE_INFINITY;
+  #lastDelayMs = 0;
+  #batchEndsAt: MonotonicTime = Number.NEGATIVE_INFINITY;
 
   constructor(limits: DebounceLimits) {
     this.#limits = limits;
@@ -22,9 +22,9 @@ export class AdaptiveDebounce {
   /** Call this on the first event of each batch. Returns the delay for that batch. */
   begin(now: MonotonicTime): number {
     const { firstMs, maxMs } = this.#limits;
-    const isQuiet = now - this.#endsAt > maxMs;
-    this.#lastMs = isQuiet ? firstMs : Math.min(this.#lastMs * 2, maxMs);
-    this.#endsAt = now + this.#lastMs;
-    return this.#lastMs;
+    const followsQuietPeriod = now - this.#batchEndsAt > maxMs;
+    this.#lastDelayMs = followsQuietPeriod ? firstMs : Math.min(this.#lastDelayMs * 2, maxMs);
+    this.#batchEndsAt = now + this.#lastDelayMs;
+    return this.#lastDelayMs;
   }
 }

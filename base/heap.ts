@@ -57,11 +57,11 @@ export class Heap<Value> {
     for (;;) {
       const left = values[2 * index + 1];
       const right = values[2 * index + 2];
-      const takesRight = left !== undefined && right !== undefined && this.#isBefore(right, left);
-      const child = takesRight ? right : left;
+      const isRightChildFirst = left !== undefined && right !== undefined && this.#isBefore(right, left);
+      const child = isRightChildFirst ? right : left;
       if (child === undefined || !this.#isBefore(child, value)) break;
       values[index] = child;
-      index = 2 * index + (takesRight ? 2 : 1);
+      index = 2 * index + (isRightChildFirst ? 2 : 1);
     }
     values[index] = value;
   }

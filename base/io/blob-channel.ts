@@ -82,8 +82,8 @@ function parseReceipt(text: string): BlobReceipt | undefined {
   const { digest, size, diffId, compression } = fields;
   if (!isSha256(digest) || typeof size !== "number" || !Number.isSafeInteger(size) || size < 0) return undefined;
   if (diffId === undefined) return { digest, size };
-  const isKnown = compression === "none" || compression === "gzip" || compression === "zstd";
-  return isSha256(diffId) && isKnown ? { digest, size, diffId, compression } : undefined;
+  const isKnownCompression = compression === "none" || compression === "gzip" || compression === "zstd";
+  return isSha256(diffId) && isKnownCompression ? { digest, size, diffId, compression } : undefined;
 }
 
 function isSha256(value: unknown): value is string {

@@ -10,12 +10,12 @@ import { toPrintable } from "../printable.ts";
  * later frames without parsing them.
  */
 export const frameTypes = { header: 1, ready: 2, data: 3, end: 4, error: 5 } as const;
-export const frameHeadBytes = 5;
+export const frameHeaderBytes = 5;
 /** The maximum payload of every frame other than `data`. */
 export const maxControlBytes = 64 * 1024;
 
-export function encodeFrameHead(type: number, length: number): Buffer {
-  const head = Buffer.allocUnsafe(frameHeadBytes);
+export function encodeFrameHeader(type: number, length: number): Buffer {
+  const head = Buffer.allocUnsafe(frameHeaderBytes);
   head.writeUInt8(type);
   head.writeUInt32BE(length, 1);
   return head;
@@ -24,13 +24,13 @@ export function encodeFrameHead(type: number, length: number): Buffer {
 export function encodeControlFrame(type: number, value: unknown = null): Buffer {
   const payload = Buffer.from(JSON.stringify(value));
   if (payload.length > maxControlBytes) throw protocolError(`the request is larger than ${maxControlBytes} bytes`);
-  return Buffer.concat([encodeFrameHead(type, payload.length), payload]);
+  return Buffer.concat([encodeFrameHeader(type, payload.length), payload]);
 }
 
 /**
  * The error codes that are passed unchanged to the other end of a channel. NOT_FOUND and NO_LEADER are also passed on.
  */
-const reasonCodes = [
+const preservedErrorCodes = [
   "INVALID",
   "BAD_REQUEST",
   "PRECONDITION",
@@ -55,7 +55,7 @@ export function decodeError(payload: Buffer): SkeinError {
   const [, kind, name] = /^(\S+) (.*) not found$/.exec(reason) ?? [];
   if (fields["code"] === "NOT_FOUND" && kind !== undefined && name !== undefined)
     return new SkeinError("NOT_FOUND", { kind, name });
-  return new SkeinError(reasonCodes.find((code) => code === fields["code"]) ?? "UNKNOWN", { reason });
+  return new SkeinError(preservedErrorCodes.find((code) => code === fields["code"]) ?? "UNKNOWN", { reason });
 }
 
 /**
@@ -63,7 +63,7 @@ export function decodeError(payload: Buffer): SkeinError {
  * if there is one. Throws the peer's error if the frame is an `error` frame.
  */
 export async function readControlFrame(socket: Socket, type: number, signal: AbortSignal): Promise<object | undefined> {
-  const head = await readExactly(socket, frameHeadBytes, signal);
+  const head = await readExactly(socket, frameHeaderBytes, signal);
   const length = head.readUInt32BE(1);
   if (length === 0 || length > maxControlBytes) throw protocolError("a frame has an invalid length");
   const payload = await readExactly(socket, length, signal);
@@ -82,7 +82,7 @@ export function disconnectedError(cause?: unknown): SkeinError {
 }
 
 /** How long the peer has to close its side of a connection after the last frame was sent. */
-const lingerMs = 10_000;
+const closeTimeoutMs = 10_000;
 
 /**
  * Closes the socket after its pending data has been sent. Incoming data is discarded until then, because closing a
@@ -93,7 +93,7 @@ export function closeGracefully(socket: Socket, lastFrame: Buffer = Buffer.alloc
   socket.resume();
   if (socket.writableEnded) return;
   socket.end(lastFrame, () => {
-    const timer = setTimeout(() => socket.destroy(), lingerMs).unref();
+    const timer = setTimeout(() => socket.destroy(), closeTimeoutMs).unref();
     socket.once("close", () => clearTimeout(timer));
   });
 }

@@ -8,8 +8,8 @@ import {
   disconnectedError,
   encodeControlFrame,
   encodeErrorFrame,
-  encodeFrameHead,
-  frameHeadBytes,
+  encodeFrameHeader,
+  frameHeaderBytes,
   frameTypes,
   maxControlBytes,
   protocolError,
@@ -47,15 +47,15 @@ export async function sendChannelHeader(socket: Socket, header: object, signal: 
 export class ChannelStream extends Duplex {
   readonly #socket: Socket;
   /** The buffered bytes of an incomplete frame header or an incomplete control frame (any frame other than `data`). */
-  #partial: Buffer = Buffer.alloc(0);
+  #partialFrame: Buffer = Buffer.alloc(0);
   /** The number of bytes that remain in the current `data` frame. */
-  #remaining = 0;
+  #remainingDataBytes = 0;
   #hasPeerEnded = false;
   /**
    * True while a handler is running. During that time, destroying the stream leaves the socket open, so that the
    * handler's error can still be sent to the peer.
    */
-  #isServing = false;
+  #isHandlerRunning = false;
 
   /** Aborting the signal destroys the stream. */
   constructor(socket: Socket, signal: AbortSignal) {
@@ -86,7 +86,7 @@ export class ChannelStream extends Duplex {
 
   /** Runs the handler, and then closes the channel. If the handler throws, the peer receives the error. Never rejects. */
   async serve(handle: () => Promise<void>): Promise<void> {
-    this.#isServing = true;
+    this.#isHandlerRunning = true;
     let failure: unknown;
     try {
       await handle();
@@ -115,7 +115,7 @@ export class ChannelStream extends Duplex {
       done(error == null ? null : this.errored);
     };
     socket.cork();
-    socket.write(encodeFrameHead(frameTypes.data, length));
+    socket.write(encodeFrameHeader(frameTypes.data, length));
     for (const [index, { chunk }] of chunks.entries())
       socket.write(chunk, index === chunks.length - 1 ? onWritten : undefined);
     socket.uncork();
@@ -128,7 +128,7 @@ export class ChannelStream extends Duplex {
   }
 
   override _destroy(error: Error | null, done: Callback): void {
-    if (this.#isServing) this.#socket.resume();
+    if (this.#isHandlerRunning) this.#socket.resume();
     else if (error === null && this.writableFinished) closeGracefully(this.#socket);
     else this.#socket.destroy();
     done(error);
@@ -136,38 +136,38 @@ export class ChannelStream extends Duplex {
 
   #receive(chunk: Buffer): void {
     countStreamedBytes(chunk.length);
-    let rest = this.#partial.length === 0 ? chunk : Buffer.concat([this.#partial, chunk]);
+    let rest = this.#partialFrame.length === 0 ? chunk : Buffer.concat([this.#partialFrame, chunk]);
     while (rest.length > 0 && !this.destroyed) {
-      const consumed = this.#remaining > 0 ? this.#receiveData(rest) : this.#receiveFrame(rest);
-      if (consumed === 0) break;
-      rest = rest.subarray(consumed);
+      const consumedBytes = this.#remainingDataBytes > 0 ? this.#receiveData(rest) : this.#receiveFrame(rest);
+      if (consumedBytes === 0) break;
+      rest = rest.subarray(consumedBytes);
     }
-    this.#partial = this.destroyed ? Buffer.alloc(0) : rest;
+    this.#partialFrame = this.destroyed ? Buffer.alloc(0) : rest;
   }
 
   #receiveData(bytes: Buffer): number {
-    const data = bytes.subarray(0, this.#remaining);
-    this.#remaining -= data.length;
+    const data = bytes.subarray(0, this.#remainingDataBytes);
+    this.#remainingDataBytes -= data.length;
     if (!this.push(data)) this.#socket.pause();
     return data.length;
   }
 
   /** Returns the number of bytes consumed, or 0 if more bytes are needed. */
   #receiveFrame(bytes: Buffer): number {
-    if (bytes.length < frameHeadBytes) return 0;
+    if (bytes.length < frameHeaderBytes) return 0;
     const [type, length] = [bytes[0], bytes.readUInt32BE(1)];
     if (type === frameTypes.data && !this.#hasPeerEnded) {
-      this.#remaining = length;
-      return frameHeadBytes;
+      this.#remainingDataBytes = length;
+      return frameHeaderBytes;
     }
     const isValid = type === frameTypes.error || (type === frameTypes.end && !this.#hasPeerEnded);
     if (!isValid || length > maxControlBytes) {
       this.destroy(protocolError("a frame has an unexpected type or length"));
       return 0;
     }
-    const size = frameHeadBytes + length;
+    const size = frameHeaderBytes + length;
     if (bytes.length < size) return 0;
-    if (type === frameTypes.error) this.destroy(decodeError(bytes.subarray(frameHeadBytes, size)));
+    if (type === frameTypes.error) this.destroy(decodeError(bytes.subarray(frameHeaderBytes, size)));
     else {
       this.#hasPeerEnded = true;
       this.push(null);

@@ -3,7 +3,7 @@
  * within the allowed range. The wait then finishes when the process wakes up for that heartbeat, and needs no wakeup of
  * its own.
  */
-const slackMs = 500;
+const toleranceMs = 500;
 
 const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();
 
@@ -22,7 +22,7 @@ export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
     };
     const abort = settle(() => reject(signal.reason));
     const entry = { dueAt: performance.now() + ms, end: settle(resolve) };
-    const timer = setTimeout(entry.end, ms + slackMs);
+    const timer = setTimeout(entry.end, ms + toleranceMs);
     signal.addEventListener("abort", abort, { once: true });
     pendingWaits.add(entry);
   });
@@ -30,6 +30,6 @@ export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
 
 /** Finishes the coalesced waits that are almost due. Call this from a periodic wakeup, such as the heartbeat. */
 export function finishDueWaits(): void {
-  const dueCutoff = performance.now() + slackMs;
+  const dueCutoff = performance.now() + toleranceMs;
   for (const { dueAt, end } of pendingWaits) if (dueAt <= dueCutoff) end();
 }

@@ -12,14 +12,14 @@ export function digestStrings(strings: readonly string[]): string {
  * Caches digests. After a leader change, all workers reconnect at once, and many of them need the digest of the same
  * config.
  */
-const digests = new WeakMap<object, string>();
+const digestCache = new WeakMap<object, string>();
 
 /**
  * Returns the digest of an immutable value's JSON. The leader and the workers must compute the same digest for the same
  * value.
  */
 export function digestJson(value: object): string {
-  const digest = digests.get(value) ?? digestStrings([JSON.stringify(value)]);
-  digests.set(value, digest);
+  const digest = digestCache.get(value) ?? digestStrings([JSON.stringify(value)]);
+  digestCache.set(value, digest);
   return digest;
 }

@@ -20,7 +20,7 @@ const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
  * The receive window size is the measured throughput multiplied by this duration. This also limits how long data can
  * wait in the queues of the network link.
  */
-const windowMs = 500;
+const windowDurationMs = 500;
 /**
  * If the round-trip time is below `rttMs`, the default window is already large enough. The next measurement is then
  * delayed by `pauseMs`.
@@ -39,7 +39,7 @@ interface WindowSample {
  */
 function computeNextWindow(current: number, { bytes, rttMs }: WindowSample): number {
   if (rttMs < lowLatency.rttMs) return current;
-  const targetSize = Math.floor((bytes / rttMs) * windowMs);
+  const targetSize = Math.floor((bytes / rttMs) * windowDurationMs);
   return targetSize < current * 1.25 ? current : Math.min(targetSize, current * 2, windowBytes.most);
 }
 

@@ -41,11 +41,11 @@ export async function requestOutbound(method: string, url: string, post: Outboun
   // the socket in that case.
   const options = { method, headers, signal, timeout: timeoutMs };
   const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
-  const security = (): tls.ConnectionOptions =>
+  const getTlsOptions = (): tls.ConnectionOptions =>
     trust === undefined ? { ca: listTrustedCas(extraCa), cert, key } : { secureContext: trust };
   const request =
     target.protocol === "https:"
-      ? https.request(target, { ...options, agent: new https.Agent(agent), ...security() })
+      ? https.request(target, { ...options, agent: new https.Agent(agent), ...getTlsOptions() })
       : http.request(target, { ...options, agent: new http.Agent(agent) });
   const response = new Promise<http.IncomingMessage>((resolve, reject) => {
     request.once("response", resolve).on("error", reject).end(body);
@@ -74,6 +74,6 @@ export function createTrustContext(extraCa: string | undefined): tls.SecureConte
  * each store only once per process.
  */
 function listTrustedCas(extraCa: string | undefined): string[] {
-  const trusted = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
-  return extraCa === undefined ? [...trusted] : [...trusted, extraCa];
+  const trustedCas = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
+  return extraCa === undefined ? [...trustedCas] : [...trustedCas, extraCa];
 }

@@ -42,7 +42,7 @@ const manifestTypes = [
  * The maximum size of a manifest or another JSON response. The OCI distribution specification requires clients to
  * support this size.
  */
-const documentBytesMax = 4 * 1024 * 1024;
+const maxJsonResponseBytes = 4 * 1024 * 1024;
 const redirectsMax = 5;
 /**
  * This timeout is very long, because a large layer on a slow link can take hours. Callers use their abort signal to set
@@ -82,7 +82,7 @@ export class RegistryClient {
 
   /** Returns a manifest or an index. The caller must verify its digest. */
   async getManifest(digest: string, signal: AbortSignal): Promise<Buffer> {
-    return await readDocument(await this.#request("GET", `manifests/${digest}`, signal));
+    return await readLimitedBody(await this.#request("GET", `manifests/${digest}`, signal));
   }
 
   /**
@@ -159,7 +159,7 @@ export class RegistryClient {
       const headers = { "content-type": "application/x-www-form-urlencoded" };
       response = await send("POST", url, { headers, body: `${query}&${grant}&client_id=skein`, signal });
     }
-    const fields = parseStrings(await readDocument(requireSuccess(response, url)));
+    const fields = parseStringFields(await readLimitedBody(requireSuccess(response, url)));
     const token = fields["token"] || fields["access_token"];
     return token ? `Bearer ${token}` : undefined;
   }
@@ -202,13 +202,13 @@ function requireSuccess(response: IncomingMessage, url: URL): IncomingMessage {
   throw new RegistryError(response.statusCode ?? 0, url.host);
 }
 
-async function readDocument(response: IncomingMessage): Promise<Buffer> {
+async function readLimitedBody(response: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   // The chunks are bytes, because no encoding is set.
   for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > documentBytesMax) throw new Error("the registry sent a document that is larger than 4 MiB");
+    if (size > maxJsonResponseBytes) throw new Error("the registry sent a document that is larger than 4 MiB");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
@@ -222,11 +222,11 @@ interface Credentials {
 }
 
 function decodeCredentials(header = ""): Credentials {
-  const fields = parseStrings(Buffer.from(header, "base64url"));
+  const fields = parseStringFields(Buffer.from(header, "base64url"));
   const { username = "", password = "", auth = "", identitytoken = "", registrytoken = "" } = fields;
-  const login = username === "" ? auth : Buffer.from(`${username}:${password}`).toString("base64");
+  const basicCredentials = username === "" ? auth : Buffer.from(`${username}:${password}`).toString("base64");
   return {
-    basic: login === "" ? undefined : `Basic ${login}`,
+    basic: basicCredentials === "" ? undefined : `Basic ${basicCredentials}`,
     identityToken: identitytoken,
     registryToken: registrytoken,
   };
@@ -236,7 +236,7 @@ function decodeCredentials(header = ""): Credentials {
  * Returns the string fields of a JSON object. Field names are converted to lower case, because Docker's Go JSON decoder
  * ignores their case.
  */
-function parseStrings(json: Buffer): Readonly<Record<string, string>> {
+function parseStringFields(json: Buffer): Readonly<Record<string, string>> {
   try {
     const entries = Object.entries(JSON.parse(json.toString("utf8")));
     return Object.fromEntries(

@@ -8,17 +8,17 @@ import { runInNewContext } from "node:vm";
  * size of the cluster state.
  */
 
-const collectionBytes = 4 * 1024 * 1024;
+const minorGcIntervalBytes = 4 * 1024 * 1024;
 /**
  * Buffers that are queued for a slow receiver survive minor garbage collections, so only a full collection can free
  * them. A full collection runs when memory usage has grown by `growthBytes`. It is skipped if the heap exceeds
  * `maxHeapBytes`, because the pause could then delay a heartbeat.
  */
-const fullCollection = { growthBytes: 12 * 1024 * 1024, maxHeapBytes: 128 * 1024 * 1024 } as const;
+const fullGcThresholds = { growthBytes: 12 * 1024 * 1024, maxHeapBytes: 128 * 1024 * 1024 } as const;
 let uncollectedBytes = 0;
 /** The lowest memory usage since the last full garbage collection. */
-let lowestBytes = Number.POSITIVE_INFINITY;
-let collect: NodeJS.GCFunction | undefined;
+let lowestUsageBytes = Number.POSITIVE_INFINITY;
+let collectGarbage: NodeJS.GCFunction | undefined;
 
 /**
  * Call this for every chunk of a bulk transfer. It periodically runs the garbage collector to free the buffers of
@@ -26,23 +26,23 @@ let collect: NodeJS.GCFunction | undefined;
  */
 export function countStreamedBytes(bytes: number): void {
   uncollectedBytes += bytes;
-  if (uncollectedBytes < collectionBytes) return;
+  if (uncollectedBytes < minorGcIntervalBytes) return;
   uncollectedBytes = 0;
-  collect ??= getCollectFunction();
-  collect({ type: "minor" });
+  collectGarbage ??= getGcFunction();
+  collectGarbage({ type: "minor" });
   const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
   const usedBytes = heapBytes + bufferBytes;
-  lowestBytes = Math.min(lowestBytes, usedBytes);
-  if (usedBytes - lowestBytes < fullCollection.growthBytes || heapBytes > fullCollection.maxHeapBytes) return;
-  lowestBytes = Number.POSITIVE_INFINITY;
-  collect();
+  lowestUsageBytes = Math.min(lowestUsageBytes, usedBytes);
+  if (usedBytes - lowestUsageBytes < fullGcThresholds.growthBytes || heapBytes > fullGcThresholds.maxHeapBytes) return;
+  lowestUsageBytes = Number.POSITIVE_INFINITY;
+  collectGarbage();
 }
 
 /**
  * Returns V8's `gc` function. It is read from a new context, because `--expose-gc` affects only contexts that are
  * created after the flag is set.
  */
-function getCollectFunction(): NodeJS.GCFunction {
+function getGcFunction(): NodeJS.GCFunction {
   setFlagsFromString("--expose-gc");
   return runInNewContext("gc");
 }

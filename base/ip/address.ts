@@ -3,14 +3,14 @@ import { limits } from "../limit.ts";
 
 // A strict decimal octet. ipaddr.js also accepts octal, hexadecimal and shortened IPv4 addresses, which Docker and
 // nftables reject.
-const octet = "(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
-const dottedQuad = new RegExp(`^${octet}\\.${octet}\\.${octet}\\.${octet}$`);
+const octetPattern = "(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
+const ipv4Pattern = new RegExp(`^${octetPattern}\\.${octetPattern}\\.${octetPattern}\\.${octetPattern}$`);
 
 export type IpFamily = 4 | 6;
 
 /** Checks for an IPv4 address such as "10.0.1.3". Leading zeros are invalid, because some tools read them as octal. */
 export function isIpv4(text: string): boolean {
-  return dottedQuad.test(text);
+  return ipv4Pattern.test(text);
 }
 
 /** Checks for an IPv6 address. A zone ID ("%eth0") is invalid, because it has no meaning on another host. */
@@ -40,15 +40,15 @@ export function isHostAddress(text: string): boolean {
 
 /** Checks for an IPv4 address, or a CIDR block such as "10.0.0.0/8". */
 export function isIpv4Block(text: string): boolean {
-  return isBlock(text, isIpv4, 32);
+  return isCidrBlock(text, isIpv4, 32);
 }
 
 /** Checks for an IPv6 address, or a CIDR block such as "fd00::/64". */
 export function isIpv6Block(text: string): boolean {
-  return isBlock(text, isIpv6, 128);
+  return isCidrBlock(text, isIpv6, 128);
 }
 
-function isBlock(text: string, isAddress: (text: string) => boolean, maxPrefix: number): boolean {
+function isCidrBlock(text: string, isAddress: (text: string) => boolean, maxPrefix: number): boolean {
   const [address = "", prefix = "0", ...rest] = text.split("/", 3);
   return isAddress(address) && /^(?:0|[1-9]\d{0,2})$/.test(prefix) && Number(prefix) <= maxPrefix && rest.length === 0;
 }

@@ -128,15 +128,16 @@ function readPipe(tokens: readonly Token[]): Pipe {
 /** Reads "$x :=" or "$x =", or the two-variable form for a range. */
 function readAssignment(cursor: Cursor<Token>): Pick<Pipe, "variables" | "declares"> {
   const count = cursor.peek(1)?.text === "," ? 2 : 1;
-  const equals = cursor.peek(count * 2 - 1);
-  const isAssignment = equals?.kind === "mark" && (equals.text === ":=" || equals.text === "=");
+  const assignmentOperator = cursor.peek(count * 2 - 1);
+  const isAssignment =
+    assignmentOperator?.kind === "mark" && (assignmentOperator.text === ":=" || assignmentOperator.text === "=");
   if (cursor.peek()?.kind !== "variable" || !isAssignment) return { variables: [], declares: false };
   const variables = Array.from({ length: count }, () => {
     const name = cursor.next()?.text ?? "";
     cursor.next();
     return name;
   });
-  return { variables, declares: equals.text === ":=" };
+  return { variables, declares: assignmentOperator.text === ":=" };
 }
 
 function readCommands(cursor: Cursor<Token>, assignment: Pick<Pipe, "variables" | "declares">): Pipe {
@@ -182,11 +183,11 @@ function readTerm(token: Token, cursor: Cursor<Token>): Term {
       return { kind: "call", name: token.text };
     case "mark": {
       const pipe = cursor.nested(() => readCommands(cursor, { variables: [], declares: false }));
-      const closing = cursor.next();
-      if (closing?.kind !== "mark" || !closing.text.startsWith(")")) {
+      const closingToken = cursor.next();
+      if (closingToken?.kind !== "mark" || !closingToken.text.startsWith(")")) {
         throw new TemplateError("unclosed left parenthesis");
       }
-      return { kind: "pipe", pipe, names: splitFieldPath(closing.text.slice(1)) };
+      return { kind: "pipe", pipe, names: splitFieldPath(closingToken.text.slice(1)) };
     }
   }
 }
