@@ -5,14 +5,14 @@ import type { Backend, Layout } from "./layout.ts";
  * add, change or remove an allow list through the runtime API, without a reload.
  */
 
-const everyone: readonly string[] = ["0.0.0.0/0", "::/0"];
+const allAddressBlocks: readonly string[] = ["0.0.0.0/0", "::/0"];
 
 export function getAllowListFile({ name }: Backend): string {
   return `${name}.allow`;
 }
 
 export function formatAllowList(backend: Backend): string {
-  return [...getBlocks(backend)].map((block) => `${block}\n`).join("");
+  return [...getAllowedBlocks(backend)].map((block) => `${block}\n`).join("");
 }
 
 /**
@@ -22,7 +22,7 @@ export function formatAllowList(backend: Backend): string {
 export function diffAllowLists(directory: string, before: Layout, after: Layout): readonly string[] {
   return after.flatMap((backend, index) => {
     const file = `${directory}/${getAllowListFile(backend)}`;
-    const [previous, current] = [getBlocks(before[index]), getBlocks(backend)];
+    const [previous, current] = [getAllowedBlocks(before[index]), getAllowedBlocks(backend)];
     return [
       ...[...current].filter((block) => !previous.has(block)).map((block) => `add acl ${file} ${block}`),
       ...[...previous].filter((block) => !current.has(block)).map((block) => `del acl ${file} ${block}`),
@@ -30,6 +30,6 @@ export function diffAllowLists(directory: string, before: Layout, after: Layout)
   });
 }
 
-function getBlocks(backend: Backend | undefined): ReadonlySet<string> {
-  return new Set(backend?.allow ?? everyone);
+function getAllowedBlocks(backend: Backend | undefined): ReadonlySet<string> {
+  return new Set(backend?.allow ?? allAddressBlocks);
 }

@@ -20,11 +20,11 @@ export function buildProxyState(
     const item = assignments.get(`proxyFile/${id}`);
     return item?.kind === "proxyFile" ? item.content : undefined;
   };
-  const services = [...assignments.values()].filter((item) => item.kind === "routes").sort(byAge);
+  const services = [...assignments.values()].filter((item) => item.kind === "routes").sort(compareByAge);
   const routes: ProxyRoute[] = [];
   const rejections: Rejection[] = [];
   const certificates = new Map<string, ProxyCertificate>();
-  const claimed = new Set<string>();
+  const claimedHostPaths = new Set<string>();
   for (const service of services) {
     for (const { host, fileId } of service.certificates) {
       const pem = read(fileId);
@@ -34,10 +34,10 @@ export function buildProxyState(
       const id = getRouteId(service.serviceId, route);
       const reason = findMissingFile(service, route, read);
       if (reason !== undefined) rejections.push({ kind: "route", id, reason });
-      for (const converted of convertRoute(route, { id, replicas: service.replicas, read, unresponsive })) {
-        const hosts = claimHosts(converted, claimed);
-        if (hosts.length < converted.hosts.length) rejections.push({ kind: "route", id, reason: duplicateReason });
-        if (hosts.length > 0) routes.push({ ...converted, hosts });
+      for (const proxyRoute of convertRoute(route, { id, replicas: service.replicas, read, unresponsive })) {
+        const hosts = claimHosts(proxyRoute, claimedHostPaths);
+        if (hosts.length < proxyRoute.hosts.length) rejections.push({ kind: "route", id, reason: duplicateReason });
+        if (hosts.length > 0) routes.push({ ...proxyRoute, hosts });
       }
     }
   }
@@ -57,18 +57,18 @@ export function buildProxyState(
 const duplicateReason =
   "another service of the stack has a route with the same host and path; remove one of the routes";
 
-function byAge(left: RoutesItem, right: RoutesItem): number {
+function compareByAge(left: RoutesItem, right: RoutesItem): number {
   return left.createdAt - right.createdAt || (left.serviceId < right.serviceId ? -1 : 1);
 }
 
 /**
  * Returns the route's hosts, except for hosts on which an earlier route already serves the same path. Records the
- * returned hosts in `claimed`.
+ * returned hosts in `claimedHostPaths`.
  */
-function claimHosts({ hosts, path }: ProxyRoute, claimed: Set<string>): readonly string[] {
-  const free = hosts.filter((host) => !claimed.has(host + path.toLowerCase()));
-  for (const host of free) claimed.add(host + path.toLowerCase());
-  return free;
+function claimHosts({ hosts, path }: ProxyRoute, claimedHostPaths: Set<string>): readonly string[] {
+  const unclaimedHosts = hosts.filter((host) => !claimedHostPaths.has(host + path.toLowerCase()));
+  for (const host of unclaimedHosts) claimedHostPaths.add(host + path.toLowerCase());
+  return unclaimedHosts;
 }
 
 function findMissingFile(
@@ -76,10 +76,10 @@ function findMissingFile(
   { tls, authSecretName }: AssignedRoute,
   read: ReadFile,
 ): string | undefined {
-  const missing = [tls.kind === "secret" ? tls.secretName : undefined, authSecretName].find(
+  const missingSecretName = [tls.kind === "secret" ? tls.secretName : undefined, authSecretName].find(
     (name) => name !== undefined && read(getProxyFileId("secret", name)) === undefined,
   );
-  if (missing !== undefined) return `secret ${missing} is not available on this node`;
+  if (missingSecretName !== undefined) return `secret ${missingSecretName} is not available on this node`;
   const lacksCertificate = tls.kind !== "off" && certificates.some(({ fileId }) => read(fileId) === undefined);
   return lacksCertificate ? "the certificate is not available on this node until it reaches a leader" : undefined;
 }
@@ -96,8 +96,11 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
     route;
   const isHttps = route.tls.kind !== "off";
   // Skip unresponsive tasks. If all tasks are unresponsive, use them anyway, because the fault may be on this node.
-  const responsive = backends.filter(({ address }) => !unresponsive.has(address));
-  const endpoints = (responsive.length > 0 ? responsive : backends).map(({ address, port }) => ({ address, port }));
+  const responsiveBackends = backends.filter(({ address }) => !unresponsive.has(address));
+  const endpoints = (responsiveBackends.length > 0 ? responsiveBackends : backends).map(({ address, port }) => ({
+    address,
+    port,
+  }));
   const page =
     maintenance?.configName === undefined ? undefined : read(getProxyFileId("config", maintenance.configName));
   const forward: ProxyRoute = {

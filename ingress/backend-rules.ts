@@ -27,8 +27,8 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
     // Reject requests whose prefix contains an encoded separator. Routes are matched against the decoded path, but
     // segments are stripped from the raw path. For "/api%2fx/admin", stripping one segment would remove more than
     // "/api".
-    const plainPrefix = `^(?:/+(?:[^/%;\\x5c]|%(?!2f|3b|5c))+){${segments}}(?:/|$)`;
-    lines.push(`http-request return status 400 unless { path_reg -i '${plainPrefix}' }`);
+    const unencodedPrefixPattern = `^(?:/+(?:[^/%;\\x5c]|%(?!2f|3b|5c))+){${segments}}(?:/|$)`;
+    lines.push(`http-request return status 400 unless { path_reg -i '${unencodedPrefixPattern}' }`);
     lines.push(`http-request set-header X-Forwarded-Prefix ${path}`);
     lines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
   }

@@ -34,7 +34,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
   const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
   const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
   return [
-    section("global", [
+    renderSection("global", [
       `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
       `maxconn ${maxConnections}`,
       "no strict-limits",
@@ -50,8 +50,8 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
       "ssl-load-extra-files none",
     ]),
-    section(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
-    section("defaults", [
+    renderSection(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
+    renderSection("defaults", [
       "mode http",
       "balance roundrobin",
       "timeout connect 2s",
@@ -73,7 +73,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       // Close idle connections to a task before the application does. Node.js servers close them after 5 seconds.
       "default-server tcp-ut 4s pool-purge-delay 1s",
     ]),
-    section("frontend ingress", [
+    renderSection("frontend ingress", [
       bind(httpPort),
       `${bind(httpsPort)} ${tls}`,
       `log ring@${accessLogRing} len 2048 local0`,
@@ -82,10 +82,10 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       ...renderClientRules(state.trustedProxies),
       ...renderRoutingRules(state, `${configDirectory}/${routeMapFile}`),
     ]),
-    section(`backend ${httpsRedirectBackend}`, [
+    renderSection(`backend ${httpsRedirectBackend}`, [
       `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
     ]),
-    section("backend not-found", [
+    renderSection("backend not-found", [
       'http-request return status 404 content-type text/plain string "404 page not found\\n"',
     ]),
   ].join("");
@@ -94,7 +94,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
 /** Determines the client's address and scheme, and replaces the headers that a client could forge. */
 function renderClientRules(trustedProxies: readonly string[]): readonly string[] {
   const hasProxies = trustedProxies.length > 0;
-  const fromProxy = [
+  const trustedProxyRules = [
     ...trustedProxies.flatMap((block) => [
       `acl from_proxy src ${block}`,
       `acl client_is_proxy var(txn.client) -m ip ${block}`,
@@ -108,7 +108,7 @@ function renderClientRules(trustedProxies: readonly string[]): readonly string[]
   return [
     "http-request set-var(txn.client) src",
     "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
-    ...(hasProxies ? fromProxy : []),
+    ...(hasProxies ? trustedProxyRules : []),
     // Also delete these headers if they are spelled with underscores, because CGI and WSGI applications treat "_" and
     // "-" in header names as equal.
     "http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg",
@@ -120,7 +120,7 @@ function renderClientRules(trustedProxies: readonly string[]): readonly string[]
 }
 
 function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): readonly string[] {
-  const challenge = "{ path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }";
+  const acmeChallengeCondition = "{ path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }";
   const normalizedPath = "path,url_dec,lower,regsub(;[^/]*,,g),regsub([/\\x5c]+,/,g)";
   const lookup = `concat(,txn.path,/),map_beg(${mapFile})`;
   return [
@@ -146,7 +146,7 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
     ...(acmeThumbprint === undefined
       ? []
       : [
-          `http-request return status 200 content-type text/plain lf-string "%[path,field(-1,/)].${acmeThumbprint}" if !{ ssl_fc } ${challenge}`,
+          `http-request return status 200 content-type text/plain lf-string "%[path,field(-1,/)].${acmeThumbprint}" if !{ ssl_fc } ${acmeChallengeCondition}`,
         ]),
     `http-request set-var(txn.backend) var(txn.scheme),concat(://,txn.host),${lookup}`,
     "http-request set-var(txn.domain) var(txn.host),field(2,.,0) unless { var(txn.backend) -m found }",
@@ -166,8 +166,8 @@ function renderBackend(backend: Backend, configDirectory: string): string {
   const page = `${configDirectory}/${getPageFile(backend)}`;
   const userlist = users?.map((line) => `user ${line.replace(":", " password '")}'`);
   return (
-    (userlist === undefined ? "" : section(`userlist ${name}`, userlist)) +
-    section(`backend ${name}`, [
+    (userlist === undefined ? "" : renderSection(`userlist ${name}`, userlist)) +
+    renderSection(`backend ${name}`, [
       `http-request deny unless { var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)} }`,
       ...(users === undefined ? [] : [`http-request auth realm Restricted unless { http_auth(${name}) }`]),
       ...(maintenancePage === undefined
@@ -188,6 +188,6 @@ export function getPageFile({ name }: Backend): string {
   return `${name}.html`;
 }
 
-function section(title: string, lines: readonly string[]): string {
+function renderSection(title: string, lines: readonly string[]): string {
   return `${title}\n${lines.map((line) => `  ${line}\n`).join("")}\n`;
 }

@@ -46,8 +46,8 @@ export interface LayoutChange {
  * delay if a backend has two active servers, so an active placeholder plus a crashed task would use up all retries at
  * once.
  */
-const waitingRoom = "127.0.0.1:1";
-const freeSlot: Slot = { endpoint: waitingRoom, isEnabled: false };
+const placeholderEndpoint = "127.0.0.1:1";
+const freeSlot: Slot = { endpoint: placeholderEndpoint, isEnabled: false };
 const minSlots = 4;
 const spareSlots = 8;
 const minSpareBackends = 16;
@@ -58,18 +58,18 @@ export function createLayout(routes: readonly ProxyRoute[]): Layout {
     // Reserve two slots per task, because a start-first update can double the number of tasks.
     const size = Math.max(minSlots, 1 + 2 * Math.max(endpoints.length, Math.min(route.replicas, 1_000)));
     const slots = Array.from({ length: size }, (_, slot) => {
-      if (slot === 0) return { endpoint: waitingRoom, isEnabled: route.replicas > 0 };
+      if (slot === 0) return { endpoint: placeholderEndpoint, isEnabled: route.replicas > 0 };
       const endpoint = endpoints[slot - 1];
       return endpoint === undefined ? freeSlot : { endpoint, isEnabled: true };
     });
     return { name: `b${index}`, routeId: route.id, rules: getBackendRules(route), allow: route.allow, slots };
   });
-  const spares = Array.from({ length: Math.max(minSpareBackends, routes.length >> 4) }, (_, index) => ({
+  const spareBackends = Array.from({ length: Math.max(minSpareBackends, routes.length >> 4) }, (_, index) => ({
     name: `b${routes.length + index}`,
     rules: { lines: [] },
     slots: Array.from({ length: spareSlots }, () => freeSlot),
   }));
-  return [...used, ...spares];
+  return [...used, ...spareBackends];
 }
 
 /**
@@ -82,19 +82,19 @@ export function updateLayout(
   routes: readonly ProxyRoute[],
   busySlots: ReadonlySet<string>,
 ): LayoutChange | undefined {
-  const unassigned = new Map(routes.map((route) => [route.id, route]));
+  const unassignedRoutes = new Map(routes.map((route) => [route.id, route]));
   const routeOfBackend = new Map<Backend, ProxyRoute>();
   for (const backend of layout) {
-    const route = backend.isRetired === true ? undefined : unassigned.get(backend.routeId ?? "");
+    const route = backend.isRetired === true ? undefined : unassignedRoutes.get(backend.routeId ?? "");
     if (route === undefined) continue;
     routeOfBackend.set(backend, route);
-    unassigned.delete(route.id);
+    unassignedRoutes.delete(route.id);
   }
-  const spares = layout.filter(({ routeId }) => routeId === undefined);
-  for (const route of unassigned.values()) {
-    const spare = spares.shift();
-    if (spare === undefined) return undefined;
-    routeOfBackend.set(spare, route);
+  const spareBackends = layout.filter(({ routeId }) => routeId === undefined);
+  for (const route of unassignedRoutes.values()) {
+    const spareBackend = spareBackends.shift();
+    if (spareBackend === undefined) return undefined;
+    routeOfBackend.set(spareBackend, route);
   }
   const change = { layout: [] as Backend[], enable: [] as string[], disable: [] as string[] };
   for (const backend of layout) {
@@ -124,22 +124,25 @@ function assignSlots(
   endpoints: readonly string[],
   busySlots: ReadonlySet<string>,
 ): readonly Slot[] | undefined {
-  const missing = new Set(endpoints);
+  const unassignedEndpoints = new Set(endpoints);
   // Match endpoints to enabled slots first, so that an endpoint is never moved to a disabled slot that has the same
   // address.
-  const slots = backend.slots.map((slot) => ({ ...slot, isEnabled: slot.isEnabled && missing.delete(slot.endpoint) }));
-  for (const slot of slots) slot.isEnabled ||= missing.delete(slot.endpoint);
+  const slots = backend.slots.map((slot) => ({
+    ...slot,
+    isEnabled: slot.isEnabled && unassignedEndpoints.delete(slot.endpoint),
+  }));
+  for (const slot of slots) slot.isEnabled ||= unassignedEndpoints.delete(slot.endpoint);
   // Do not reuse a slot that has active connections. HAProxy would later return those connections to the slot's pool,
   // and would then send requests for the new task to the old task.
-  const free = slots.filter(
+  const freeSlots = slots.filter(
     (slot, index) =>
       index > 0 &&
       !slot.isEnabled &&
       backend.slots[index]?.isEnabled === false &&
       !busySlots.has(getSlotName(backend, index)),
   );
-  for (const endpoint of missing) {
-    const slot = free.shift();
+  for (const endpoint of unassignedEndpoints) {
+    const slot = freeSlots.shift();
     if (slot === undefined) return undefined;
     slot.endpoint = endpoint;
     slot.isEnabled = true;
@@ -148,7 +151,7 @@ function assignSlots(
 }
 
 function getEndpoints(route: ProxyRoute): readonly string[] {
-  return [...(route.replicas > 0 ? [waitingRoom] : []), ...getTaskEndpoints(route)];
+  return [...(route.replicas > 0 ? [placeholderEndpoint] : []), ...getTaskEndpoints(route)];
 }
 
 function getTaskEndpoints({ endpoints }: ProxyRoute): readonly string[] {

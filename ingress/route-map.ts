@@ -27,11 +27,13 @@ export function createRouteMap(routes: readonly ProxyRoute[], layout: Layout): R
 
 /** Returns the runtime API commands that turn one map into the other. Entries are added before any are deleted. */
 export function diffRouteMaps(file: string, before: RouteMap, after: RouteMap): readonly string[] {
-  const changed = Object.entries(after).filter(([key, backend]) => before[key] !== backend);
-  const removed = Object.keys(before).filter((key) => after[key] === undefined);
+  const changedEntries = Object.entries(after).filter(([key, backend]) => before[key] !== backend);
+  const removedKeys = Object.keys(before).filter((key) => after[key] === undefined);
   return [
-    ...changed.map(([key, backend]) => `${before[key] === undefined ? "add" : "set"} map ${file} ${key} ${backend}`),
-    ...removed.map((key) => `del map ${file} ${key}`),
+    ...changedEntries.map(
+      ([key, backend]) => `${before[key] === undefined ? "add" : "set"} map ${file} ${key} ${backend}`,
+    ),
+    ...removedKeys.map((key) => `del map ${file} ${key}`),
   ];
 }
 

@@ -15,7 +15,7 @@ const userPattern = /^[\w.@+-]{1,64}:\$[\w$./=]{1,255}$/;
  * request's password in its event loop, and aborts if that takes several seconds, which would interrupt all routes.
  */
 const hashPattern = /:\$(2[aby]\$(0[4-9]|1[0-2])\$|[56]\$(rounds=\d{1,5}\$|(?!rounds=))|1\$|y\$j9T\$)/;
-const pemBlock = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;
+const pemBlockPattern = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;
 /** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
 const maxPageBytes = 14_000;
 
@@ -37,7 +37,7 @@ export function validateState(state: ProxyState): {
     rejections,
     state: {
       routes: state.routes.flatMap((route) =>
-        accept("route", route.id, findRouteError(route)) ? [route] : closeRoute(route),
+        accept("route", route.id, findRouteError(route)) ? [route] : toUnavailableRoute(route),
       ),
       certificates: state.certificates
         .map(({ host, pem }) => ({ host, pem: normalizePem(pem) }))
@@ -53,9 +53,9 @@ export function validateState(state: ProxyState): {
  * are themselves invalid. Simply removing the route would be unsafe: its requests would match a shorter prefix or a
  * wildcard, and bypass its allow list and authentication.
  */
-export function closeRoute({ id, hosts, path, isHttps }: ProxyRoute): readonly ProxyRoute[] {
-  const closed = { id, hosts, path, isHttps, endpoints: [], replicas: 0 };
-  return findRouteError(closed) === undefined ? [closed] : [];
+export function toUnavailableRoute({ id, hosts, path, isHttps }: ProxyRoute): readonly ProxyRoute[] {
+  const unavailableRoute = { id, hosts, path, isHttps, endpoints: [], replicas: 0 };
+  return findRouteError(unavailableRoute) === undefined ? [unavailableRoute] : [];
 }
 
 function findRouteError(route: ProxyRoute): string | undefined {
@@ -83,7 +83,7 @@ function findCertificateError({ host, pem }: ProxyCertificate): string | undefin
 
 /** Keeps only the PEM blocks, without empty lines, because an empty line ends a payload in the runtime API. */
 function normalizePem(pem: string): string {
-  const blocks = (pem.match(pemBlock) ?? []).filter((block) => !block.includes("ENCRYPTED PRIVATE KEY"));
+  const blocks = (pem.match(pemBlockPattern) ?? []).filter((block) => !block.includes("ENCRYPTED PRIVATE KEY"));
   return blocks.map((block) => `${block.replace(/\s*[\r\n]\s*/g, "\n")}\n`).join("");
 }
 

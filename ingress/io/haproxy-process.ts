@@ -15,7 +15,7 @@ export interface HaproxyProcessOptions {
   readonly user?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
-const pollMs = 10;
+const pollIntervalMs = 10;
 const transitionTimeoutMs = 30_000;
 /** HAProxy does not inherit skeind's environment variables, because they can contain credentials. */
 const spawnOptions = {
@@ -81,7 +81,7 @@ export class HaproxyProcess {
   async startOrReload(): Promise<number> {
     const master = await this.waitUntilSettled();
     // Record the workers from before the reload, because they may still respond on the runtime socket for a while.
-    const previous = master === undefined ? [] : await this.#listWorkers();
+    const previousWorkers = master === undefined ? [] : await this.#listWorkers();
     if (master === undefined) {
       const failure = await this.#run(["-W", "-D", "-p", this.#pidFile, "-S", `${this.#masterSocket},mode,600`]);
       if (failure !== undefined) throw new Error(`failed to start HAProxy: ${failure}`);
@@ -90,7 +90,7 @@ export class HaproxyProcess {
     }
     return await waitUntil("load its configuration", async () => {
       const worker = await this.findWorker();
-      return worker !== undefined && !previous.includes(worker) && worker;
+      return worker !== undefined && !previousWorkers.includes(worker) && worker;
     });
   }
 
@@ -165,6 +165,6 @@ async function waitUntil<Result>(action: string, probe: () => Promise<Result | f
     if (result !== false) return result;
     if (performance.now() > deadline)
       throw new Error(`HAProxy did not ${action} within ${transitionTimeoutMs / 1_000} seconds`);
-    await sleep(pollMs);
+    await sleep(pollIntervalMs);
   }
 }

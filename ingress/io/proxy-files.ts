@@ -44,7 +44,7 @@ export class ProxyFiles {
   readonly #user: HaproxyProcessOptions["user"];
   /** The content of each file as last written. */
   readonly #contents = new Map<string, string>();
-  #used: ReadonlySet<string> = new Set();
+  #usedPaths: ReadonlySet<string> = new Set();
 
   constructor(directory: string, user: HaproxyProcessOptions["user"]) {
     if (!/^(\/[\w.-]+)+$/.test(directory)) throw new Error(`invalid proxy directory ${JSON.stringify(directory)}`);
@@ -76,13 +76,13 @@ export class ProxyFiles {
     files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
     files.set(this.configFile, frontend + renderBackends(layout, directory));
     for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);
-    this.#used = new Set(files.keys());
+    this.#usedPaths = new Set(files.keys());
   }
 
   /** Removes the files that the last `write` did not include. */
   removeUnused(): void {
     for (const path of readdirSync(this.configDirectory).map((name) => `${this.configDirectory}/${name}`)) {
-      if (this.#used.has(path)) continue;
+      if (this.#usedPaths.has(path)) continue;
       rmSync(path, { force: true });
       this.#contents.delete(path);
     }
@@ -122,10 +122,10 @@ export class ProxyFiles {
   }
 
   #replace(path: string, content: string): void {
-    const temporary = `${path}.new`;
-    writeFileSync(temporary, content);
-    chmodSync(temporary, 0o644); // Set the mode regardless of the umask. The directory's permissions restrict access.
-    renameSync(temporary, path);
+    const temporaryPath = `${path}.new`;
+    writeFileSync(temporaryPath, content);
+    chmodSync(temporaryPath, 0o644); // Set the mode regardless of the umask. The directory's permissions restrict access.
+    renameSync(temporaryPath, path);
     this.#contents.set(path, content);
   }
 }

@@ -13,7 +13,7 @@ import { createLayout, type Layout, updateLayout } from "../layout.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "../proxy-state.ts";
 import { createRouteMap, diffRouteMaps } from "../route-map.ts";
 import { parseAccessLogLine, parseBackendStatistics, parseBusySlots } from "../statistics.ts";
-import { closeRoute, validateState } from "../validate.ts";
+import { toUnavailableRoute, validateState } from "../validate.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.ts";
 import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
@@ -26,19 +26,19 @@ export interface ProxyOptions
   readonly log: (message: string) => void;
 }
 
-type Item = ProxyRoute | ProxyCertificate;
+type RouteOrCertificate = ProxyRoute | ProxyCertificate;
 
 /** The HAProxy instance of one node. Calls of `apply` and `remove` must not overlap. */
 export class IngressProxy {
   readonly #options: ProxyOptions;
   readonly #files: ProxyFiles;
   readonly #process: HaproxyProcess;
-  #applied: AppliedSnapshot | undefined;
+  #appliedSnapshot: AppliedSnapshot | undefined;
   /**
    * The error for each route or certificate that HAProxy has rejected, keyed by its fingerprint. A rejected route or
    * certificate is retried when it changes.
    */
-  #refused = new Map<string, string>();
+  #rejectionReasons = new Map<string, string>();
   /** The accumulated counters, by route, of the HAProxy workers that earlier reloads have replaced. */
   #earlierCounters: ReadonlyMap<string, RouteCounters> = new Map();
   /**
@@ -52,7 +52,7 @@ export class IngressProxy {
     this.#files = new ProxyFiles(options.directory, options.user);
     const { configFile, runDirectory } = this.#files;
     this.#process = new HaproxyProcess({ binary: options.binary, user: options.user, configFile, runDirectory });
-    this.#applied = this.#files.loadApplied();
+    this.#appliedSnapshot = this.#files.loadApplied();
   }
 
   /**
@@ -66,9 +66,9 @@ export class IngressProxy {
       return [];
     }
     const { state, rejections } = validateState(desired);
-    if (!(await this.#tryRuntimeUpdate(this.#withoutRefused(state)))) await this.#reload(state);
-    const refused = (kind: Rejection["kind"], id: string, item: Item): readonly Rejection[] => {
-      const reason = this.#findRefusal(item);
+    if (!(await this.#tryRuntimeUpdate(this.#withoutRejectedItems(state)))) await this.#reload(state);
+    const refused = (kind: Rejection["kind"], id: string, item: RouteOrCertificate): readonly Rejection[] => {
+      const reason = this.#findRejectionReason(item);
       return reason === undefined ? [] : [{ kind, id, reason: `HAProxy rejected the ${kind}: ${reason}` }];
     };
     return [
@@ -80,7 +80,9 @@ export class IngressProxy {
 
   /** Checks that HAProxy still runs with the applied state. If it does not, `apply` repairs it. */
   async isHealthy(): Promise<boolean> {
-    return this.#applied !== undefined && (await this.#process.findWorker()) === this.#applied.workerPid;
+    return (
+      this.#appliedSnapshot !== undefined && (await this.#process.findWorker()) === this.#appliedSnapshot.workerPid
+    );
   }
 
   /** Returns the task addresses with a request in progress. Throws during a reload, when the master does not respond. */
@@ -93,25 +95,25 @@ export class IngressProxy {
 
   /** Returns the statistics of each route, by route ID. */
   async getStatistics(): Promise<ReadonlyMap<string, RouteStatistics>> {
-    const [applied, earlierCounters] = [this.#applied, this.#earlierCounters];
+    const [applied, earlierCounters] = [this.#appliedSnapshot, this.#earlierCounters];
     if (applied === undefined) return new Map();
     const [info = "", csv = ""] = (await sendCommand(this.#process.runtimeSocket, "show info;show stat -1 2 -1")).split(
       /^(?=# pxname)/m,
     );
     // Check that the response came from the expected worker, because a reload can assign the same backend names to
     // different routes.
-    if (!info.includes(`\nPid: ${applied.workerPid}\n`) || this.#applied?.workerPid !== applied.workerPid)
+    if (!info.includes(`\nPid: ${applied.workerPid}\n`) || this.#appliedSnapshot?.workerPid !== applied.workerPid)
       throw new Error("HAProxy is reloading");
     const backends = parseBackendStatistics(csv);
     const result = new Map<string, RouteStatistics>();
     for (const { name, routeId, isRetired } of applied.layout) {
       const current = backends.get(name);
       if (routeId === undefined || isRetired === true || current === undefined) continue;
-      const earlier = earlierCounters.get(routeId);
+      const previousCounters = earlierCounters.get(routeId);
       result.set(routeId, {
-        requests: current.requests + (earlier?.requests ?? 0),
-        responses4xx: current.responses4xx + (earlier?.responses4xx ?? 0),
-        responses5xx: current.responses5xx + (earlier?.responses5xx ?? 0),
+        requests: current.requests + (previousCounters?.requests ?? 0),
+        responses4xx: current.responses4xx + (previousCounters?.responses4xx ?? 0),
+        responses5xx: current.responses5xx + (previousCounters?.responses5xx ?? 0),
         latencyMs: current.latencyMs,
       });
     }
@@ -121,7 +123,7 @@ export class IngressProxy {
 
   /** Returns the most recent requests, oldest first. HAProxy keeps them in a 4 MiB ring buffer until its next reload. */
   async getAccessLog(): Promise<readonly AccessLogEntry[]> {
-    const applied = this.#applied;
+    const applied = this.#appliedSnapshot;
     if (applied === undefined) return [];
     const [info = "", ...lines] = (
       await sendCommand(this.#process.runtimeSocket, `show info;show events ${accessLogRing}`)
@@ -137,19 +139,19 @@ export class IngressProxy {
   async remove(): Promise<void> {
     await this.#process.stop();
     this.#files.remove();
-    this.#applied = undefined;
+    this.#appliedSnapshot = undefined;
     this.#earlierCounters = new Map();
     this.#latestCounters = new Map();
   }
 
   /** Tries to apply the state through the runtime API. Returns false if the change requires a reload. */
   async #tryRuntimeUpdate(state: ProxyState): Promise<boolean> {
-    const applied = this.#applied;
+    const applied = this.#appliedSnapshot;
     if (applied === undefined || !(await this.isHealthy())) return false;
     const socket = this.#process.runtimeSocket;
     try {
-      const busy = parseBusySlots(await sendCommand(socket, "show servers conn"));
-      const change = updateLayout(applied.layout, state.routes, new Set(busy.map(({ slot }) => slot)));
+      const busySlots = parseBusySlots(await sendCommand(socket, "show servers conn"));
+      const change = updateLayout(applied.layout, state.routes, new Set(busySlots.map(({ slot }) => slot)));
       if (change === undefined) return false;
       const snapshot = this.#createSnapshot(state, change.layout);
       if (snapshot.frontend !== applied.frontend) return false;
@@ -200,63 +202,65 @@ export class IngressProxy {
 
   async #reload(state: ProxyState): Promise<void> {
     const current = new Set(
-      this.#refused.size === 0 ? [] : [...state.routes, ...state.certificates].map(getFingerprint),
+      this.#rejectionReasons.size === 0 ? [] : [...state.routes, ...state.certificates].map(getFingerprint),
     );
-    this.#refused = new Map([...this.#refused].filter(([fingerprint]) => current.has(fingerprint)));
+    this.#rejectionReasons = new Map([...this.#rejectionReasons].filter(([fingerprint]) => current.has(fingerprint)));
     this.#files.saveApplied(undefined);
     // Save the counters before the reload. This fails if the worker has died.
     await this.getStatistics().catch(() => undefined);
     // The running worker may have received only part of an update. Set an invalid PID, so that health checks fail until
     // the reload succeeds.
-    if (this.#applied !== undefined) this.#applied = { ...this.#applied, workerPid: -1 };
+    if (this.#appliedSnapshot !== undefined) this.#appliedSnapshot = { ...this.#appliedSnapshot, workerPid: -1 };
     this.#earlierCounters = this.#latestCounters;
     // A previous skeind may have been killed while HAProxy was reloading. Wait for that reload to finish, so that it
     // does not read a mix of old and new files.
     await this.#process.waitUntilSettled();
-    let accepted = this.#withoutRefused(state);
+    let acceptedState = this.#withoutRejectedItems(state);
     // Skip the certificates that HAProxy has already loaded, because parsing certificates is the slowest part of a
     // configuration check.
-    const loaded = this.#applied?.certificates ?? {};
-    const certificates = accepted.certificates.filter(({ host, pem }) => loaded[host] !== hash("sha256", pem));
-    if ((await this.#check({ ...accepted, certificates })) !== undefined) {
+    const loadedCertificates = this.#appliedSnapshot?.certificates ?? {};
+    const certificates = acceptedState.certificates.filter(
+      ({ host, pem }) => loadedCertificates[host] !== hash("sha256", pem),
+    );
+    if ((await this.#checkConfig({ ...acceptedState, certificates })) !== undefined) {
       await this.#process.checkVersion();
-      const failure = await this.#check({ ...state, routes: [], certificates: [] });
+      const failure = await this.#checkConfig({ ...state, routes: [], certificates: [] });
       if (failure !== undefined) throw new Error(`failed to run HAProxy: ${failure}`);
-      await this.#findRefusedItems(state, [...accepted.routes, ...accepted.certificates]);
-      accepted = this.#withoutRefused(state);
+      await this.#findRejectedItems(state, [...acceptedState.routes, ...acceptedState.certificates]);
+      acceptedState = this.#withoutRejectedItems(state);
     }
-    const snapshot = this.#createSnapshot(accepted, createLayout(accepted.routes));
-    this.#files.write(snapshot, accepted.certificates);
+    const snapshot = this.#createSnapshot(acceptedState, createLayout(acceptedState.routes));
+    this.#files.write(snapshot, acceptedState.certificates);
     this.#files.removeUnused();
     this.#setApplied({ ...snapshot, workerPid: await this.#process.startOrReload() });
   }
 
   /** Finds the routes and certificates that HAProxy rejects, by repeatedly splitting the list in half. */
-  async #findRefusedItems(state: ProxyState, items: readonly Item[]): Promise<void> {
+  async #findRejectedItems(state: ProxyState, items: readonly RouteOrCertificate[]): Promise<void> {
     const routes = items.filter((item) => "id" in item);
-    const failure = await this.#check({ ...state, routes, certificates: items.filter((item) => "pem" in item) });
+    const failure = await this.#checkConfig({ ...state, routes, certificates: items.filter((item) => "pem" in item) });
     const [first] = items;
     if (failure === undefined || first === undefined) return;
-    if (items.length === 1) return void this.#refused.set(getFingerprint(first), failure);
-    await this.#findRefusedItems(state, items.slice(0, items.length >> 1));
-    await this.#findRefusedItems(state, items.slice(items.length >> 1));
+    if (items.length === 1) return void this.#rejectionReasons.set(getFingerprint(first), failure);
+    await this.#findRejectedItems(state, items.slice(0, items.length >> 1));
+    await this.#findRejectedItems(state, items.slice(items.length >> 1));
   }
 
-  #check(state: ProxyState): Promise<string | undefined> {
+  #checkConfig(state: ProxyState): Promise<string | undefined> {
     this.#files.write(this.#createSnapshot(state, createLayout(state.routes)), state.certificates);
     return this.#process.checkConfig();
   }
 
-  #withoutRefused(state: ProxyState): ProxyState {
-    const isAccepted = (item: Item): boolean => this.#findRefusal(item) === undefined;
+  #withoutRejectedItems(state: ProxyState): ProxyState {
+    const isAccepted = (item: RouteOrCertificate): boolean => this.#findRejectionReason(item) === undefined;
     const routes = state.routes.flatMap((route) =>
-      isAccepted(route) ? [route] : closeRoute(route).filter(isAccepted),
+      isAccepted(route) ? [route] : toUnavailableRoute(route).filter(isAccepted),
     );
     return { ...state, routes, certificates: state.certificates.filter(isAccepted) };
   }
 
-  #findRefusal(item: Item): string | undefined {
-    return this.#refused.size === 0 ? undefined : this.#refused.get(getFingerprint(item));
+  #findRejectionReason(item: RouteOrCertificate): string | undefined {
+    return this.#rejectionReasons.size === 0 ? undefined : this.#rejectionReasons.get(getFingerprint(item));
   }
 
   #createSnapshot(state: ProxyState, layout: Layout): Snapshot {
@@ -270,7 +274,7 @@ export class IngressProxy {
   }
 
   #setApplied(applied: AppliedSnapshot): void {
-    this.#applied = applied;
+    this.#appliedSnapshot = applied;
     this.#files.saveApplied(applied);
   }
 }
@@ -279,6 +283,6 @@ export class IngressProxy {
  * Returns the fingerprint of a route or certificate. It excludes the route's tasks, so that a rejected route is not
  * rechecked every time its tasks change.
  */
-function getFingerprint(item: Item): string {
+function getFingerprint(item: RouteOrCertificate): string {
   return hash("sha256", JSON.stringify({ ...item, endpoints: undefined, replicas: undefined }));
 }
