@@ -1,7 +1,7 @@
 import { DelayTracker } from "./delay-tracker.ts";
 
 /** The safety margin. Timeouts are extended enough to tolerate this multiple of the recently observed delay. */
-const margin = 5;
+const safetyFactor = 5;
 
 export interface AdaptiveTimeoutOptions {
   readonly electionTicks: number;
@@ -17,7 +17,7 @@ export interface AdaptiveTimeoutOptions {
 export class AdaptiveTimeout {
   readonly #options: AdaptiveTimeoutOptions;
   readonly #delays = new DelayTracker();
-  #source = 0;
+  #contactSource = 0;
   #term = 0;
   #lastContactAt = 0;
 
@@ -28,17 +28,17 @@ export class AdaptiveTimeout {
   /** Records contact with the leader (on a follower) or with a quorum (on the leader). Times are in ticks. */
   recordContact(source: number, term: number, at: number): void {
     const delay = at - this.#lastContactAt - this.#options.heartbeatTicks;
-    const isFirst = source !== this.#source || term !== this.#term;
-    this.#source = source;
+    const isFirstContact = source !== this.#contactSource || term !== this.#term;
+    this.#contactSource = source;
     this.#term = term;
     this.#lastContactAt = at;
-    if (!isFirst && delay > 0) this.#delays.add(delay, at);
+    if (!isFirstContact && delay > 0) this.#delays.add(delay, at);
   }
 
   /** Returns the factor, at least 1, by which to extend the timeout for a heartbeat or response. */
   factor(now: number): number {
     const { electionTicks, heartbeatTicks, factorMax } = this.#options;
-    const waitTicks = heartbeatTicks + margin * this.#delays.getRecentDelay(now);
+    const waitTicks = heartbeatTicks + safetyFactor * this.#delays.getRecentDelay(now);
     return Math.min(Math.max(waitTicks / electionTicks, 1), factorMax);
   }
 }

@@ -17,8 +17,8 @@ export type ConfigResult =
 /** Returns the configuration after a change, or the reason why the change is invalid. */
 export function changeConfig(config: Config, change: ConfigChange): ConfigResult {
   if (change.changes.length === 0) return leaveJoint(config);
-  const explicit = change.transition !== "auto";
-  if (explicit || change.changes.length > 1) return enterJoint(config, change);
+  const requiresJointConsensus = change.transition !== "auto";
+  if (requiresJointConsensus || change.changes.length > 1) return enterJoint(config, change);
   return applySimpleChange(config, change.changes);
 }
 
@@ -64,7 +64,7 @@ export const emptyConfigState: ConfigState = {
   autoLeave: false,
 };
 
-interface Draft {
+interface MutableConfig {
   readonly incoming: Set<number>;
   readonly outgoing: ReadonlySet<number>;
   readonly learners: Set<number>;
@@ -73,8 +73,8 @@ interface Draft {
 
 function applySimpleChange(config: Config, changes: readonly MemberChange[]): ConfigResult {
   if (isJoint(config)) return invalid("must leave the joint configuration first");
-  const draft = createDraft(config, config.outgoing);
-  for (const change of changes) applyTo(draft, change);
+  const draft = toMutableConfig(config, config.outgoing);
+  for (const change of changes) applyMemberChange(draft, change);
   if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
   const changed = [...new Set([...config.incoming, ...draft.incoming])].filter(
     (id) => config.incoming.has(id) !== draft.incoming.has(id),
@@ -86,8 +86,8 @@ function applySimpleChange(config: Config, changes: readonly MemberChange[]): Co
 function enterJoint(config: Config, change: ConfigChange): ConfigResult {
   if (isJoint(config)) return invalid("the configuration is already joint");
   if (config.incoming.size === 0) return invalid("a configuration without voters cannot become joint");
-  const draft = createDraft(config, new Set(config.incoming));
-  for (const memberChange of change.changes) applyTo(draft, memberChange);
+  const draft = toMutableConfig(config, new Set(config.incoming));
+  for (const memberChange of change.changes) applyMemberChange(draft, memberChange);
   if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
   return { kind: "config", config: { ...draft, autoLeave: change.transition !== "explicit" } };
 }
@@ -106,7 +106,7 @@ function leaveJoint(config: Config): ConfigResult {
   };
 }
 
-function applyTo(draft: Draft, change: MemberChange): void {
+function applyMemberChange(draft: MutableConfig, change: MemberChange): void {
   switch (change.kind) {
     case "add-voter":
       removeFromDraft(draft, change.id);
@@ -126,13 +126,13 @@ function applyTo(draft: Draft, change: MemberChange): void {
   }
 }
 
-function removeFromDraft(draft: Draft, id: number): void {
+function removeFromDraft(draft: MutableConfig, id: number): void {
   draft.incoming.delete(id);
   draft.learners.delete(id);
   draft.learnersNext.delete(id);
 }
 
-function createDraft(config: Config, outgoing: ReadonlySet<number>): Draft {
+function toMutableConfig(config: Config, outgoing: ReadonlySet<number>): MutableConfig {
   return {
     incoming: new Set(config.incoming),
     outgoing,

@@ -9,20 +9,20 @@ const decayFactor = 300;
  * may have been a network outage. Works with any time unit.
  */
 export class DelayTracker {
-  /** The two longest delays, as of the time `#asOf`. Decay since that time has not been subtracted yet. */
-  #longest = 0;
-  #second = 0;
-  #asOf = 0;
+  /** The two longest delays, as of the time `#updatedAt`. Decay since that time has not been subtracted yet. */
+  #longestDelay = 0;
+  #secondLongestDelay = 0;
+  #updatedAt = 0;
 
   add(delay: number, at: number): void {
-    const decay = (at - this.#asOf) / decayFactor;
-    this.#longest = Math.max(0, this.#longest - decay);
-    this.#second = Math.max(Math.min(delay, this.#longest), this.#second - decay);
-    this.#longest = Math.max(delay, this.#longest);
-    this.#asOf = at;
+    const decay = (at - this.#updatedAt) / decayFactor;
+    this.#longestDelay = Math.max(0, this.#longestDelay - decay);
+    this.#secondLongestDelay = Math.max(Math.min(delay, this.#longestDelay), this.#secondLongestDelay - decay);
+    this.#longestDelay = Math.max(delay, this.#longestDelay);
+    this.#updatedAt = at;
   }
 
   getRecentDelay(now: number): number {
-    return Math.max(0, this.#second - (now - this.#asOf) / decayFactor);
+    return Math.max(0, this.#secondLongestDelay - (now - this.#updatedAt) / decayFactor);
   }
 }

@@ -69,8 +69,8 @@ export function adoptCommitIndex(state: RaftState, { commit, commitTerm }: VoteR
  * the pre-vote.
  */
 export function handleVoteReply(state: RaftState, reply: VoteReply): void {
-  const expected = state.role === "pre-candidate" ? "pre-vote-reply" : "vote-reply";
-  if (reply.kind !== expected || (state.role !== "pre-candidate" && state.role !== "candidate")) return;
+  const expectedReplyKind = state.role === "pre-candidate" ? "pre-vote-reply" : "vote-reply";
+  if (reply.kind !== expectedReplyKind || (state.role !== "pre-candidate" && state.role !== "candidate")) return;
   switch (state.tracker.recordVote(reply.from, !reply.reject)) {
     case "won":
       if (state.role === "pre-candidate") {

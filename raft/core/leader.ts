@@ -197,7 +197,7 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
   }
   const isPeer = reply.from !== state.id;
   if (maybeCommit(state)) {
-    releaseEarlyReads(state);
+    releaseDeferredReads(state);
     broadcastAppend(state);
   } else if (isPeer && progress.canBumpCommit(state.log.committed)) {
     sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
@@ -222,15 +222,15 @@ export function releaseReads(state: RaftState): void {
   const { reads, tracker } = state;
   if (!reads.waiting) return;
   // The leader always counts itself as having confirmed the reads.
-  const confirmed = tracker.getQuorumValue((id) => (id === state.id ? reads.newest : reads.acknowledgedBy(id)));
-  state.readPoints.push(...reads.takeUpTo(confirmed));
+  const confirmedSequence = tracker.getQuorumValue((id) => (id === state.id ? reads.newest : reads.acknowledgedBy(id)));
+  state.readPoints.push(...reads.takeUpTo(confirmedSequence));
 }
 
-function releaseEarlyReads(state: RaftState): void {
+function releaseDeferredReads(state: RaftState): void {
   if (state.deferredReads.length === 0 || !hasCommittedInTerm(state)) return;
-  const early = state.deferredReads;
+  const deferredReads = state.deferredReads;
   state.deferredReads = [];
-  for (const id of early) requestReadIndex(state, id);
+  for (const id of deferredReads) requestReadIndex(state, id);
 }
 
 function hasCommittedInTerm(state: RaftState): boolean {

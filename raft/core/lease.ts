@@ -1,5 +1,5 @@
 /** A timestamp that is later than any real time, but is still safe to use in arithmetic. */
-const always = Number.MAX_SAFE_INTEGER;
+const farFuture = Number.MAX_SAFE_INTEGER;
 const never = Number.MIN_SAFE_INTEGER;
 
 /**
@@ -51,6 +51,6 @@ export class Lease {
    * leader always steps down before it votes for another member.
    */
   get ownPromiseAt(): number {
-    return this.#isRevoked ? never : always;
+    return this.#isRevoked ? never : farFuture;
   }
 }

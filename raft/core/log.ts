@@ -17,11 +17,11 @@ export class Log {
   #entries: Entry[];
   /** The index and term of the entry that precedes the first entry in memory. */
   #base: { readonly index: number; readonly term: number };
-  #savedTo: number;
-  #savingTo: number;
+  #lastSavedIndex: number;
+  #lastSavingIndex: number;
   #pendingSaves: PendingSave[] = [];
   #restoring: SnapshotMark | undefined;
-  #restoreIssued = false;
+  #isRestoreIssued = false;
   #applyingBytes = 0;
   #maxApplyBytes = Number.POSITIVE_INFINITY;
   /**
@@ -42,8 +42,8 @@ export class Log {
     this.applied = saved.applied;
     this.applying = saved.applied;
     this.committed = Math.max(saved.hard.commit, saved.applied);
-    this.#savedTo = this.lastIndex;
-    this.#savingTo = this.lastIndex;
+    this.#lastSavedIndex = this.lastIndex;
+    this.#lastSavingIndex = this.lastIndex;
     this.#entries.forEach((entry, at) => {
       assert(entry.index === this.#base.index + 1 + at, "saved entries must be contiguous");
     });
@@ -66,7 +66,7 @@ export class Log {
   }
 
   get savedTo(): number {
-    return this.#savedTo;
+    return this.#lastSavedIndex;
   }
 
   /** Whether a snapshot is waiting to be saved and restored. No entries are applied until it has been restored. */
@@ -168,10 +168,10 @@ export class Log {
     this.#base = { index: snapshot.index, term: snapshot.term };
     this.#entries = [];
     for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, snapshot.index);
-    this.#savedTo = snapshot.index;
-    this.#savingTo = snapshot.index;
+    this.#lastSavedIndex = snapshot.index;
+    this.#lastSavingIndex = snapshot.index;
     this.#restoring = snapshot;
-    this.#restoreIssued = false;
+    this.#isRestoreIssued = false;
     this.committed = snapshot.index;
   }
 
@@ -182,20 +182,20 @@ export class Log {
     assert(term !== undefined && index <= this.applied, "only applied entries may be compacted");
     this.#entries = this.#entries.slice(index - this.#base.index);
     this.#base = { index, term };
-    this.#savedTo = Math.max(this.#savedTo, index);
-    this.#savingTo = Math.max(this.#savingTo, index);
+    this.#lastSavedIndex = Math.max(this.#lastSavedIndex, index);
+    this.#lastSavingIndex = Math.max(this.#lastSavingIndex, index);
   }
 
   hasUnsaved(): boolean {
-    return this.#savingTo < this.lastIndex || (this.#restoring !== undefined && !this.#restoreIssued);
+    return this.#lastSavingIndex < this.lastIndex || (this.#restoring !== undefined && !this.#isRestoreIssued);
   }
 
   /** Returns the entries and snapshot that must be saved now. The caller confirms the save with `saved(sequence)`. */
   takeUnsaved(sequence: number): { readonly entries: readonly Entry[]; readonly snapshot: SnapshotMark | undefined } {
-    const entries = this.#entries.slice(this.#savingTo - this.#base.index);
-    const snapshot = this.#restoreIssued ? undefined : this.#restoring;
-    this.#restoreIssued = this.#restoring !== undefined;
-    this.#savingTo = this.lastIndex;
+    const entries = this.#entries.slice(this.#lastSavingIndex - this.#base.index);
+    const snapshot = this.#isRestoreIssued ? undefined : this.#restoring;
+    this.#isRestoreIssued = this.#restoring !== undefined;
+    this.#lastSavingIndex = this.lastIndex;
     this.#pendingSaves.push({ sequence, last: this.lastIndex, snapshot });
     return { entries, snapshot };
   }
@@ -209,11 +209,11 @@ export class Log {
       first = this.#pendingSaves[0]
     ) {
       this.#pendingSaves.shift();
-      this.#savedTo = Math.max(this.#savedTo, first.last);
+      this.#lastSavedIndex = Math.max(this.#lastSavedIndex, first.last);
       if (first.snapshot !== undefined && first.snapshot === this.#restoring) {
         restored = first.snapshot;
         this.#restoring = undefined;
-        this.#restoreIssued = false;
+        this.#isRestoreIssued = false;
         this.snapshot = restored;
       }
     }
@@ -259,15 +259,15 @@ export class Log {
   }
 
   #applicableTo(applyUnsaved: boolean): number {
-    return applyUnsaved ? this.committed : Math.min(this.committed, this.#savedTo);
+    return applyUnsaved ? this.committed : Math.min(this.committed, this.#lastSavedIndex);
   }
 
   #truncateFrom(index: number): void {
     assert(index > this.committed, `conflicting entry ${index} must be after the commit index ${this.committed}`);
     if (index > this.lastIndex) return;
     this.#entries.length = index - this.#base.index - 1;
-    this.#savedTo = Math.min(this.#savedTo, index - 1);
-    this.#savingTo = Math.min(this.#savingTo, index - 1);
+    this.#lastSavedIndex = Math.min(this.#lastSavedIndex, index - 1);
+    this.#lastSavingIndex = Math.min(this.#lastSavingIndex, index - 1);
     // A save that is already in progress still writes the truncated entries to disk. That is harmless, because the
     // replacement entries are written afterwards and supersede the truncated entries.
     for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, index - 1);

@@ -22,12 +22,12 @@ export function propose(state: RaftState, proposals: readonly Proposal[]): Propo
     return toRejection("full", `${state.uncommittedBytes} of ${maxUncommittedBytes} bytes are uncommitted`);
   }
   const firstIndex = state.log.lastIndex + 1;
-  const pendingBefore = state.pendingChangeIndex;
+  const previousPendingChangeIndex = state.pendingChangeIndex;
   for (const [at, proposal] of proposals.entries()) {
     if (proposal.kind !== "change") continue;
     const refusal = validateChange(state, proposal.change);
     if (refusal !== undefined && state.options.checkChanges) {
-      state.pendingChangeIndex = pendingBefore;
+      state.pendingChangeIndex = previousPendingChangeIndex;
       return refusal;
     }
     state.pendingChangeIndex = firstIndex + at;

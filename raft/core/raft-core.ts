@@ -206,8 +206,8 @@ export class RaftCore {
       readPoints.length > 0 ||
       log.hasUnsaved() ||
       log.hasApplicable(options.applyUnsaved) ||
-      this.#softChanged() ||
-      this.#hardChanged()
+      this.#hasSoftStateChanged() ||
+      this.#hasHardStateChanged()
     );
   }
 
@@ -216,8 +216,8 @@ export class RaftCore {
     const state = this.#state;
     this.#sequence += 1;
     const sequence = this.#sequence;
-    const soft = this.#softChanged() ? getSoftState(state) : undefined;
-    const hard = this.#hardChanged() ? getHardState(state) : undefined;
+    const soft = this.#hasSoftStateChanged() ? getSoftState(state) : undefined;
+    const hard = this.#hasHardStateChanged() ? getHardState(state) : undefined;
     const committed = state.log.takeApplicable(state.options.applyUnsaved, state.options.maxApplyBytes);
     const { entries, snapshot } = state.log.takeUnsaved(sequence);
     const termOrVoteChanged = hard !== undefined && (hard.term !== this.#hard.term || hard.vote !== this.#hard.vote);
@@ -334,11 +334,11 @@ export class RaftCore {
     return this.#state.tracker.progress;
   }
 
-  #softChanged(): boolean {
+  #hasSoftStateChanged(): boolean {
     return this.#soft.leader !== this.#state.leader || this.#soft.role !== this.#state.role;
   }
 
-  #hardChanged(): boolean {
+  #hasHardStateChanged(): boolean {
     const { term, vote, log } = this.#state;
     return term !== this.#hard.term || vote !== this.#hard.vote || log.committed !== this.#hard.commit;
   }

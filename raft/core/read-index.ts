@@ -11,20 +11,20 @@ interface PendingRead {
  */
 export class ReadIndexTracker {
   #sequence = 0;
-  #lastMark = 0;
-  #waiting: PendingRead[] = [];
-  readonly #acknowledged = new Map<number, number>();
+  #lastSequence = 0;
+  #pendingReads: PendingRead[] = [];
+  readonly #acknowledgedSequences = new Map<number, number>();
 
   /**
    * The sequence number of the newest pending read or heartbeat round (see `mark`), or 0. Every heartbeat carries this
    * number.
    */
   get newest(): number {
-    return Math.max(this.#waiting.at(-1)?.sequence ?? 0, this.#lastMark);
+    return Math.max(this.#pendingReads.at(-1)?.sequence ?? 0, this.#lastSequence);
   }
 
   get waiting(): boolean {
-    return this.#waiting.length > 0;
+    return this.#pendingReads.length > 0;
   }
 
   /**
@@ -33,28 +33,28 @@ export class ReadIndexTracker {
    */
   mark(): number {
     this.#sequence += 1;
-    this.#lastMark = this.#sequence;
-    return this.#lastMark;
+    this.#lastSequence = this.#sequence;
+    return this.#lastSequence;
   }
 
   add(id: number, index: number): void {
     this.#sequence += 1;
-    this.#waiting.push({ id, sequence: this.#sequence, index });
+    this.#pendingReads.push({ id, sequence: this.#sequence, index });
   }
 
   /** Records a member's response to the heartbeat that carried `sequence`. */
   acknowledge(member: number, sequence: number): void {
-    this.#acknowledged.set(member, Math.max(sequence, this.acknowledgedBy(member)));
+    this.#acknowledgedSequences.set(member, Math.max(sequence, this.acknowledgedBy(member)));
   }
 
   acknowledgedBy(member: number): number {
-    return this.#acknowledged.get(member) ?? 0;
+    return this.#acknowledgedSequences.get(member) ?? 0;
   }
 
   /** Removes and returns the reads up to `sequence`, which a quorum has confirmed. */
   takeUpTo(sequence: number): readonly { readonly id: number; readonly index: number }[] {
-    const confirmed = this.#waiting.filter((read) => read.sequence <= sequence);
-    if (confirmed.length > 0) this.#waiting = this.#waiting.filter((read) => read.sequence > sequence);
+    const confirmed = this.#pendingReads.filter((read) => read.sequence <= sequence);
+    if (confirmed.length > 0) this.#pendingReads = this.#pendingReads.filter((read) => read.sequence > sequence);
     return confirmed.map(({ id, index }) => ({ id, index }));
   }
 }

@@ -49,9 +49,9 @@ export function sendAppend(
   if (previousTerm === undefined) return sendSnapshot(state, to, progress);
   // When the in-flight window is full, send only empty appends. Their responses reveal whether the in-flight messages
   // were lost.
-  const full = progress.state === "replicate" && progress.inflights.full;
+  const isWindowFull = progress.state === "replicate" && progress.inflights.full;
   const { maxMessageBytes } = state.options;
-  const entries = full ? [] : state.log.slice(progress.next, state.log.lastIndex, maxMessageBytes);
+  const entries = isWindowFull ? [] : state.log.slice(progress.next, state.log.lastIndex, maxMessageBytes);
   if (entries.length === 0 && !target.evenIfEmpty) return false;
   const commit = state.log.committed;
   send(state, { kind: "append", from: state.id, to, term: state.term, previousIndex, previousTerm, entries, commit });

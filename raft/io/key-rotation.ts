@@ -20,12 +20,12 @@ export async function rotateKey(
   requireKey(key);
   signal?.throwIfAborted();
   storage.snapshots.store.keys.rotate(key);
-  const rotated = storage.disk.rotate();
-  if (signal === undefined) return rotated;
+  const rotation = storage.disk.rotate();
+  if (signal === undefined) return rotation;
   const aborted = Promise.withResolvers<never>();
   const abort = (): void => aborted.reject(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
-  await Promise.race([rotated, aborted.promise]).finally(() => signal.removeEventListener("abort", abort));
+  await Promise.race([rotation, aborted.promise]).finally(() => signal.removeEventListener("abort", abort));
 }
 
 /** Returns the names of the keys that are needed to read all files, starting with the current key. */
@@ -42,11 +42,11 @@ export function getRekeyAction(
   appliedIndex: number,
 ): "replace" | "remove" | "none" {
   const { current, store } = snapshots;
-  const upTo = disk.olderKeysUpTo;
+  const lastOldKeyIndex = disk.olderKeysUpTo;
   if (current !== undefined && current.keyName !== store.keys.currentName) {
-    return appliedIndex >= (upTo ?? 0) ? "replace" : "none";
+    return appliedIndex >= (lastOldKeyIndex ?? 0) ? "replace" : "none";
   }
-  if (upTo === undefined) return "none";
-  if (upTo <= (current?.header.index ?? 0)) return "remove";
-  return appliedIndex >= upTo ? "replace" : "none";
+  if (lastOldKeyIndex === undefined) return "none";
+  if (lastOldKeyIndex <= (current?.header.index ?? 0)) return "remove";
+  return appliedIndex >= lastOldKeyIndex ? "replace" : "none";
 }

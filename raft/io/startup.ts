@@ -94,8 +94,8 @@ export function findMissingMark(
 ): { readonly index: number; readonly term: number } | undefined {
   const { snapshot, entries } = saved;
   if (snapshot === undefined || entries.length > 0) return undefined;
-  const known = recovered.entries.length === 0 && recovered.mark?.index === snapshot.index;
-  return known ? undefined : { index: snapshot.index, term: snapshot.term };
+  const isMarkInLog = recovered.entries.length === 0 && recovered.mark?.index === snapshot.index;
+  return isMarkInLog ? undefined : { index: snapshot.index, term: snapshot.term };
 }
 
 const emptySave = { hard: undefined, mark: undefined, entries: [], mustSync: true } as const;
@@ -110,9 +110,9 @@ function selectRetainedEntries(
   snapshot: { readonly index: number; readonly term: number },
   options: { readonly directory: string; readonly keepEntries: number },
 ): RetainedLog {
-  const onlySnapshot: RetainedLog = { base: { index: snapshot.index, term: snapshot.term }, entries: [] };
+  const snapshotOnlyLog: RetainedLog = { base: { index: snapshot.index, term: snapshot.term }, entries: [] };
   const first = entries[0];
-  if (first === undefined || (entries.at(-1)?.index ?? 0) < snapshot.index) return onlySnapshot;
+  if (first === undefined || (entries.at(-1)?.index ?? 0) < snapshot.index) return snapshotOnlyLog;
   if (first.index > snapshot.index + 1) {
     throw new DamagedError({
       file: options.directory,
@@ -120,14 +120,14 @@ function selectRetainedEntries(
       why: `a segment is missing: the log starts at entry ${first.index}, but the newest snapshot ends at ${snapshot.index}`,
     });
   }
-  if (first.index === snapshot.index + 1) return { base: onlySnapshot.base, entries };
-  const atSnapshot = entries[snapshot.index - first.index];
+  if (first.index === snapshot.index + 1) return { base: snapshotOnlyLog.base, entries };
+  const entryAtSnapshot = entries[snapshot.index - first.index];
   // Entries that conflict with the snapshot were never committed.
-  if (snapshot.index > 0 && atSnapshot?.term !== snapshot.term) return onlySnapshot;
-  const baseAt = Math.max(0, snapshot.index - options.keepEntries - first.index);
-  const base = entries[baseAt];
-  if (base === undefined) return onlySnapshot;
-  return { base: { index: base.index, term: base.term }, entries: entries.slice(baseAt + 1) };
+  if (snapshot.index > 0 && entryAtSnapshot?.term !== snapshot.term) return snapshotOnlyLog;
+  const baseOffset = Math.max(0, snapshot.index - options.keepEntries - first.index);
+  const base = entries[baseOffset];
+  if (base === undefined) return snapshotOnlyLog;
+  return { base: { index: base.index, term: base.term }, entries: entries.slice(baseOffset + 1) };
 }
 
 /** Writes the first entry of a new cluster, which makes this member its only voter. */

@@ -17,15 +17,15 @@ export function majorityIndex(voters: ReadonlySet<number>, indexOf: (id: number)
 export function majorityVote(voters: ReadonlySet<number>, votes: ReadonlyMap<number, boolean>): VoteResult {
   if (voters.size === 0) return "won";
   const needed = Math.floor(voters.size / 2) + 1;
-  let granted = 0;
+  let grantedCount = 0;
   let missing = 0;
   for (const id of voters) {
     const vote = votes.get(id);
     if (vote === undefined) missing += 1;
-    else if (vote) granted += 1;
+    else if (vote) grantedCount += 1;
   }
-  if (granted >= needed) return "won";
-  return granted + missing >= needed ? "pending" : "lost";
+  if (grantedCount >= needed) return "won";
+  return grantedCount + missing >= needed ? "pending" : "lost";
 }
 
 /** Combines the election results of the two voter sets of a joint configuration. A candidate must win in both sets. */

@@ -63,11 +63,11 @@ export class ProgressTracker {
 
   /** Returns true if a quorum has responded since `recentActive` was last cleared. */
   quorumActive(): boolean {
-    const active = new Map<number, boolean>();
+    const activityByMember = new Map<number, boolean>();
     for (const [id, progress] of this.progress) {
-      if (!progress.learner) active.set(id, progress.recentActive);
+      if (!progress.learner) activityByMember.set(id, progress.recentActive);
     }
-    return this.#tally(active) === "won";
+    return this.#tally(activityByMember) === "won";
   }
 
   get singleton(): boolean {

@@ -75,9 +75,9 @@ export class Driver implements RaftNode {
   readonly #membership: MembershipPort;
   readonly #memberChanges = new Mutex();
   readonly #fastElection = new FastElection();
-  #stopped = false;
-  readonly #stopping = new AbortController();
-  readonly stopping: AbortSignal = this.#stopping.signal;
+  #isStopped = false;
+  readonly #stopController = new AbortController();
+  readonly stopping: AbortSignal = this.#stopController.signal;
 
   constructor(settings: Settings, storage: LoadedStorage) {
     this.settings = settings;
@@ -86,7 +86,7 @@ export class Driver implements RaftNode {
     this.#contacts = new ContactTracker(settings.tickMs * settings.electionTicks);
     this.#diskFullReports = new DiskFullReports(5 * settings.tickMs * settings.electionTicks);
     const keepSnapshots = (): number => settings.logLimits?.()?.keepSnapshots ?? 0;
-    this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopping.signal, keepSnapshots);
+    this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopController.signal, keepSnapshots);
     this.#members = new Members(storage.snapshot?.header.addresses ?? new Map());
     this.#core = new RaftCore(coreOptions(settings), storage.saved);
     this.#peers = new Peers({
@@ -115,7 +115,7 @@ export class Driver implements RaftNode {
       members: this.#members,
       applier: this.#applier,
       peers: this.#peers,
-      stopping: this.#stopping.signal,
+      stopping: this.#stopController.signal,
       isReachable: (id) => this.#contacts.hasRecentContact(id),
       input: (action) => this.#applyInput(action),
       deliver: (message) => {
@@ -163,17 +163,17 @@ export class Driver implements RaftNode {
   }
 
   propose(data: Uint8Array, options?: CallOptions): Promise<number> {
-    if (this.#stopped) return rejectLater(new StoppedError());
+    if (this.#isStopped) return rejectLater(new StoppedError());
     if (this.#disk.full || this.#core.soft.role !== "leader") return rejectLater(this.#createRejection());
     const limit = this.settings.maxProposalBytes;
     if (data.byteLength > limit) return rejectLater(new ProposalTooLargeError({ bytes: data.byteLength, limit }));
-    const added = this.#proposals.add(this.#arena.store(data), options?.signal);
+    const proposalResult = this.#proposals.add(this.#arena.store(data), options?.signal);
     this.#scheduler.scheduleSoon();
-    return added;
+    return proposalResult;
   }
 
   readIndex(options?: ReadOptions): Promise<number> {
-    if (this.#stopped) return rejectLater(new StoppedError());
+    if (this.#isStopped) return rejectLater(new StoppedError());
     if (this.#core.soft.role !== "leader") return rejectLater(this.#createNotLeaderError());
     const { reader } = options ?? {};
     const index = reader && this.#core.readIndexFor(reader.id, reader.term);
@@ -207,7 +207,7 @@ export class Driver implements RaftNode {
   }
 
   async rotateKey(key: Uint8Array, options?: CallOptions): Promise<void> {
-    if (this.#stopped) throw new StoppedError();
+    if (this.#isStopped) throw new StoppedError();
     await rotateKey({ disk: this.#disk, snapshots: this.#snapshots }, key, options?.signal);
     this.#scheduler.scheduleNext();
   }
@@ -224,7 +224,7 @@ export class Driver implements RaftNode {
   }
 
   async stop(): Promise<void> {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     this.#halt(new StoppedError());
     await this.#snapshotManager.idle();
     await this.#disk.close();
@@ -237,11 +237,11 @@ export class Driver implements RaftNode {
    */
   updateElectability(): void {
     const { full } = this.#disk;
-    const mayLead = !full && !this.#removal.isNotified;
+    const isElectable = !full && !this.#removal.isNotified;
     this.#applyInput(() => {
-      this.#core.setElectable(mayLead);
+      this.#core.setElectable(isElectable);
       // A sole voter campaigns immediately, because there is no other leader to wait for.
-      if (mayLead && this.#core.config.voters.join() === String(this.settings.id)) this.#core.campaign();
+      if (isElectable && this.#core.config.voters.join() === String(this.settings.id)) this.#core.campaign();
     });
     if (full) this.#proposals.rejectQueued(this.#createRejection());
     this.#statusListeners.emit(this.status());
@@ -249,7 +249,7 @@ export class Driver implements RaftNode {
 
   /** Processes a batch of messages from a peer's stream. */
   receive(from: number, batch: raft.Batch.$Shape): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     this.#contacts.record(from);
     for (const wire of batch.messages ?? []) {
       const message = fromWire(wire, { from, to: this.settings.id });
@@ -287,7 +287,7 @@ export class Driver implements RaftNode {
   }
 
   #runGuarded(action: () => void): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     try {
       action();
     } catch (error) {
@@ -297,11 +297,11 @@ export class Driver implements RaftNode {
 
   /** Runs one iteration: passes all pending input to the core and performs the effects. */
   #run(): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     try {
       this.#submit();
       let appliedBytes = 0;
-      while (this.#core.hasReady() && appliedBytes < applyBytesPerIteration && !this.#stopped) {
+      while (this.#core.hasReady() && appliedBytes < applyBytesPerIteration && !this.#isStopped) {
         appliedBytes += this.#processReady(this.#core.ready());
         this.#submit();
       }
@@ -411,7 +411,7 @@ export class Driver implements RaftNode {
   }
 
   #notifyRemoval(): void {
-    if (this.#stopped || !this.#removal.notify()) return;
+    if (this.#isStopped || !this.#removal.notify()) return;
     this.settings.log("warn", "this member was removed from the cluster", { id: this.settings.id });
     this.updateElectability();
   }
@@ -431,7 +431,7 @@ export class Driver implements RaftNode {
       },
       exclusive: (work) =>
         this.#memberChanges.run(async () => {
-          if (this.#stopped) throw new StoppedError();
+          if (this.#isStopped) throw new StoppedError();
           await work();
         }),
       createRejection: () => this.#createRejection(),
@@ -458,7 +458,7 @@ export class Driver implements RaftNode {
 
   /** Stops this member after an unrecoverable error, and calls `onFatal`. */
   fail(error: unknown): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     const cause = error instanceof Error ? error : new Error(String(error));
     this.settings.log("error", "stopping this member after a fatal error", {
       id: this.settings.id,
@@ -469,7 +469,7 @@ export class Driver implements RaftNode {
   }
 
   #halt(error: Error): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#ticker.stop();
     this.#scheduler.stop();
     this.#peers.close();
@@ -479,6 +479,6 @@ export class Driver implements RaftNode {
     this.#waiters.close();
     // Aborting closes the incoming peer streams with the "not running" status. If this member was the leader, that
     // status lets the peers start an election immediately.
-    this.#stopping.abort(new StoppedError());
+    this.#stopController.abort(new StoppedError());
   }
 }

@@ -2,7 +2,7 @@ import type { RaftCore } from "../../core/raft-core.ts";
 import type { Log } from "../types.ts";
 
 /** A member campaigns within this many ticks after the leader's process exits. */
-const spreadTicks = 4;
+const maxJitterTicks = 4;
 /** The number of ticks that a campaign is given to finish, which allows for slow disks. */
 const campaignTicks = 2;
 
@@ -18,7 +18,7 @@ export class FastElection {
   onPeerExit(id: number, core: Pick<RaftCore, "soft" | "suspectLeader">, log: Log): void {
     const { leader, role } = core.soft;
     if (leader !== 0) this.#suspectedLeader = 0;
-    const jitter = Math.floor(Math.random() * spreadTicks);
+    const jitter = Math.floor(Math.random() * maxJitterTicks);
     if (id === leader) {
       this.#suspectedLeader = id;
       log("info", "the leader's process has exited", { leader: id });

@@ -21,11 +21,11 @@ export class IterationWaiters {
   until(condition: () => boolean, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const check = (): void => {
-        const aborted = signal?.aborted === true;
-        if (!aborted && !this.#isClosed && !condition()) return;
+        const isAborted = signal?.aborted === true;
+        if (!isAborted && !this.#isClosed && !condition()) return;
         unsubscribe();
         signal?.removeEventListener("abort", check);
-        if (aborted) reject(signal.reason);
+        if (isAborted) reject(signal.reason);
         else if (this.#isClosed) reject(new StoppedError());
         else resolve();
       };

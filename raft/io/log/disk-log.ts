@@ -49,7 +49,7 @@ const writeBytesMax = 8 * 1024 * 1024;
  */
 const idleMs = 50;
 const firstRetryMs = 100;
-const lastRetryMs = 2_000;
+const maxRetryMs = 2_000;
 
 /**
  * The write-ahead log. Segments are append-only. All queued saves share one write and one fdatasync, and saves that
@@ -64,14 +64,14 @@ export class DiskLog {
   readonly #closing = new AbortController();
   #queue: QueuedSave[] = [];
   #rotations: PromiseWithResolvers<void>[] = [];
-  #draining: Promise<void> | undefined;
-  #failed = false;
+  #drainPromise: Promise<void> | undefined;
+  #hasFailed = false;
   #full = false;
   #file: number | undefined;
   #position = 0;
-  #syncedTo = 0;
+  #syncedOffset = 0;
   readonly #idle: NodeJS.Timeout;
-  #proofDue = false;
+  #isDurabilityProofDue = false;
 
   private constructor(options: DiskLogOptions, recovered: ReplayedLog) {
     const { directory, files, segmentBytes } = options;
@@ -93,21 +93,21 @@ export class DiskLog {
     await files.syncDirectory(dirname(directory));
     await removeTemporaries(files, directory);
     const recovered = await recoverLog(options);
-    const opened = Promise.withResolvers<void>();
+    const openResolvers = Promise.withResolvers<void>();
     let open = false;
     const log = new DiskLog(
       {
         ...options,
-        onError: (error) => (open ? options.onError(error) : opened.reject(error)),
+        onError: (error) => (open ? options.onError(error) : openResolvers.reject(error)),
         onFull: () => {
-          opened.resolve();
+          openResolvers.resolve();
           options.onFull();
         },
       },
       recovered,
     );
     try {
-      await Promise.race([opened.promise, log.rotate()]);
+      await Promise.race([openResolvers.promise, log.rotate()]);
     } catch (error) {
       await log.close();
       throw error;
@@ -170,12 +170,12 @@ export class DiskLog {
     this.#closing.abort();
     clearTimeout(this.#idle);
     this.#wake();
-    await this.#draining;
+    await this.#drainPromise;
     for (const rotation of this.#rotations) rotation.reject(new StoppedError());
     const file = this.#file;
     this.#file = undefined;
-    if (file !== undefined && !this.#failed && !this.#full) {
-      this.#writer.addStop(this.#syncedTo);
+    if (file !== undefined && !this.#hasFailed && !this.#full) {
+      this.#writer.addStop(this.#syncedOffset);
       await this.#write(file);
       await this.#sync(file);
     }
@@ -184,27 +184,27 @@ export class DiskLog {
   }
 
   #wake(): void {
-    const idle = this.#rotations.length === 0 && this.#queue.length === 0 && !this.#proofDue;
-    if (!this.#failed && !idle) this.#draining ??= this.#drain();
+    const idle = this.#rotations.length === 0 && this.#queue.length === 0 && !this.#isDurabilityProofDue;
+    if (!this.#hasFailed && !idle) this.#drainPromise ??= this.#drain();
   }
 
   async #drain(): Promise<void> {
     try {
-      while (!this.#failed) {
+      while (!this.#hasFailed) {
         const rotations = this.#rotations.length;
         const batch = rotations > 0 ? [] : this.#takeBatch();
         if (rotations > 0) await this.#rollOver();
         else if (batch.length > 0) await this.#flush(batch);
-        else if (this.#proofDue) await this.#writeProof();
+        else if (this.#isDurabilityProofDue) await this.#writeDurabilityProof();
         else break;
         // Check for a failure again, because the background preallocation of the next segment may have failed in the
         // meantime.
-        if (this.#failed) break;
+        if (this.#hasFailed) break;
         for (const rotation of this.#rotations.splice(0, rotations)) rotation.resolve();
         for (const save of batch) save.done();
       }
       this.#idle.refresh();
-      this.#draining = undefined;
+      this.#drainPromise = undefined;
     } catch (cause) {
       // Closing on a full disk is not a failure, because the pending saves were never confirmed.
       if (!this.#closing.signal.aborted || !this.#full) this.#fail(cause);
@@ -217,19 +217,19 @@ export class DiskLog {
    */
   #onIdle(): void {
     if (this.#closing.signal.aborted) return;
-    this.#proofDue = this.#file !== undefined && this.#syncedTo === this.#position;
+    this.#isDurabilityProofDue = this.#file !== undefined && this.#syncedOffset === this.#position;
     this.#wake();
   }
 
-  async #writeProof(): Promise<void> {
-    this.#proofDue = false;
-    this.#writer.addProof(this.#syncedTo);
+  async #writeDurabilityProof(): Promise<void> {
+    this.#isDurabilityProofDue = false;
+    this.#writer.addProof(this.#syncedOffset);
     await this.#write(this.#requireFile());
   }
 
   #fail(cause: unknown): void {
-    if (this.#failed) return;
-    this.#failed = true;
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
     for (const rotation of this.#rotations) rotation.reject(new StoppedError());
     this.#options.onError(cause instanceof DiskError ? cause : new DiskError("writing the log", cause));
   }
@@ -247,9 +247,9 @@ export class DiskLog {
 
   async #flush(batch: readonly QueuedSave[]): Promise<void> {
     const needed = batch.reduce((sum, save) => sum + estimateSaveBytes(save), frameOverheadBytes + 64);
-    const fits = this.#position + needed <= this.#options.segmentBytes;
-    if (!fits && this.#position > fileHeaderBytes + 256) await this.#rollOver();
-    this.#writer.add(batch, this.#syncedTo);
+    const fitsInSegment = this.#position + needed <= this.#options.segmentBytes;
+    if (!fitsInSegment && this.#position > fileHeaderBytes + 256) await this.#rollOver();
+    this.#writer.add(batch, this.#syncedOffset);
     for (const { mark, entries } of batch) {
       if (mark !== undefined) this.#segments.recordSnapshotMark(mark.index);
       const [first] = entries;
@@ -282,7 +282,7 @@ export class DiskLog {
     } catch (cause) {
       throw new DiskError("fdatasync of the log", cause);
     }
-    this.#syncedTo = position;
+    this.#syncedOffset = position;
   }
 
   /** Switches to a new segment. The current segment stays open until the new file exists. */
@@ -309,7 +309,7 @@ export class DiskLog {
 
   /** Retries the operation until there is enough disk space or the log is closed. */
   async #retryWhileFull<Result>(attempt: () => Promise<Result>): Promise<Result> {
-    for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
+    for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, maxRetryMs)) {
       try {
         const result = await attempt();
         if (this.#full) {

@@ -94,11 +94,11 @@ export function decodeFileHeader(
   bytes: Buffer,
   expected: { readonly magic: string; readonly keys: KeyRing },
 ): HeaderResult {
-  const damaged = (reason: string): HeaderResult => ({ kind: "damaged", reason });
-  if (bytes.length < fileHeaderBytes) return damaged("the file is shorter than its header");
+  const createDamagedResult = (reason: string): HeaderResult => ({ kind: "damaged", reason });
+  if (bytes.length < fileHeaderBytes) return createDamagedResult("the file is shorter than its header");
   if (bytes.toString("latin1", 0, 8) !== expected.magic)
-    return damaged(`the file does not start with ${expected.magic}`);
-  if (bytes.readUInt32LE(60) !== crc32(bytes.subarray(0, 60))) return damaged("header checksum mismatch");
+    return createDamagedResult(`the file does not start with ${expected.magic}`);
+  if (bytes.readUInt32LE(60) !== crc32(bytes.subarray(0, 60))) return createDamagedResult("header checksum mismatch");
   const salt = Buffer.from(bytes.subarray(16, 32));
   const keyId = Buffer.from(bytes.subarray(32, 40));
   const found = expected.keys.find(keyId);
@@ -130,7 +130,7 @@ export class FrameWriter {
   #buffer = Buffer.allocUnsafe(64 * 1024);
   #length = 0;
 
-  constructor(sealing: FileContext, place: FramePosition = { chain: firstChain(sealing), count: 0 }) {
+  constructor(sealing: FileContext, place: FramePosition = { chain: getInitialChainChecksum(sealing), count: 0 }) {
     this.sealing = sealing;
     this.chain = place.chain;
     this.#count = place.count;
@@ -159,7 +159,7 @@ export class FrameWriter {
     bytes.fill(0, headerBytes + length);
     const checksum = frameChecksum(bytes, length, salt);
     bytes.writeUInt32LE(checksum, 12);
-    this.chain = nextChain(this.chain, checksum);
+    this.chain = getNextChainChecksum(this.chain, checksum);
     this.#count += 1;
     this.#length += total;
   }
@@ -185,9 +185,9 @@ export class FrameWriter {
 
   #reserve(bytes: number): void {
     if (this.#length + bytes <= this.#buffer.length) return;
-    const larger = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, this.#length + bytes));
-    this.#buffer.copy(larger, 0, 0, this.#length);
-    this.#buffer = larger;
+    const largerBuffer = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, this.#length + bytes));
+    this.#buffer.copy(largerBuffer, 0, 0, this.#length);
+    this.#buffer = largerBuffer;
   }
 }
 
@@ -197,7 +197,7 @@ export class FrameReader {
   chain: number;
   #count: number;
 
-  constructor(sealing: FileContext, place: FramePosition = { chain: firstChain(sealing), count: 0 }) {
+  constructor(sealing: FileContext, place: FramePosition = { chain: getInitialChainChecksum(sealing), count: 0 }) {
     this.sealing = sealing;
     this.chain = place.chain;
     this.#count = place.count;
@@ -209,9 +209,9 @@ export class FrameReader {
 
   /** Reads the frame at `at` in `bytes`; `base` is the offset of `bytes` in the file. */
   read(bytes: Buffer, at: number, base = 0): FrameResult {
-    const checked = checkFrame(bytes, at, this.sealing.salt);
-    if (checked.kind === "bad") return checked;
-    const { length, checksum } = checked;
+    const frameCheck = checkFrame(bytes, at, this.sealing.salt);
+    if (frameCheck.kind === "bad") return frameCheck;
+    const { length, checksum } = frameCheck;
     if (peekChain(bytes, at) !== this.chain) return { kind: "bad", reason: "the preceding frame is missing" };
     const flags = bytes.readUInt32LE(at + 4);
     const body = bytes.subarray(at, at + alignTo8(headerBytes + length));
@@ -224,7 +224,7 @@ export class FrameReader {
         ? body.subarray(headerBytes, headerBytes + length)
         : decrypt(body, length, { key, count: this.#count });
     if (payload === undefined) return { kind: "bad", reason: "failed to decrypt the frame" };
-    this.chain = nextChain(this.chain, checksum);
+    this.chain = getNextChainChecksum(this.chain, checksum);
     this.#count += 1;
     const frame: Frame = {
       kind: (flags >> 8) & 0xff,
@@ -245,8 +245,8 @@ export class FrameReader {
  */
 export function provesDurable(bytes: Buffer, at: number, salt: Buffer): boolean {
   for (let found = bytes.indexOf(magic, at); found >= 0; found = bytes.indexOf(magic, found + 1)) {
-    const durable = checkFrame(bytes, found, salt).kind === "good" && bytes.readUInt32LE(found + 32) > at;
-    if (durable) return true;
+    const isProvenDurable = checkFrame(bytes, found, salt).kind === "good" && bytes.readUInt32LE(found + 32) > at;
+    if (isProvenDurable) return true;
   }
   return false;
 }
@@ -296,11 +296,11 @@ function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   return crc32(frame.subarray(16, headerBytes + length), head);
 }
 
-function firstChain(sealing: FileContext): number {
+function getInitialChainChecksum(sealing: FileContext): number {
   return crc32(sealing.salt, sealing.previousChain);
 }
 
-function nextChain(chain: number, checksum: number): number {
+function getNextChainChecksum(chain: number, checksum: number): number {
   const bytes = Buffer.allocUnsafe(4);
   bytes.writeUInt32LE(checksum);
   return crc32(bytes, chain);

@@ -18,17 +18,17 @@ export async function recoverLog(options: RecoverOptions): Promise<ReplayedLog> 
   const { directory, files } = options;
   const names = (await files.list(directory)).filter((name) => /^log-\d{10}\.seg$/.test(name)).sort();
   const replay = new LogReplay(options);
-  let reuse: Buffer = Buffer.alloc(0);
+  let reusableBuffer: Buffer = Buffer.alloc(0);
   for (const name of names) {
     const file = join(directory, name);
     const last = name === names.at(-1);
-    const bytes = await readWhole(files, file, reuse).catch((error: unknown) => {
+    const bytes = await readWhole(files, file, reusableBuffer).catch((error: unknown) => {
       throw new DiskError(`reading ${file}`, error);
     });
     const cut = replay.take({ file, sequence: Number(name.slice(4, 14)), bytes, last });
     // The retained entries point into this buffer, so it can be reused only if no entry was retained. Keeping the
     // buffer in memory for a short time is cheaper than copying each entry.
-    reuse = replay.keepsBytes ? Buffer.alloc(0) : bytes;
+    reusableBuffer = replay.keepsBytes ? Buffer.alloc(0) : bytes;
     if (cut !== undefined) await truncateSegment(cut, file, options);
   }
   return replay.end();

@@ -184,8 +184,8 @@ class LogContent {
 
   /** Drops the entries before `keepFrom`. */
   trim(): void {
-    const excess = this.#keepFrom - (this.entries[0]?.index ?? this.#keepFrom);
-    if (excess > 0) this.entries = this.entries.slice(excess);
+    const excessCount = this.#keepFrom - (this.entries[0]?.index ?? this.#keepFrom);
+    if (excessCount > 0) this.entries = this.entries.slice(excessCount);
   }
 
   /** Adds an entry. An existing entry with the same index is discarded, along with all later entries. */

@@ -22,11 +22,14 @@ export interface RetentionInput {
  */
 export function getCompactionIndex(input: RetentionInput): number {
   const { snapshotIndex, keepEntries, keepBytes, matches } = input;
-  const byCount = Math.max(0, snapshotIndex - keepEntries);
-  const limited = findLowestIndexWithin(input, { lowest: byCount, bytes: keptBytesMax });
-  const defaultIndex = limited.isOverLimit ? limited.index : byCount;
-  const floor = findLowestIndexWithin(input, { lowest: Math.min(defaultIndex, ...matches), bytes: keepBytes }).index;
-  return Math.min(defaultIndex, ...matches.filter((match) => match >= floor));
+  const indexByCount = Math.max(0, snapshotIndex - keepEntries);
+  const sizeLimitedResult = findLowestIndexWithin(input, { lowest: indexByCount, bytes: keptBytesMax });
+  const defaultIndex = sizeLimitedResult.isOverLimit ? sizeLimitedResult.index : indexByCount;
+  const lowestRetainableIndex = findLowestIndexWithin(input, {
+    lowest: Math.min(defaultIndex, ...matches),
+    bytes: keepBytes,
+  }).index;
+  return Math.min(defaultIndex, ...matches.filter((match) => match >= lowestRetainableIndex));
 }
 
 /**

@@ -28,9 +28,9 @@ export class Segments {
    */
   recordEntries(first: number, last: number): void {
     for (let at = this.#list.length - 1; at >= 0; at -= 1) {
-      const older = this.#list[at];
-      if (older === undefined || older.maxIndex < first) break;
-      older.maxIndex = first - 1;
+      const olderSegment = this.#list[at];
+      if (olderSegment === undefined || olderSegment.maxIndex < first) break;
+      olderSegment.maxIndex = first - 1;
     }
     this.recordSnapshotMark(last);
   }

@@ -20,7 +20,7 @@ export class SpareSegment {
   readonly path: string;
   readonly #options: SpareSegmentOptions;
   #ready: Promise<number> | undefined;
-  #retry: NodeJS.Timeout | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
   #closed = false;
 
   constructor(options: SpareSegmentOptions) {
@@ -30,13 +30,13 @@ export class SpareSegment {
 
   /** Starts preallocating the file unless it already exists. Retries later if the disk is full. */
   prepare(): void {
-    clearTimeout(this.#retry);
+    clearTimeout(this.#retryTimer);
     if (this.#closed || this.#ready !== undefined) return;
     this.#ready = this.#preallocate();
     this.#ready.catch((error: unknown) => {
       this.#ready = undefined;
       if (!isNoSpace(error)) this.#options.onError(error);
-      else if (!this.#closed) this.#retry = setTimeout(() => this.prepare(), retryMs).unref();
+      else if (!this.#closed) this.#retryTimer = setTimeout(() => this.prepare(), retryMs).unref();
     });
   }
 
@@ -51,7 +51,7 @@ export class SpareSegment {
 
   async close(): Promise<void> {
     this.#closed = true;
-    clearTimeout(this.#retry);
+    clearTimeout(this.#retryTimer);
     const { files } = this.#options;
     const file = await this.#ready?.catch(() => undefined);
     if (file === undefined) return;

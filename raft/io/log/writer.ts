@@ -46,7 +46,7 @@ export class LogWriter {
    * True while the hard state has a new commit index that is not written yet. It is written with the next save that
    * requires a sync.
    */
-  #hardPending = false;
+  #isHardStatePending = false;
   #synced = 0;
   readonly #records = new RecordBuffer();
 
@@ -66,7 +66,7 @@ export class LogWriter {
     const previousChain = this.#frames?.chain ?? this.#chain;
     const frames = new FrameWriter(createFileContext({ magic: segmentMagic, sequence, previousChain, key }, salt));
     this.#frames = frames;
-    this.#hardPending = false;
+    this.#isHardStatePending = false;
     frames.add({ kind: frameKind.hardState, index: 0, term: 0, synced: 0 }, encodeHardState(this.#hard));
     const { sealing } = frames;
     return { sequence, sealing, bytes: Buffer.concat([encodeFileHeader(sealing), frames.take()]) };
@@ -76,7 +76,7 @@ export class LogWriter {
   add(saves: readonly Save[], synced: number): void {
     this.#synced = synced;
     for (const save of saves) this.#add(save);
-    if (saves.some(requiresSync)) this.#addHard();
+    if (saves.some(requiresSync)) this.#addHardState();
   }
 
   /**
@@ -86,14 +86,14 @@ export class LogWriter {
    */
   addProof(synced: number): void {
     this.#synced = synced;
-    this.#hardPending = true;
-    this.#addHard();
+    this.#isHardStatePending = true;
+    this.#addHardState();
   }
 
   /** Adds a clean-shutdown marker, which proves that the file was durable up to `synced`. */
   addStop(synced: number): void {
     this.#synced = synced;
-    this.#addHard();
+    this.#addHardState();
     this.#records.add({ kind: frameKind.cleanStop, index: 0, term: 0, payload: noBytes });
   }
 
@@ -118,9 +118,9 @@ export class LogWriter {
     if (save.hard !== undefined) {
       const termOrVoteChanged = save.hard.term !== this.#hard.term || save.hard.vote !== this.#hard.vote;
       this.#hard = save.hard;
-      this.#hardPending = true;
+      this.#isHardStatePending = true;
       // Write the hard state first, so that the log never ends with an entry whose term is higher than the saved term.
-      if (termOrVoteChanged) this.#addHard();
+      if (termOrVoteChanged) this.#addHardState();
     }
     if (save.mark !== undefined) this.#records.add({ kind: frameKind.snapshotMark, ...save.mark, payload: noBytes });
     for (const entry of save.entries) {
@@ -130,9 +130,9 @@ export class LogWriter {
     }
   }
 
-  #addHard(): void {
-    if (!this.#hardPending) return;
-    this.#hardPending = false;
+  #addHardState(): void {
+    if (!this.#isHardStatePending) return;
+    this.#isHardStatePending = false;
     this.#records.add({ kind: frameKind.hardState, index: 0, term: 0, payload: encodeHardState(this.#hard) });
   }
 }
@@ -144,8 +144,11 @@ export function requiresSync(save: Save): boolean {
 
 /** Returns an upper bound for the encoded size of a save. */
 export function estimateSaveBytes(save: Save): number {
-  const fixed = 3 * (recordOverheadBytes + 24);
-  return save.entries.reduce((sum, entry) => sum + recordOverheadBytes + estimatePayloadBytes(entry), fixed);
+  const fixedOverheadBytes = 3 * (recordOverheadBytes + 24);
+  return save.entries.reduce(
+    (sum, entry) => sum + recordOverheadBytes + estimatePayloadBytes(entry),
+    fixedOverheadBytes,
+  );
 }
 
 export function segmentName(sequence: number): string {

@@ -53,14 +53,15 @@ export async function addMember(
 ): Promise<void> {
   validateMember(member);
   const { signal } = options;
-  let complete = false;
+  let isComplete = false;
   await port.exclusive(async () => {
-    const existing = findMember(port, member.id);
-    if (existing !== undefined && existing.address !== member.address) throw new MemberExistsError(existing);
-    complete = existing?.learner === false;
-    if (existing === undefined) await change(port, [{ kind: "add-learner", ...member }], signal);
+    const existingMember = findMember(port, member.id);
+    if (existingMember !== undefined && existingMember.address !== member.address)
+      throw new MemberExistsError(existingMember);
+    isComplete = existingMember?.learner === false;
+    if (existingMember === undefined) await change(port, [{ kind: "add-learner", ...member }], signal);
   });
-  if (complete) return;
+  if (isComplete) return;
   try {
     // This runs outside `exclusive`, because catching up can be slow and should not block other membership changes.
     await catchUp(port, member.id, options);
@@ -69,18 +70,19 @@ export async function addMember(
     throw error;
   }
   await port.exclusive(async () => {
-    const existing = findMember(port, member.id);
-    if (existing === undefined) throw new MemberUnknownError(member.id);
-    if (existing.learner) await change(port, [{ kind: "add-voter", ...member }], signal);
+    const existingMember = findMember(port, member.id);
+    if (existingMember === undefined) throw new MemberUnknownError(member.id);
+    if (existingMember.learner) await change(port, [{ kind: "add-voter", ...member }], signal);
   });
 }
 
 export function removeMember(port: MembershipPort, id: number, signal?: AbortSignal): Promise<void> {
   return port.exclusive(async () => {
-    const existing = findMember(port, id);
-    if (existing === undefined) return;
+    const existingMember = findMember(port, id);
+    if (existingMember === undefined) return;
     const voters = port.members().filter((member) => !member.learner);
-    if (!existing.learner && voters.length === 1) throw new ChangeInvalidError("the last voter cannot be removed");
+    if (!existingMember.learner && voters.length === 1)
+      throw new ChangeInvalidError("the last voter cannot be removed");
     await change(port, [{ kind: "remove", id, address: "" }], signal);
     // A leader that removes itself must keep running until it has transferred leadership.
     if (id === port.self) await port.until(() => port.core.soft.role !== "leader", signal);
@@ -90,9 +92,9 @@ export function removeMember(port: MembershipPort, id: number, signal?: AbortSig
 export function updateMember(port: MembershipPort, member: MemberAddress, signal?: AbortSignal): Promise<void> {
   return port.exclusive(async () => {
     validateMember(member);
-    const existing = findMember(port, member.id);
-    if (existing === undefined) throw new MemberUnknownError(member.id);
-    if (existing.address !== member.address) await change(port, [{ kind: "update", ...member }], signal);
+    const existingMember = findMember(port, member.id);
+    if (existingMember === undefined) throw new MemberUnknownError(member.id);
+    if (existingMember.address !== member.address) await change(port, [{ kind: "update", ...member }], signal);
   });
 }
 

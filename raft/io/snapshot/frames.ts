@@ -61,17 +61,20 @@ export function allocateFrameBuffer({ sealing }: OpenSnapshot): Buffer | undefin
   return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, snapshotChunkBytes));
 }
 
-/** Reads the frame at `at`, reusing the `room` buffer if it is large enough. */
+/** Reads the frame at `at`, reusing `frameBuffer` if it is large enough. */
 export async function readFrame(
   open: OpenSnapshot,
   reader: FrameReader,
-  place: { readonly at: number; readonly room?: Buffer | undefined },
+  place: { readonly at: number; readonly frameBuffer?: Buffer | undefined },
 ): Promise<FrameResult> {
-  const { at, room } = place;
+  const { at, frameBuffer } = place;
   const head = await read(open, at, 40);
   const length = Math.max(peekLength(head, 0) ?? 0, head.length);
   if (length > maxFrameBytes) return { kind: "bad", reason: "invalid frame length" };
-  const into = room !== undefined && length <= room.length ? room.subarray(0, length) : Buffer.allocUnsafe(length);
+  const into =
+    frameBuffer !== undefined && length <= frameBuffer.length
+      ? frameBuffer.subarray(0, length)
+      : Buffer.allocUnsafe(length);
   return reader.read(await readInto(open, at, into), 0, at);
 }
 

@@ -36,7 +36,7 @@ export interface SnapshotPort {
 }
 
 /** Take a snapshot after this many applied bytes, regardless of the entry count. */
-const snapshotBytes = 64 * 1024 * 1024;
+const snapshotThresholdBytes = 64 * 1024 * 1024;
 
 /**
  * Maximum size of the entries kept for a member during a snapshot transfer. A member that falls further behind needs
@@ -67,7 +67,7 @@ export class SnapshotManager {
    * The Ready batches that are deferred until the current snapshot has been installed. Undefined if no snapshot is
    * being installed.
    */
-  #deferredReadys: Ready[] | undefined;
+  #deferredReadyBatches: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
   readonly #outgoingTransfers = new Map<number, OutgoingTransfer>();
   /** After a disk-full error, no snapshot is taken before this time. */
@@ -101,7 +101,7 @@ export class SnapshotManager {
   /** Saves Ready batches in order. If a batch contains a snapshot, the snapshot is first published and restored. */
   save(ready: Ready): void {
     if (ready.snapshot !== undefined) this.#installSnapshot(ready, ready.snapshot);
-    else if (this.#deferredReadys !== undefined) this.#deferredReadys.push(ready);
+    else if (this.#deferredReadyBatches !== undefined) this.#deferredReadyBatches.push(ready);
     else this.#port.save(ready);
   }
 
@@ -111,7 +111,7 @@ export class SnapshotManager {
     const { core, settings, input, stopping } = this.#port;
     const abort = new AbortController();
     const onStart = (index: number): void => {
-      sending.index = index;
+      outgoingTransfer.index = index;
       settings.log("info", "sending a snapshot", { to, index });
     };
     const signal = AbortSignal.any([abort.signal, stopping]);
@@ -124,17 +124,17 @@ export class SnapshotManager {
         return false;
       },
     );
-    const sending: OutgoingTransfer = {
+    const outgoingTransfer: OutgoingTransfer = {
       abort,
       index: undefined,
       ended: ended.then((delivered) => {
         // A later `send` call has replaced this transfer, so the core no longer expects its result.
-        if (this.#outgoingTransfers.get(to) !== sending) return;
+        if (this.#outgoingTransfers.get(to) !== outgoingTransfer) return;
         this.#outgoingTransfers.delete(to);
         input(() => core.reportSnapshot(to, delivered));
       }),
     };
-    this.#outgoingTransfers.set(to, sending);
+    this.#outgoingTransfers.set(to, outgoingTransfer);
   }
 
   /** Aborts all transfers. Called when this member loses leadership, because only the leader sends snapshots. */
@@ -163,7 +163,7 @@ export class SnapshotManager {
   /** Takes a snapshot if it is due, and then compacts the entries that no member is likely to need. */
   takeIfDue(): void {
     const { core, snapshots } = this.#port;
-    if (snapshots.busy || this.#deferredReadys !== undefined || performance.now() < this.#retryAt) return;
+    if (snapshots.busy || this.#deferredReadyBatches !== undefined || performance.now() < this.#retryAt) return;
     const index = core.appliedIndex;
     const rekeyAction = getRekeyAction(this.#port, index);
     if (rekeyAction === "remove") this.#removeSegmentsWithOldKeys();
@@ -181,7 +181,8 @@ export class SnapshotManager {
     const last = snapshots.current?.header.index ?? 0;
     // The threshold grows with the snapshot size. With a fixed threshold, a growing state would be snapshotted just as
     // often, so the average snapshot cost per write would keep rising.
-    const exceedsSizeThreshold = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
+    const exceedsSizeThreshold =
+      applier.bytesSinceSnapshot >= Math.max(snapshotThresholdBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((exceedsSizeThreshold || this.#isCorrupt) && index > last);
   }
 
@@ -195,15 +196,15 @@ export class SnapshotManager {
     // The queued task below handles a failure later. Prevent an unhandled rejection until then.
     pendingSnapshot.catch(() => undefined);
     this.#queue(async () => {
-      const taken = await pendingSnapshot.catch((error: unknown) => {
+      const takenSnapshot = await pendingSnapshot.catch((error: unknown) => {
         if (error instanceof DiskError) throw error;
         applier.bytesSinceSnapshot += bytes;
         if (!stopping.aborted) this.#scheduleRetry(index, error);
         return undefined;
       });
-      if (taken === undefined || stopping.aborted) return;
+      if (takenSnapshot === undefined || stopping.aborted) return;
       core.snapshotTaken(header);
-      const compactTo = this.#compactionIndex(index);
+      const compactTo = this.#getCompactionIndex(index);
       core.compact(compactTo);
       await disk.compact(compactTo);
       settings.log("info", "took a snapshot", { index });
@@ -240,7 +241,7 @@ export class SnapshotManager {
     });
   }
 
-  #compactionIndex(snapshotIndex: number): number {
+  #getCompactionIndex(snapshotIndex: number): number {
     const { core, settings, isReachable } = this.#port;
     const { keepEntries } = this.#limits;
     const { keepBytes } = settings;
@@ -260,7 +261,7 @@ export class SnapshotManager {
 
   #installSnapshot(ready: Ready, mark: { readonly index: number; readonly term: number }): void {
     const { snapshots, settings, members, peers, disk, stopping } = this.#port;
-    this.#deferredReadys = [];
+    this.#deferredReadyBatches = [];
     const claimedFile = this.#port.snapshots.receiver.claim(mark.index);
     assert(claimedFile !== undefined, "a snapshot that the core accepts must have been received");
     this.#queue(async () => {
@@ -269,11 +270,11 @@ export class SnapshotManager {
       if (stopping.aborted) return;
       members.replace(file.header.addresses);
       peers.setMembers(members.addresses);
-      const deferredReadys = this.#deferredReadys ?? [];
-      this.#deferredReadys = undefined;
+      const deferredReadyBatches = this.#deferredReadyBatches ?? [];
+      this.#deferredReadyBatches = undefined;
       snapshots.receiver.markInstalled();
       this.#port.save(ready, mark);
-      for (const later of deferredReadys) this.#port.save(later);
+      for (const deferredReady of deferredReadyBatches) this.#port.save(deferredReady);
       await disk.compact(mark.index);
       settings.log("info", "installed a snapshot", { index: mark.index });
       this.#port.onInstalled();

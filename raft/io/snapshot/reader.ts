@@ -75,15 +75,15 @@ export class SnapshotReader {
     if (from >= this.totalBytes) return;
     const full = Math.floor(from / snapshotChunkBytes);
     let at = this.#chunksOffset + full * frameBytes(this.#openSnapshot.sealing, snapshotChunkBytes);
-    const reader = await this.#readerAt(full, at);
-    const room = allocateFrameBuffer(this.#openSnapshot);
+    const reader = await this.#createReaderAt(full, at);
+    const frameBuffer = allocateFrameBuffer(this.#openSnapshot);
     for (let bytes = full * snapshotChunkBytes; bytes < this.totalBytes; ) {
-      const frame = await this.#readFrame(reader, { at, room, kind: frameKind.snapshotChunk });
+      const frame = await this.#readFrame(reader, { at, frameBuffer, kind: frameKind.snapshotChunk });
       yield frame.payload;
       bytes += frame.payload.length;
       at = frame.next;
     }
-    await this.#readFrame(reader, { at, room, kind: frameKind.snapshotEnd });
+    await this.#readFrame(reader, { at, frameBuffer, kind: frameKind.snapshotEnd });
   }
 
   close(): Promise<void> {
@@ -95,7 +95,7 @@ export class SnapshotReader {
    * unknown. The reader therefore trusts the value stored in the frame at `at`, and verifies all later frames against
    * that value.
    */
-  async #readerAt(pieces: number, at: number): Promise<FrameReader> {
+  async #createReaderAt(pieces: number, at: number): Promise<FrameReader> {
     const { sealing, path } = this.#openSnapshot;
     if (pieces === 0) return new FrameReader(sealing, this.#firstPosition);
     const head = await read(this.#openSnapshot, at, 40);
@@ -105,7 +105,7 @@ export class SnapshotReader {
 
   async #readFrame(
     reader: FrameReader,
-    expected: { readonly at: number; readonly room: Buffer | undefined; readonly kind: number },
+    expected: { readonly at: number; readonly frameBuffer: Buffer | undefined; readonly kind: number },
   ): Promise<Frame> {
     const { at, kind } = expected;
     const result = await readFrame(this.#openSnapshot, reader, expected);

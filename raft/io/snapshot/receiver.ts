@@ -25,7 +25,7 @@ export interface ReceivedSnapshot {
   readonly file: SnapshotFile;
 }
 
-interface Offer {
+interface SnapshotOffer {
   readonly term: number;
   readonly header: SnapshotHeader;
   readonly id: Buffer;
@@ -127,7 +127,7 @@ export class SnapshotReceiver {
     if (this.#receivedSnapshot ?? this.#claimedFile) throw new Error("another snapshot is being installed");
   }
 
-  async #receiveChunks(offer: Offer, incoming: IncomingTransfer): Promise<SnapshotFile> {
+  async #receiveChunks(offer: SnapshotOffer, incoming: IncomingTransfer): Promise<SnapshotFile> {
     const writer = await this.#openWriter(offer);
     this.#writer = writer;
     try {
@@ -147,7 +147,7 @@ export class SnapshotReceiver {
     }
   }
 
-  async #openWriter(offer: Offer): Promise<SnapshotWriter> {
+  async #openWriter(offer: SnapshotOffer): Promise<SnapshotWriter> {
     const target = { header: offer.header, path: partialPath(this.#store, offer) };
     await removePartialFiles(this.#store, target.path);
     const writer = await SnapshotWriter.reopen(this.#store, target);
@@ -180,7 +180,7 @@ function requirePart(step: IteratorResult<Part>): Part {
   return step.value;
 }
 
-function parseOffer(step: IteratorResult<Part>): Offer {
+function parseOffer(step: IteratorResult<Part>): SnapshotOffer {
   const { offer } = requirePart(step);
   if (!offer?.header || offer.file?.byteLength !== 16)
     throw new Error("the first message of a snapshot transfer must be a valid offer");

@@ -25,7 +25,7 @@ import {
 } from "./frames.ts";
 
 /** Sync after this many bytes, because one large fsync at the end would stall the log's fdatasync. */
-const syncBytes = 2 * 1024 * 1024;
+const syncIntervalBytes = 2 * 1024 * 1024;
 
 interface Target {
   readonly header: SnapshotHeader;
@@ -117,7 +117,7 @@ export class SnapshotWriter {
     this.#hash.update(chunk);
     await this.#writeFrame(frameKind.snapshotChunk, chunk);
     this.#bytes += chunk.byteLength;
-    if (this.#offset - this.#syncedTo < syncBytes) return;
+    if (this.#offset - this.#syncedTo < syncIntervalBytes) return;
     await wrapDiskError(this.#openSnapshot.files.fdatasync(this.#openSnapshot.file));
     this.#syncedTo = this.#offset;
   }
@@ -160,10 +160,10 @@ async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Write
   let at = first.frame.next;
   let place = reader.place;
   let bytes = 0;
-  const room = allocateFrameBuffer(open);
+  const frameBuffer = allocateFrameBuffer(open);
   // Only the last chunk may be short.
   while (bytes % snapshotChunkBytes === 0) {
-    const result = await readFrame(open, reader, { at, room });
+    const result = await readFrame(open, reader, { at, frameBuffer });
     if (result.kind === "bad" || result.frame.kind !== frameKind.snapshotChunk) break;
     hash.update(result.frame.payload);
     bytes += result.frame.payload.length;

@@ -25,7 +25,7 @@ export class Outbox {
   }
 
   get bytes(): number {
-    return this.#appendBytes + this.#controlMessages.length * fixedBytes;
+    return this.#appendBytes + this.#controlMessages.length * messageOverheadBytes;
   }
 
   /** Queues a message. Returns false if messages were dropped because the queue was full. */
@@ -53,10 +53,10 @@ export class Outbox {
 
   /** Drops all queued appends. Returns true if there were any. */
   clearAppends(): boolean {
-    const lost = this.hasAppends;
+    const hadAppends = this.hasAppends;
     this.#appends = [];
     this.#appendBytes = 0;
-    return lost;
+    return hadAppends;
   }
 
   /** Removes and returns the next batch of appends. */
@@ -77,7 +77,7 @@ export class Outbox {
   takeControl(): Batch {
     const messages = this.#controlMessages;
     this.#controlMessages = [];
-    return { messages, bytes: messages.length * fixedBytes };
+    return { messages, bytes: messages.length * messageOverheadBytes };
   }
 }
 
@@ -86,10 +86,11 @@ export interface Batch {
   readonly bytes: number;
 }
 
-const fixedBytes = 64;
+const messageOverheadBytes = 64;
 
 function estimateBytes(message: OutgoingMessage): number {
   return (
-    fixedBytes + (message.kind === "append" ? totalPayloadBytes(message.entries) + message.entries.length * 16 : 0)
+    messageOverheadBytes +
+    (message.kind === "append" ? totalPayloadBytes(message.entries) + message.entries.length * 16 : 0)
   );
 }
