@@ -58,8 +58,8 @@ export class AssignmentReader {
     if (this.#steps.length === 0) return before;
     // A complete set replaces each bucket as a whole, so drop the older items in the buckets that it has started to
     // replace. Otherwise those buckets' digests would not match the leader's digests.
-    const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
-    return this.#applySteps([...before].filter(([, item]) => !replaced.has(getBucket(item))));
+    const replacedBuckets = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
+    return this.#applySteps([...before].filter(([, item]) => !replacedBuckets.has(getBucket(item))));
   }
 
   #applySteps(before: Iterable<readonly [string, AssignmentItem]>): Assignments {

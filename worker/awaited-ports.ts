@@ -15,8 +15,8 @@ export interface AwaitedPorts {
  */
 export function getAwaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
   const isJob = task.desiredState === "complete";
-  const isOnEngine = task.attachments.length > 0 && task.attachments.every(({ address }) => address === "");
-  const bypassesDataPlane = isOnEngine && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");
+  const usesOnlyEngineNetworks = task.attachments.length > 0 && task.attachments.every(({ address }) => address === "");
+  const bypassesDataPlane = usesOnlyEngineNetworks && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");
   if (isJob || bypassesDataPlane) return undefined;
   const publishedPorts = task.ports.filter(({ Protocol }) => Protocol === "tcp").map(({ TargetPort }) => TargetPort);
   if (publishedPorts.length > 0) return { ports: publishedPorts, all: true };

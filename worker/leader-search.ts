@@ -42,7 +42,7 @@ export class LeaderSearch {
   #confirmedLeader: string | undefined;
   /** When the current or last search began. */
   #startedAt = Number.NEGATIVE_INFINITY;
-  #foundAt: number | undefined;
+  #leaderFoundAt: number | undefined;
   /** The delay between two dials in the current search. `#timeoutMs` limits the wait for a first response. */
   #staggerMs: number = staggerMs.other;
   #timeoutMs: number = timeoutMs.first;
@@ -67,14 +67,14 @@ export class LeaderSearch {
     const readyAt = now + this.#random.fraction() * spreadMs;
     this.#staggerMs = Math.min(Math.max(staggerMs.other, spreadMs / 2), staggerMs.many);
     this.#timeoutMs = Math.max(timeoutMs.first, spreadMs * 2);
-    const keepsBackoff = this.#foundAt !== undefined && now - this.#foundAt < stableSessionMs;
+    const keepsBackoff = this.#leaderFoundAt !== undefined && now - this.#leaderFoundAt < stableSessionMs;
     for (const state of this.#states.values()) {
       state.tieBreaker = this.#random.fraction();
       if (keepsBackoff) state.readyAt = Math.max(state.readyAt, readyAt);
       else Object.assign(state, { failures: 0, timeouts: 0, readyAt });
     }
     if (keepsBackoff) return;
-    this.#foundAt = undefined;
+    this.#leaderFoundAt = undefined;
     this.#startedAt = now;
   }
 
@@ -100,8 +100,8 @@ export class LeaderSearch {
   setManagers(known: readonly string[]): void {
     if (known.length === 0) return;
     this.#knownAddresses = known;
-    const kept = new Set(known);
-    for (const [address, { busy }] of this.#states) if (!busy && !kept.has(address)) this.#states.delete(address);
+    const knownSet = new Set(known);
+    for (const [address, { busy }] of this.#states) if (!busy && !knownSet.has(address)) this.#states.delete(address);
     for (const address of known) this.#getState(address);
   }
 
@@ -125,7 +125,7 @@ export class LeaderSearch {
 
   /** Records that the leader has accepted this worker's session. */
   markConnected(now: number): void {
-    this.#foundAt = now;
+    this.#leaderFoundAt = now;
     this.#hint = undefined;
   }
 
@@ -145,7 +145,7 @@ export class LeaderSearch {
     const state = this.#getState(address);
     // Retry frequently at first, because a new leader marks nodes as down if they reconnect late. Later, retry less
     // often to reduce the load on the managers.
-    const maxRetryMs = now - this.#startedAt < urgentMs ? retryMs.urgent : retryMs.most;
+    const maxRetryMs = now - this.#startedAt < fastRetryPeriodMs ? retryMs.urgent : retryMs.most;
     const delayMs = withJitter(
       backoffDelay({ first: retryMs.first, max: maxRetryMs }, state.failures),
       this.#random.fraction(),
@@ -210,7 +210,7 @@ const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 const timeoutMs = { first: 8_000, most: 32_000 } as const;
 const retryMs = { first: 100, urgent: 300, most: 2_000 } as const;
 /** How long a search uses the short retry delay. This is longer than a new leader's reconnect grace period. */
-const urgentMs = 10_000;
+const fastRetryPeriodMs = 10_000;
 const hintDelayMs = 100;
 /** A session that lasts at least this long resets the backoff. */
 const stableSessionMs = 2_000;

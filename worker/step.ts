@@ -84,7 +84,7 @@ const dataPlaneStopWaitMs = 3_000;
  */
 export const drainWaitMs = drainTimeoutMs + 1_000;
 const proxyDrainWaitMs = proxyDrainTimeoutMs + 1_000;
-const killAgainMs = 10_000;
+const killRetryMs = 10_000;
 /** How long to wait for a standalone container to be created after its address was assigned. */
 const standaloneCreateTimeoutMs = 30_000;
 const idle: Step = { do: "wait", until: never };
@@ -225,7 +225,7 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
     const { overdueSince: _, ...others } = stop;
     return { do: "signal", signal: container?.stopSignal ?? "SIGTERM", stop: { ...others, signaledAt: now } };
   }
-  const killAt = stop.killedAt === undefined ? stop.signaledAt + getStopGraceMs(context) : stop.killedAt + killAgainMs;
+  const killAt = stop.killedAt === undefined ? stop.signaledAt + getStopGraceMs(context) : stop.killedAt + killRetryMs;
   if (now < killAt) return { do: "wait", until: killAt };
   return { do: "signal", signal: "SIGKILL", stop: { ...stop, killedAt: now, overdueSince: stop.overdueSince ?? now } };
 }
@@ -233,10 +233,10 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
 /** Waits until no load balancer uses the container, then schedules the stop signal so that requests in flight can finish. */
 function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
   const isServing = stop.because === "wanted" && getReportedState(context) === "running";
-  const isStillBalanced = isServing && !context.isUnassigned && context.item?.isDraining === true;
+  const isStillInLoadBalancer = isServing && !context.isUnassigned && context.item?.isDraining === true;
   const leaderWaitMs = context.item?.isProxyDraining === true ? proxyDrainWaitMs : drainWaitMs;
-  const deadline = stop.since + (isStillBalanced ? leaderWaitMs : dataPlaneStopWaitMs);
-  if ((isStillBalanced || !context.path.ready) && now < deadline) return { do: "wait", until: deadline };
+  const deadline = stop.since + (isStillInLoadBalancer ? leaderWaitMs : dataPlaneStopWaitMs);
+  if ((isStillInLoadBalancer || !context.path.ready) && now < deadline) return { do: "wait", until: deadline };
   return { do: "note", stop: { ...stop, signalAt: now + (isServing ? times.drainMs : 0) } };
 }
 

@@ -16,8 +16,8 @@ export function getRequiredNetworks(
 ): readonly string[] {
   if (mode === "host" || mode === "none") return [];
   const userAttachments = attachments.slice(0, task.attachments.length);
-  const required = userAttachments.some(usesSkeinDriver) ? attachments : userAttachments;
-  return [...new Set([mode, ...required.map(({ network }) => network.name)])];
+  const requiredAttachments = userAttachments.some(usesSkeinDriver) ? attachments : userAttachments;
+  return [...new Set([mode, ...requiredAttachments.map(({ network }) => network.name)])];
 }
 
 function usesSkeinDriver({ network }: EngineAttachment): boolean {
@@ -57,9 +57,11 @@ export function findInterfaceFault(
   if (isSelfManaged) {
     // Only count the interfaces instead of checking their addresses, because VPN clients and virtual machines move
     // addresses to their own interfaces.
-    const present = interfaces.filter(({ kind, isUp }) => isUp && ["veth", "macvlan", "ipvlan"].includes(kind));
-    if (present.length < endpoints.length) return { reason: "a network interface was deleted or is down" };
-    const working = present.filter(({ kind, hasCarrier }) => hasCarrier || kind !== "veth");
+    const activeInterfaces = interfaces.filter(
+      ({ kind, isUp }) => isUp && ["veth", "macvlan", "ipvlan"].includes(kind),
+    );
+    if (activeInterfaces.length < endpoints.length) return { reason: "a network interface was deleted or is down" };
+    const working = activeInterfaces.filter(({ kind, hasCarrier }) => hasCarrier || kind !== "veth");
     return working.length < endpoints.length
       ? { reason: "a network interface has no carrier", isOutside: true }
       : undefined;
@@ -83,7 +85,7 @@ export function findInterfaceFault(
  */
 export function findPublishedTasksWithoutOverlay(assignments: Assignments): readonly TaskItem[] {
   const items = [...assignments.values()];
-  const served = new Set(
+  const publishedTaskIds = new Set(
     items.flatMap((item) => (item.kind === "port" ? item.backends.map(({ taskId }) => taskId) : [])),
   );
   const engineNetworks = new Set(items.flatMap((item) => (item.kind === "network" && item.vni === 0 ? [item.id] : [])));
@@ -92,6 +94,6 @@ export function findPublishedTasksWithoutOverlay(assignments: Assignments): read
     .filter(
       (task) =>
         task.attachments.every(({ networkId }) => engineNetworks.has(networkId)) &&
-        (served.has(task.id) || hasRoutePort(task)),
+        (publishedTaskIds.has(task.id) || hasRoutePort(task)),
     );
 }

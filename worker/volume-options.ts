@@ -46,13 +46,13 @@ export function formatVolume({ driver, options }: Volume): string {
   const pairs = Object.entries(options).sort(([left], [right]) => (left < right ? -1 : 1));
   const parts = pairs.map(
     ([key, value]) =>
-      `${key}=${isSecret(key) ? redactedPlaceholder : value.replace(secretOption, `$1${redactedPlaceholder}`)}`,
+      `${key}=${isSecret(key) ? redactedPlaceholder : value.replace(secretOptionPattern, `$1${redactedPlaceholder}`)}`,
   );
   return [...(driver === "" ? [] : [`driver ${driver}`]), ...(parts.length === 0 ? ["no options"] : parts)].join(", ");
 }
 
 const redactedPlaceholder = "…";
-const secretOption = /((?:^|,)[^,=]*(?:pass|secret|token|key)[^,=]*=)[^,]*/gi;
+const secretOptionPattern = /((?:^|,)[^,=]*(?:pass|secret|token|key)[^,=]*=)[^,]*/gi;
 
 function isSecret(key: string): boolean {
   return /pass|secret|token|key/i.test(key);

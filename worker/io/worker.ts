@@ -18,7 +18,7 @@ import type { Engine } from "../engine/engine.ts";
 import { BackupRunner } from "./backup/runner.ts";
 import { ContainerActions } from "./executor/actions.ts";
 import { Executor } from "./executor/executor.ts";
-import type { OpenPorts } from "./executor/listening.ts";
+import type { ListOpenPorts } from "./executor/listening.ts";
 import { removeContainers } from "./executor/remove-containers.ts";
 import { hasSecretsAndConfigs, type TaskFileDirectories } from "./executor/task-files.ts";
 import type { TaskRecord } from "./executor/task-record.ts";
@@ -71,7 +71,7 @@ export interface WorkerOptions {
   readonly directories: TaskFileDirectories;
   /** The procfs mount point. Defaults to "/proc". */
   readonly processes?: string;
-  readonly openPorts?: OpenPorts;
+  readonly openPorts?: ListOpenPorts;
   /** Without this function, the node does not support port forwarding. */
   readonly connectInContainer?: ContainerConnector | undefined;
   readonly readSandbox?: ReadSandbox;
@@ -156,24 +156,24 @@ class WorkerImpl implements Worker {
   readonly #executor: Executor;
   readonly #watcher: ContainerWatcher;
   readonly #endpointMonitor: EndpointMonitor;
-  readonly #connected: ConnectedContainerWatcher;
+  readonly #connectedContainerWatcher: ConnectedContainerWatcher;
   readonly #logs: LogRequestHandler;
   readonly #session: Session;
   readonly #health: NodeHealth;
   readonly #usage: UsageRecorder;
   readonly #diskMonitor: DiskMonitor;
-  #recording: Promise<void> | undefined;
+  #usageRecording: Promise<void> | undefined;
   #assignments: Assignments = new Map();
   #version = 0;
   /**
    * Whether a leader has sent the complete assignments since this process started. Until then, the container of an
    * unknown task must not be removed, because the task may still be assigned to this node.
    */
-  #hasCompleteSet = false;
+  #hasCompleteAssignments = false;
   /** True if the leader has announced secrets or configs that have not arrived yet. */
   #payloadsFollow = false;
   #description: Promise<NodeDescription> | undefined;
-  #saving: NodeJS.Timeout | undefined;
+  #saveTimer: NodeJS.Timeout | undefined;
   /**
    * Resolves on the next task report, assignment update or data plane change, and is then replaced by a new promise.
    */
@@ -242,7 +242,7 @@ class WorkerImpl implements Worker {
       engine,
       log,
       pulled: this.#actions.images.pulled,
-      limit: () => this.#imageLimit(),
+      limit: () => this.#getImageDiskLimit(),
       neededImages: () => new Set([...this.#listTaskItems()].map((task) => this.#actions.images.getEngineName(task))),
     });
     this.#executor = new Executor({
@@ -269,12 +269,12 @@ class WorkerImpl implements Worker {
       prepareContainer: (task, until) => this.#actions.preparePlan(task, until),
       removeTaskFiles: (task) => this.#actions.taskFiles.remove(task),
     });
-    this.#connected = new ConnectedContainerWatcher(
+    this.#connectedContainerWatcher = new ConnectedContainerWatcher(
       engine,
       (record) => this.#executor.inspectAndAdvance(record),
       signal,
     );
-    this.#watcher = new ContainerWatcher({ ...sharedOptions, target: this.#watchTarget() });
+    this.#watcher = new ContainerWatcher({ ...sharedOptions, target: this.#createWatchTarget() });
     this.#endpointMonitor = new EndpointMonitor({
       ...sharedOptions,
       executor: this.#executor,
@@ -364,8 +364,8 @@ class WorkerImpl implements Worker {
     const crash = (error: unknown): void => {
       if (!this.#abort.signal.aborted) this.#options.onFatal(error);
     };
-    const runs = [this.#watcher.run(), this.#session.run(), this.#imageCleaner.run(this.#abort.signal)];
-    this.#ended = Promise.all(runs.map((run) => run.catch(crash)));
+    const backgroundLoops = [this.#watcher.run(), this.#session.run(), this.#imageCleaner.run(this.#abort.signal)];
+    this.#ended = Promise.all(backgroundLoops.map((run) => run.catch(crash)));
     // `stop` does not wait for this loop, because the engine can hang.
     this.#endpointMonitor.run(this.#abort.signal).catch(crash);
     this.#diskMonitor.run(this.#abort.signal).catch(crash); // `stop` does not wait for this loop, because statfs can hang.
@@ -469,7 +469,7 @@ class WorkerImpl implements Worker {
     this.#abort.abort(new Error("the node is shutting down"));
     await Promise.all([
       this.#ended,
-      this.#recording,
+      this.#usageRecording,
       this.#executor.idle(),
       this.#dataPlaneSync.idle(),
       this.#proxy?.stop(),
@@ -478,16 +478,16 @@ class WorkerImpl implements Worker {
       this.#volumeMoves.idle(),
       this.#imageStore.stop(),
     ]);
-    clearTimeout(this.#saving);
+    clearTimeout(this.#saveTimer);
   }
 
   #onAssignments(assignments: Assignments, complete: boolean): void {
-    const first = complete && !this.#hasCompleteSet;
-    if (complete) this.#hasCompleteSet = true;
+    const first = complete && !this.#hasCompleteAssignments;
+    if (complete) this.#hasCompleteAssignments = true;
     const changes = this.#applyAssignments(assignments);
     if (first || changes.some(({ kind }) => kind === "image" || kind === "blob" || kind === "self"))
       this.#imageStore.update(this.#assignments);
-    if (first || (this.#hasCompleteSet && changes.some(({ kind }) => kind === "backupJob")))
+    if (first || (this.#hasCompleteAssignments && changes.some(({ kind }) => kind === "backupJob")))
       this.backups.update([...this.#assignments.values()].filter((item) => item.kind === "backupJob"));
     if (first || changes.some(isProxyItem)) this.#proxy?.update(this.#assignments);
     this.#notify();
@@ -545,7 +545,7 @@ class WorkerImpl implements Worker {
     const record = this.#executor.record(item.id);
     record.version = this.#version;
     record.update({ item, isUnassigned: false });
-    this.#connected.watch(record);
+    this.#connectedContainerWatcher.watch(record);
     this.#executor.advance(record);
   }
 
@@ -554,11 +554,11 @@ class WorkerImpl implements Worker {
     if (record === undefined || record.context.isUnassigned) return;
     record.version = this.#version;
     record.update({ isUnassigned: true });
-    this.#connected.unwatch(record);
+    this.#connectedContainerWatcher.unwatch(record);
     this.#executor.advance(record);
   }
 
-  #watchTarget(): ConstructorParameters<typeof ContainerWatcher>[0]["target"] {
+  #createWatchTarget(): ConstructorParameters<typeof ContainerWatcher>[0]["target"] {
     return {
       records: () => this.#executor.records.values(),
       findRecord: (id) => this.#executor.records.get(id),
@@ -571,7 +571,7 @@ class WorkerImpl implements Worker {
         this.#health.markAvailable("engine"); // Resume the session only after the containers have been checked, because earlier reports may be stale.
         this.#runInBackground(this.#cleanUp());
         this.backups.cleanUp();
-        this.#recording ??= this.#usage.run().catch((error: unknown) => this.#options.onFatal(error));
+        this.#usageRecording ??= this.#usage.run().catch((error: unknown) => this.#options.onFatal(error));
       },
       onLost: (reason) => this.#health.markUnavailable("engine", reason),
     };
@@ -579,7 +579,7 @@ class WorkerImpl implements Worker {
 
   #ensureRecord(id: TaskId): TaskRecord | undefined {
     const known = this.#executor.records.get(id);
-    if (known !== undefined || !this.#hasCompleteSet) return known;
+    if (known !== undefined || !this.#hasCompleteAssignments) return known;
     const record = this.#executor.record(id);
     record.update({ isUnassigned: true });
     return record;
@@ -587,14 +587,14 @@ class WorkerImpl implements Worker {
 
   /** Removes networks and files that no task needs. */
   async #cleanUp(): Promise<void> {
-    if (!this.#hasCompleteSet) return;
+    if (!this.#hasCompleteAssignments) return;
     await this.#openPorts(); // Retries connecting containers to the gateway network, in case that failed when their ports were published.
     await this.#actions.taskFiles.keepOnly(new Set([...this.#executor.records.keys(), ...this.backups.scratchTaskIds]));
     const needed = (): ReadonlySet<string> | undefined => this.#actions.neededNetworks(this.#activeAssignments());
     if (needed() !== undefined) await this.#actions.networks.removeUnused((name) => needed()?.has(name) ?? true);
   }
 
-  #imageLimit(): number {
+  #getImageDiskLimit(): number {
     const self = this.#assignments.get("self");
     return self?.kind === "self" && self.imageLimit !== undefined ? self.imageLimit : imageLimit;
   }
@@ -655,14 +655,14 @@ class WorkerImpl implements Worker {
   }
 
   /**
-   * Schedules a save after `saveMs`. Saves are batched because ten tasks that start together go through dozens of state
+   * Schedules a save after `saveDelayMs`. Saves are batched because ten tasks that start together go through dozens of state
    * changes.
    */
   #save(): void {
-    this.#saving ??= setTimeout(() => {
-      this.#saving = undefined;
+    this.#saveTimer ??= setTimeout(() => {
+      this.#saveTimer = undefined;
       void this.#logSaveFailure(this.#store.save());
-    }, saveMs);
+    }, saveDelayMs);
   }
 
   async #logSaveFailure(saving: Promise<void>): Promise<void> {
@@ -687,7 +687,7 @@ class WorkerImpl implements Worker {
  * The delay before a save. A crash loses the changes made in this time, but they can be recovered from the engine and
  * the leader.
  */
-const saveMs = 1_000;
+const saveDelayMs = 1_000;
 /** The default fraction of the engine's disk above which unused images are removed. */
 const imageLimit = 0.85;
 

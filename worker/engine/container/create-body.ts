@@ -66,29 +66,29 @@ function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Read
   const mounts = spec.Mounts ?? [];
   return compact({
     ...buildResourceFields(task),
-    ...fieldsFromLabels(spec.Labels ?? {}),
+    ...buildFieldsFromLabels(spec.Labels ?? {}),
     Init: spec.Init,
     GroupAdd: spec.Groups,
     ReadonlyRootfs: spec.ReadOnly,
-    Mounts: nonEmpty([
-      ...mounts.filter((mount) => !needsTmpfsTable(mount)).map(toMountBody),
+    Mounts: undefinedIfEmpty([
+      ...mounts.filter((mount) => !needsHostConfigTmpfs(mount)).map(toMountBody),
       ...files.map(({ source, target, isWritable = false }) => {
         return { Type: "bind", Source: source, Target: target, ReadOnly: !isWritable };
       }),
     ]),
-    Tmpfs: buildTmpfsOptions(mounts.filter(needsTmpfsTable)),
+    Tmpfs: buildTmpfsOptions(mounts.filter(needsHostConfigTmpfs)),
     Ulimits: spec.Ulimits,
     Sysctls: spec.Sysctls,
     CapAdd: spec.CapabilityAdd,
     CapDrop: spec.CapabilityDrop,
     OomScoreAdj: spec.OomScoreAdj,
-    SecurityOpt: nonEmpty(buildSecurityOptions(spec.Privileges)),
-    ExtraHosts: nonEmpty((spec.Hosts ?? []).flatMap(toExtraHosts)),
+    SecurityOpt: undefinedIfEmpty(buildSecurityOptions(spec.Privileges)),
+    ExtraHosts: undefinedIfEmpty((spec.Hosts ?? []).flatMap(toExtraHosts)),
     // Skein's DNS server comes first. It resolves task names, and leaves other names to the service's own DNS servers,
     // if any.
-    Dns: nonEmpty([...networking.dns, ...(spec.DNSConfig?.Nameservers ?? [])]),
+    Dns: undefinedIfEmpty([...networking.dns, ...(spec.DNSConfig?.Nameservers ?? [])]),
     DnsSearch: spec.DNSConfig?.Search,
-    DnsOptions: nonEmpty([...(networking.dnsOptions ?? []), ...(spec.DNSConfig?.Options ?? [])]),
+    DnsOptions: undefinedIfEmpty([...(networking.dnsOptions ?? []), ...(spec.DNSConfig?.Options ?? [])]),
     // Without a driver name, the options apply to the engine's default log driver.
     LogConfig: task.LogDriver && { Type: task.LogDriver.Name ?? "", Config: task.LogDriver.Options ?? {} },
     Isolation: spec.Isolation === "default" ? "default" : undefined,
@@ -102,14 +102,14 @@ function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Read
  * Returns the container settings that services configure through labels, because Docker's service API has no fields for
  * them.
  */
-function fieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
+function buildFieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
   const devices = parseDevices(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
     return { PathOnHost: pathOnHost, PathInContainer: pathInContainer, CgroupPermissions: permissions };
   });
   const gpus = parseGpuCount(labels);
   return {
     Privileged: isPrivileged(labels) || undefined,
-    Devices: nonEmpty(devices),
+    Devices: undefinedIfEmpty(devices),
     // Without a driver name, the engine chooses the driver by the requested capabilities.
     DeviceRequests: gpus === undefined ? undefined : [{ Driver: "", Count: gpus, Capabilities: [["gpu"]] }],
     PidMode: labels[pidLabel],
@@ -187,11 +187,11 @@ function decodeBase64(base64: string): string {
  * Returns whether a tmpfs mount must be passed in HostConfig.Tmpfs, because HostConfig.Mounts supports no options other
  * than size and mode.
  */
-function needsTmpfsTable(mount: Mount): boolean {
+function needsHostConfigTmpfs(mount: Mount): boolean {
   return mount.Type === "tmpfs" && (mount.TmpfsOptions?.Options ?? []).length > 0;
 }
 
-function nonEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
+function undefinedIfEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
   return items.length === 0 ? undefined : items;
 }
 

@@ -18,8 +18,8 @@ export function withInterfaceSysctls(plan: ContainerPlan, minor: number): Contai
   );
   // The user's per-network sysctls are more specific, so they go last and take precedence.
   const userSysctls = first.driverOptions?.[option] ?? "";
-  const combined = [...settings, userSysctls].filter((entry) => entry !== "").join(",");
-  const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combined } };
+  const combinedSysctls = [...settings, userSysctls].filter((entry) => entry !== "").join(",");
+  const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combinedSysctls } };
   const Sysctls = Object.fromEntries(all.filter((entry) => !interfaceSysctls.includes(entry)));
   return {
     ...plan,

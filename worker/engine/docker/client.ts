@@ -34,8 +34,8 @@ import {
   type EventResponse,
   type InfoResponse,
   type InspectResponse,
+  isMountedReadOnly,
   type ListResponse,
-  mountsReadOnly,
   type NetworkResponse,
   toContainerEvent,
   toContainerListing,
@@ -120,10 +120,10 @@ export class DockerEngine implements Engine {
       body: createBody(withInterfaceSysctls(plan, minor)),
       keepWaiting: waitSignal,
     } as const;
-    const created = (await this.#http.call(call)) as CreateResponse;
-    const discardedLimit = findDiscardedLimit(plan.spec, created.Warnings ?? []);
-    if (discardedLimit === undefined) return created.Id;
-    await this.remove(created.Id);
+    const createResponse = (await this.#http.call(call)) as CreateResponse;
+    const discardedLimit = findDiscardedLimit(plan.spec, createResponse.Warnings ?? []);
+    if (discardedLimit === undefined) return createResponse.Id;
+    await this.remove(createResponse.Id);
     throw new EngineError("refused", discardedLimit);
   }
 
@@ -260,7 +260,7 @@ export class DockerEngine implements Engine {
       users: users.map((user) => ({
         ...toContainerListing(user),
         name: (user.Names?.[0] ?? user.Id).replace("/", ""),
-        ...(mountsReadOnly(user, name) && { isReadOnly: true as const }),
+        ...(isMountedReadOnly(user, name) && { isReadOnly: true as const }),
       })),
     };
   }

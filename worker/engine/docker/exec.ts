@@ -13,7 +13,7 @@ import type { ExecRequest, ExecResult } from "../engine.ts";
  * that the client has not read yet, but still reports the exit code. The wrapper therefore prints a marker after the
  * command's output, and exits only after the client has received the marker and closed standard input.
  */
-const outputWrapper = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
+const outputWrapperScript = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
 const messageBytesMax = 2_000;
 const exitPollMs = 20;
 
@@ -29,9 +29,10 @@ export async function execInContainer(
   containerId: string,
   { command, input, onOutput, signal }: ExecRequest,
 ): Promise<ExecResult> {
-  const marker = Buffer.from(onOutput === undefined ? "" : randomUUID());
+  const endMarker = Buffer.from(onOutput === undefined ? "" : randomUUID());
   const body = {
-    Cmd: onOutput === undefined ? ["sh", "-c", command] : ["sh", "-c", outputWrapper, "sh", command, `${marker}`],
+    Cmd:
+      onOutput === undefined ? ["sh", "-c", command] : ["sh", "-c", outputWrapperScript, "sh", command, `${endMarker}`],
     AttachStdin: input !== undefined || onOutput !== undefined,
     AttachStdout: true,
     AttachStderr: true,
@@ -47,7 +48,7 @@ export async function execInContainer(
   try {
     signal.throwIfAborted();
     input?.pipe(socket);
-    const { messages, isComplete } = await readOutput(socket, marker, onOutput);
+    const { messages, isComplete } = await readOutput(socket, endMarker, onOutput);
     let status = await inspect();
     for (; status.Running || status.ExitCode === null; status = await inspect()) await wait(exitPollMs, signal);
     if (status.ExitCode === 0 && !isComplete)
@@ -69,7 +70,7 @@ export async function execInContainer(
 
 async function readOutput(
   socket: Socket,
-  marker: Buffer,
+  endMarker: Buffer,
   onOutput: ExecRequest["onOutput"],
 ): Promise<{ readonly messages: string; readonly isComplete: boolean }> {
   const frames = new LogFrameDecoder({
@@ -86,9 +87,9 @@ async function readOutput(
           continue;
         }
         const bytes = Buffer.concat([tail, payload]);
-        tail = bytes.subarray(-marker.length);
-        if (bytes.length > tail.length) await onOutput(bytes.subarray(0, -marker.length));
-        if (tail.equals(marker)) socket.end();
+        tail = bytes.subarray(-endMarker.length);
+        if (bytes.length > tail.length) await onOutput(bytes.subarray(0, -endMarker.length));
+        if (tail.equals(endMarker)) socket.end();
       }
     }
   } catch (error) {
@@ -97,7 +98,7 @@ async function readOutput(
     const { code } = error as NodeJS.ErrnoException;
     if (onOutput !== undefined || (code !== "EPIPE" && code !== "ECONNRESET")) throw error;
   }
-  return { messages: messages.toString().trim(), isComplete: tail.equals(marker) };
+  return { messages: messages.toString().trim(), isComplete: tail.equals(endMarker) };
 }
 
 function startExec(socketPath: string, path: string, signal: AbortSignal): Promise<Socket> {

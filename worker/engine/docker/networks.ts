@@ -14,16 +14,16 @@ import type { NetworkResponse } from "./responses.ts";
 export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwork, ownerLabel: string): Promise<void> {
   if (isPredefined(network)) return;
   const found = await inspect(http, network.name);
-  if (found !== undefined && isSame(found, network)) {
+  if (found !== undefined && matchesDesiredNetwork(found, network)) {
     if (!(await removeIfAttachable(http, found, ownerLabel))) return;
-  } else if (found !== undefined) await discard(http, found, ownerLabel);
+  } else if (found !== undefined) await removeOutdatedNetwork(http, found, ownerLabel);
   const body = await withConfig(createBody(network, ownerLabel), network, (name) => readConfig(http, name, network));
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
   } catch (error) {
     // A conflict can mean that an earlier request created the network, but its response was lost.
     const now = isEngineError(error, "conflict") ? await inspect(http, network.name) : undefined;
-    if (now === undefined || !isSame(now, network)) throw withNetworkName(error, network);
+    if (now === undefined || !matchesDesiredNetwork(now, network)) throw withNetworkName(error, network);
   }
 }
 
@@ -89,7 +89,7 @@ async function readConfig(
   }
 }
 
-async function discard(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<void> {
+async function removeOutdatedNetwork(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<void> {
   if (found.Labels?.[ownerLabel] === undefined) {
     throw new EngineError(
       "conflict",
@@ -113,7 +113,7 @@ export async function removeDockerNetwork(http: DockerHttp, name: string): Promi
   }
 }
 
-function isSame(found: NetworkResponse, desired: EngineNetwork): boolean {
+function matchesDesiredNetwork(found: NetworkResponse, desired: EngineNetwork): boolean {
   // Compare networks with built-in drivers only by their network id label, because the engine modifies their settings.
   const id = localDrivers.includes(desired.driver) ? desired.labels["skein.network"] : undefined;
   if (id !== undefined) return found.Labels?.["skein.network"] === id;

@@ -53,11 +53,11 @@ export async function pauseContainer(
       stdio: ["pipe", "pipe", "ignore"],
     },
   );
-  const exited = new AbortController();
+  const exitController = new AbortController();
   const { promise: reply, resolve } = Promise.withResolvers<{ readonly status: number; readonly body: string }>();
   const onExit = (cause: unknown): void => {
     resolve({ status: 0, body: `the pause watchdog exited: ${cause}` });
-    exited.abort();
+    exitController.abort();
   };
   watchdog.on("error", onExit).on("close", (code, signal) => onExit(signal ?? code));
   watchdog.stdin.on("error", () => undefined); // Ignore pipe errors, because `onExit` handles the exit of the watchdog.
@@ -76,7 +76,7 @@ export async function pauseContainer(
     throw new EngineError(status >= 400 && status < 500 ? "conflict" : "away", reason);
   }
   return {
-    ended: exited.signal,
+    ended: exitController.signal,
     async unpause() {
       try {
         const wasPaused = await unpauseContainer(http, containerId);

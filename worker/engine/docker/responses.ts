@@ -138,7 +138,7 @@ function isUnhealthyFromPause({ Config, State: { Running, Health } }: InspectRes
 
 const defaultHealthRetries = 3;
 
-export function mountsReadOnly({ Mounts }: ListResponse, volume: string): boolean {
+export function isMountedReadOnly({ Mounts }: ListResponse, volume: string): boolean {
   const mounts = (Mounts ?? []).filter(({ Name }) => Name === volume);
   return mounts.length > 0 && mounts.every(({ RW }) => !RW);
 }

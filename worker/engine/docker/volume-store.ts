@@ -20,11 +20,11 @@ interface RunningContainer {
 }
 
 /** Engines drop events during bursts, so the volumes are also listed at this interval. */
-const relistMs = 5 * 60_000;
+const relistIntervalMs = 5 * 60_000;
 /**
  * The engine emits no event when the first file is written to a volume, so empty volumes are checked at this interval.
  */
-const recheckMs = 3_000;
+const emptyCheckIntervalMs = 3_000;
 
 /** Docker Engine's volumes. Their files are read from the host's file system. */
 export class DockerVolumeStore implements VolumeStore {
@@ -51,32 +51,32 @@ export class DockerVolumeStore implements VolumeStore {
     let listedVolumes: readonly ListedVolume[] = [];
     let listedAt = Number.NEGATIVE_INFINITY;
     let emptyVolumes = new Set<ListedVolume>();
-    let mounted: ReadonlySet<string | undefined> | undefined;
+    let mountedVolumeNames: ReadonlySet<string | undefined> | undefined;
     try {
       while (!signal.aborted) {
         const changed = changes.take();
-        const isDue = performance.now() - listedAt >= relistMs;
-        if (changed.containers || isDue) mounted = undefined;
+        const isDue = performance.now() - listedAt >= relistIntervalMs;
+        if (changed.containers || isDue) mountedVolumeNames = undefined;
         if (changed.volumes.size > 0 || isDue) {
-          const withFiles = new Set(
+          const volumesWithFiles = new Set(
             listedVolumes.filter((volume) => !emptyVolumes.has(volume)).map(({ Name }) => Name),
           );
           listedVolumes = await this.#list();
           emptyVolumes = new Set(
-            listedVolumes.filter(({ Name }) => isDue || !withFiles.has(Name) || changed.volumes.has(Name)),
+            listedVolumes.filter(({ Name }) => isDue || !volumesWithFiles.has(Name) || changed.volumes.has(Name)),
           );
           if (isDue) listedAt = performance.now();
         }
         for (const volume of emptyVolumes)
           if (!(await isEmpty(getVolumeDirectory(volume)))) emptyVolumes.delete(volume);
-        if (emptyVolumes.size > 0) mounted ??= await this.#listMountedVolumes();
+        if (emptyVolumes.size > 0) mountedVolumeNames ??= await this.#listMountedVolumes();
         yield listedVolumes.map((volume) => {
-          const unwritten = mounted?.has(volume.Name) === true ? "mounted" : "empty";
-          return convertVolume(volume, emptyVolumes.has(volume) ? unwritten : "data");
+          const contentIfEmpty = mountedVolumeNames?.has(volume.Name) === true ? "mounted" : "empty";
+          return convertVolume(volume, emptyVolumes.has(volume) ? contentIfEmpty : "data");
         });
         const isWatchingFiles = emptyVolumes.size > 0;
         // The interval grows with the number of empty volumes. With 1,000 empty volumes, it is ten times longer.
-        const delayMs = isWatchingFiles ? Math.max(recheckMs, 30 * emptyVolumes.size) : relistMs;
+        const delayMs = isWatchingFiles ? Math.max(emptyCheckIntervalMs, 30 * emptyVolumes.size) : relistIntervalMs;
         await changes.wait(delayMs, { forContainers: isWatchingFiles });
       }
     } finally {
@@ -112,7 +112,7 @@ export class DockerVolumeStore implements VolumeStore {
 /** Collects the engine's events between two checks. */
 class VolumeEvents {
   #volumes = new Set<string>();
-  #containers = false;
+  #hasContainerEvents = false;
   #failure: EngineError | undefined;
   #onEvent: () => void = () => undefined;
 
@@ -127,9 +127,9 @@ class VolumeEvents {
   /** Returns the named volumes that were created or removed, and whether a container has started or exited. */
   take(): { readonly volumes: ReadonlySet<string>; readonly containers: boolean } {
     if (this.#failure !== undefined) throw this.#failure;
-    const changed = { volumes: this.#volumes, containers: this.#containers };
+    const changed = { volumes: this.#volumes, containers: this.#hasContainerEvents };
     this.#volumes = new Set();
-    this.#containers = false;
+    this.#hasContainerEvents = false;
     return changed;
   }
 
@@ -140,23 +140,23 @@ class VolumeEvents {
   async wait(ms: number, { forContainers }: { readonly forContainers: boolean }): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, ms);
-    let soon: NodeJS.Timeout | undefined;
+    let debounceTimer: NodeJS.Timeout | undefined;
     this.#onEvent = () => {
       if (this.#failure !== undefined || this.#volumes.size > 0) resolve();
-      else if (this.#containers && forContainers) soon ??= setTimeout(resolve, ms / 12);
+      else if (this.#hasContainerEvents && forContainers) debounceTimer ??= setTimeout(resolve, ms / 12);
     };
     this.#onEvent();
     await promise;
     this.#onEvent = () => undefined;
     clearTimeout(timer);
-    clearTimeout(soon);
+    clearTimeout(debounceTimer);
   }
 
   async #read(stream: AsyncIterable<Buffer>): Promise<void> {
     for await (const line of parseJsonLines(stream)) {
       const { Type, Action, Actor } = line as EventResponse;
       if (Type === "volume" && !isAnonymousName(Actor.ID)) this.#volumes.add(Actor.ID);
-      if (Type === "container" && (Action === "start" || Action === "die")) this.#containers = true;
+      if (Type === "container" && (Action === "start" || Action === "die")) this.#hasContainerEvents = true;
       this.#onEvent();
     }
   }

@@ -48,7 +48,7 @@ export async function installVolumes(
       await wait(retryMs, signal);
       continue;
     }
-    await removeCreated(engine, record.createdVolumes);
+    await removeCreatedVolumes(engine, record.createdVolumes);
     throw new Error(`failed to switch the volumes, which still have their data: ${getErrorMessage(failure)}`);
   }
 }
@@ -58,16 +58,16 @@ export async function applySwaps({ swaps }: InstallRecord): Promise<void> {
   for (const { current, currentInode, staged, stagedInode, previous } of swaps) {
     if ((await readInode(current)) !== stagedInode) {
       if ((await readInode(staged)) !== stagedInode) throw new Error(`${staged} no longer has the restored data`);
-      if (previous !== undefined && (await readInode(current)) === currentInode) await move(current, previous);
-      await move(staged, current);
+      if (previous !== undefined && (await readInode(current)) === currentInode) await renameDurably(current, previous);
+      await renameDurably(staged, current);
     }
   }
 }
 
 async function undoSwap({ current, currentInode, staged, stagedInode, previous }: DirectorySwap): Promise<void> {
-  if ((await readInode(current)) === stagedInode) await move(current, staged);
+  if ((await readInode(current)) === stagedInode) await renameDurably(current, staged);
   if (previous === undefined) await mkdir(current, { recursive: true });
-  else if ((await readInode(previous)) === currentInode) await move(previous, current);
+  else if ((await readInode(previous)) === currentInode) await renameDurably(previous, current);
 }
 
 async function planInstall({ volumes, stack }: InstallJob, engine: Engine): Promise<InstallRecord> {
@@ -94,7 +94,7 @@ async function planInstall({ volumes, stack }: InstallJob, engine: Engine): Prom
       swaps.push({ current, currentInode, staged, stagedInode, ...(previous !== undefined && { previous }) });
     }
   } catch (error) {
-    await removeCreated(engine, createdVolumes);
+    await removeCreatedVolumes(engine, createdVolumes);
     throw error;
   }
   return { swaps, previousVolumes, createdVolumes };
@@ -104,7 +104,7 @@ async function planInstall({ volumes, stack }: InstallJob, engine: Engine): Prom
  * Removes the volumes that a failed job created. Errors are ignored, because these volumes are empty and the job's
  * original error is more important.
  */
-async function removeCreated(engine: Engine, names: readonly string[]): Promise<void> {
+async function removeCreatedVolumes(engine: Engine, names: readonly string[]): Promise<void> {
   for (const name of names) await engine.removeVolume(name).catch(() => undefined);
 }
 
@@ -112,7 +112,7 @@ async function removeCreated(engine: Engine, names: readonly string[]): Promise<
  * Renames a directory durably. This never overwrites data, because the kernel rejects the rename unless the destination
  * is missing or empty.
  */
-async function move(from: string, to: string): Promise<void> {
+async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncDirectory(dirname(to));
   await syncDirectory(dirname(from));

@@ -14,7 +14,7 @@ export class PauseLeases {
   readonly #engine: Engine;
   readonly #store: BackupStore;
   /** The containers that a running job has paused, or is about to pause. */
-  readonly #held = new Set<string>();
+  readonly #heldContainerIds = new Set<string>();
 
   constructor(engine: Engine, store: BackupStore) {
     this.#engine = engine;
@@ -27,14 +27,15 @@ export class PauseLeases {
     { maxMs, signal }: { readonly maxMs: number; readonly signal: AbortSignal },
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
-    if (containerIds.some((id) => this.#held.has(id))) throw new Error("another backup has paused the task");
+    if (containerIds.some((id) => this.#heldContainerIds.has(id)))
+      throw new Error("another backup has paused the task");
     const pauses = new Map<string, Pause>();
-    const expiry = new AbortController();
-    const expire = (): void => expiry.abort(createExpiryError(maxMs));
-    let working: Promise<Result> | undefined;
+    const expiryController = new AbortController();
+    const expire = (): void => expiryController.abort(createExpiryError(maxMs));
+    let pendingWork: Promise<Result> | undefined;
     let result: Result;
     let stayedPaused: boolean;
-    for (const id of containerIds) this.#held.add(id);
+    for (const id of containerIds) this.#heldContainerIds.add(id);
     try {
       for (const id of containerIds) {
         signal.throwIfAborted();
@@ -42,16 +43,16 @@ export class PauseLeases {
         pauses.set(id, pause);
         pause.ended.addEventListener("abort", expire, { once: true });
       }
-      const paused = AbortSignal.any([signal, expiry.signal]);
-      working = work(paused);
+      const pauseSignal = AbortSignal.any([signal, expiryController.signal]);
+      pendingWork = work(pauseSignal);
       // If the job is canceled, stop waiting and unpause the containers immediately, even though restic takes some time
       // to exit.
-      result = await abortable(working, paused);
+      result = await abortable(pendingWork, pauseSignal);
     } finally {
       const results = await Promise.all([...pauses].map(([id, pause]) => this.#unpause(id, pause)));
       stayedPaused = results.every((wasPaused) => wasPaused);
-      for (const id of containerIds) this.#held.delete(id);
-      await working?.catch(() => undefined); // Wait for `work` to stop. Its error has already been thrown.
+      for (const id of containerIds) this.#heldContainerIds.delete(id);
+      await pendingWork?.catch(() => undefined); // Wait for `work` to stop. Its error has already been thrown.
       await this.#store.save().catch(() => undefined); // Ignore errors, because a leftover lease is harmless.
     }
     if (!stayedPaused) throw new Error("the task was unpaused or stopped before the backup had read all files");
@@ -60,12 +61,12 @@ export class PauseLeases {
 
   /** Unpauses the containers that have a lease on disk but no running job. Returns whether any lease was removed. */
   async releaseAbandoned(): Promise<boolean> {
-    const abandoned = [...this.#store.paused].filter((id) => !this.#held.has(id));
-    for (const id of abandoned) {
-      if (!this.#held.has(id)) await this.#engine.unpause(id);
-      if (!this.#held.has(id)) this.#store.paused.delete(id);
+    const abandonedIds = [...this.#store.paused].filter((id) => !this.#heldContainerIds.has(id));
+    for (const id of abandonedIds) {
+      if (!this.#heldContainerIds.has(id)) await this.#engine.unpause(id);
+      if (!this.#heldContainerIds.has(id)) this.#store.paused.delete(id);
     }
-    return abandoned.length > 0;
+    return abandonedIds.length > 0;
   }
 
   async #pause(id: string, maxMs: number): Promise<Pause> {

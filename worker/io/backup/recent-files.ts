@@ -37,12 +37,12 @@ export async function findRecentFiles(root: string, since: Instant, signal: Abor
  * Updates the change time (ctime) of the files without modifying anything else. Call this while the application is
  * paused or stopped.
  */
-export async function markChanged(paths: readonly Buffer[], signal: AbortSignal): Promise<void> {
+export async function updateChangeTimes(paths: readonly Buffer[], signal: AbortSignal): Promise<void> {
   for (const path of paths) {
     signal.throwIfAborted();
     // Skip the file if part of its path has been replaced by a symbolic link, which could point outside the volume.
-    const resolved = await realpath(path, "buffer").catch(() => undefined);
-    if (resolved?.equals(path) !== true || (await unlessMissing(lstat(path)))?.isFile() !== true) continue;
+    const resolvedPath = await realpath(path, "buffer").catch(() => undefined);
+    if (resolvedPath?.equals(path) !== true || (await unlessMissing(lstat(path)))?.isFile() !== true) continue;
     const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       await file.chmod((await file.stat()).mode & 0o7777);

@@ -10,7 +10,7 @@ import { awaitAll, type BackupHost, type JobContext, type JobResult } from "./co
 import type { Repository } from "./restic/repository.ts";
 import { removeScratchContainer, withScratchContainer } from "./scratch-container.ts";
 import type { BackupStore } from "./store.ts";
-import { checkExit } from "./stream-jobs.ts";
+import { requireSuccessfulExit } from "./stream-jobs.ts";
 import { getMountPoint } from "./volume.ts";
 
 /** Restores a backup into new staging volumes. If the job is retried, it starts over with empty volumes. */
@@ -31,7 +31,7 @@ export async function restoreBackup(
       bytes = before + restored;
       onProgress(bytes, total === undefined ? undefined : before + total);
     });
-    await promoteRestoredRoot(directory);
+    await moveRestoredRootToMountPoint(directory);
   }
   const { dump, checkCommand } = job;
   const loadDump = async (containerId: string | undefined): Promise<void> => {
@@ -43,18 +43,21 @@ export async function restoreBackup(
         done(null, chunk);
       },
     });
-    const failed = new AbortController();
-    const loading = AbortSignal.any([signal, failed.signal]);
-    const consume = async (): Promise<void> => {
+    const failureController = new AbortController();
+    const loadSignal = AbortSignal.any([signal, failureController.signal]);
+    const consumeDump = async (): Promise<void> => {
       if (containerId !== undefined && dump.command !== undefined)
-        checkExit("restore", await engine.exec(containerId, { command: dump.command, input: stream, signal: loading }));
+        requireSuccessfulExit(
+          "restore",
+          await engine.exec(containerId, { command: dump.command, input: stream, signal: loadSignal }),
+        );
       stream.resume(); // Read the rest of the dump, because restic verifies data as it is read.
     };
     // If restic fails, kill the restore command before closing its input, so that it cannot mistake a partial dump for
     // a complete dump.
-    const steps = [repository.dump(dump.snapshot.id, dumpFileName, stream, loading), consume()];
-    await Promise.all(steps.map((step) => step.catch((error: unknown) => failed.abort(error))));
-    failed.signal.throwIfAborted();
+    const steps = [repository.dump(dump.snapshot.id, dumpFileName, stream, loadSignal), consumeDump()];
+    await Promise.all(steps.map((step) => step.catch((error: unknown) => failureController.abort(error))));
+    failureController.signal.throwIfAborted();
   };
   if (dump?.command === undefined && checkCommand === undefined) await loadDump(undefined);
   else {
@@ -63,7 +66,7 @@ export async function restoreBackup(
     await withScratchContainer(scratch, context, async (containerId) => {
       await loadDump(containerId);
       if (checkCommand !== undefined)
-        checkExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
+        requireSuccessfulExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
     });
   }
   // Flush the restored files, because restic does not. Otherwise a power loss could leave them empty after they have
@@ -73,7 +76,7 @@ export async function restoreBackup(
 }
 
 /** Removes the temporary container and the staging volumes of a backup or restore run. */
-export async function removeStaging(host: BackupHost, store: BackupStore, runId: string): Promise<void> {
+export async function removeStagingResources(host: BackupHost, store: BackupStore, runId: string): Promise<void> {
   await removeScratchContainer(host, runId);
   for (const name of store.staging.get(runId) ?? []) await host.engine.removeVolume(name);
   store.staging.delete(runId);
@@ -86,7 +89,7 @@ async function createStagingVolumes(
   context: JobContext,
 ): Promise<readonly VolumeDirectory[]> {
   const { engine, store } = context;
-  await removeStaging(context, store, runId);
+  await removeStagingResources(context, store, runId);
   const names = job.volumes.map(({ stagingName }) => stagingName);
   // Never reuse an existing volume, because staging volumes are removed later.
   for (const name of names)
@@ -106,7 +109,7 @@ async function createStagingVolumes(
  * restic restores the volume's root as a subdirectory of the mount point. This function moves that subdirectory up to
  * replace the mount point, which preserves its metadata.
  */
-async function promoteRestoredRoot(directory: string): Promise<void> {
+async function moveRestoredRootToMountPoint(directory: string): Promise<void> {
   const [name, ...others] = await readdir(directory);
   const root = join(directory, name ?? "");
   // Reject a symbolic link in place of the root directory, because it could give the service access to any directory on

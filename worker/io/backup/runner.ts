@@ -23,7 +23,7 @@ import { applySwaps, installVolumes } from "./install-job.ts";
 import { PauseLeases } from "./pause-leases.ts";
 import { Repository, type RepositoryOptions } from "./restic/repository.ts";
 import { Restic, type ResticOptions } from "./restic/restic.ts";
-import { removeStaging, restoreBackup } from "./restore-job.ts";
+import { removeStagingResources, restoreBackup } from "./restore-job.ts";
 import { getScratchName } from "./scratch-container.ts";
 import { StateUpload } from "./state-upload.ts";
 import { BackupStore } from "./store.ts";
@@ -62,9 +62,9 @@ export class BackupRunner {
   readonly #options: BackupRunnerOptions;
   readonly #store: BackupStore;
   readonly #leases: PauseLeases;
-  readonly #active = new Map<string, ActiveJob>();
+  readonly #activeJobs = new Map<string, ActiveJob>();
   readonly #uploads = new Map<string, StateUpload>();
-  readonly #cleaner = new CoalescedJob(() => this.#removeLeftovers());
+  readonly #cleanupJob = new CoalescedJob(() => this.#removeLeftovers());
   /**
    * The jobs that are assigned to this node. Undefined until a leader has sent the complete assignments. Until then, no
    * job is treated as canceled.
@@ -110,7 +110,7 @@ export class BackupRunner {
     const before = this.#items;
     this.#items = new Map(items.map((item) => [item.id, item]));
     for (const id of before?.keys() ?? []) if (!this.#items.has(id)) this.#uploads.delete(id);
-    for (const [id, { cancellation }] of this.#active)
+    for (const [id, { cancellation }] of this.#activeJobs)
       if (!this.#items.has(id)) cancellation.abort(new Error("the job was canceled"));
     this.#itemsChanged.resolve();
     this.#itemsChanged = Promise.withResolvers();
@@ -120,33 +120,33 @@ export class BackupRunner {
   /** Unpauses containers and removes staging volumes that no job needs. The worker calls this periodically. */
   cleanUp(): void {
     if (this.#store.isEmpty || this.#options.signal.aborted) return;
-    this.#cleaner.request().catch((error: unknown) => {
+    this.#cleanupJob.request().catch((error: unknown) => {
       this.#options.log("warn", "failed to clean up after a backup job", { reason: getErrorMessage(error) });
     });
   }
 
   /** Resolves when no job is running. */
   async idle(): Promise<void> {
-    await Promise.all([...this.#active.values()].map(({ ended }) => ended));
-    await this.#cleaner.idle();
+    await Promise.all([...this.#activeJobs.values()].map(({ ended }) => ended));
+    await this.#cleanupJob.idle();
   }
 
   /** Removes the staging volumes, the reports and restic's cache. Call this after the worker has stopped. */
   async remove(): Promise<void> {
     this.#items = new Map();
-    await this.#cleaner.request();
+    await this.#cleanupJob.request();
     await rm(this.#options.directory, { recursive: true, force: true });
   }
 
   async #poll({ id, repository, waitMs }: JobPoll): Promise<JobReport> {
-    const waiting = withTimeout(waitMs, this.#options.signal, async (signal) => {
+    const jobCompletion = withTimeout(waitMs, this.#options.signal, async (signal) => {
       while (this.#items?.has(id) !== true) await abortable(this.#itemsChanged.promise, signal);
       const item = this.#items.get(id);
       if (item === undefined || this.#store.reports.has(id) || this.#options.signal.aborted) return;
-      await abortable((this.#active.get(id) ?? this.#start(item, repository)).ended, signal);
+      await abortable((this.#activeJobs.get(id) ?? this.#start(item, repository)).ended, signal);
     });
-    await waiting.catch(() => undefined); // On a timeout, respond with the job's current progress.
-    const { bytes, totalBytes, message } = this.#active.get(id)?.progress ?? {};
+    await jobCompletion.catch(() => undefined); // On a timeout, respond with the job's current progress.
+    const { bytes, totalBytes, message } = this.#activeJobs.get(id)?.progress ?? {};
     return (
       this.#store.reports.get(id) ?? {
         state: "running",
@@ -164,10 +164,10 @@ export class BackupRunner {
     const signal = AbortSignal.any([cancellation.signal, this.#options.signal]);
     const progress: ActiveJob["progress"] = {};
     // Wait for canceled jobs to finish first, because they may still hold a repository lock or a staging volume.
-    const canceled = [...this.#active.values()].filter((job) => job.cancellation.signal.aborted);
+    const canceledJobs = [...this.#activeJobs.values()].filter((job) => job.cancellation.signal.aborted);
     const finish = async (): Promise<void> => {
       try {
-        await Promise.all(canceled.map(({ ended }) => ended));
+        await Promise.all(canceledJobs.map(({ ended }) => ended));
         this.#store.reports.set(id, { state: "complete", ...(await this.#run(item, access, progress, signal)) });
         this.#store.installs.delete(id);
       } catch (error) {
@@ -183,12 +183,12 @@ export class BackupRunner {
       });
     };
     const ended = finish().finally(() => {
-      this.#active.delete(id);
+      this.#activeJobs.delete(id);
       this.#uploads.delete(id);
       this.cleanUp();
     });
     const job = { runId, cancellation, ended, progress };
-    this.#active.set(id, job);
+    this.#activeJobs.set(id, job);
     return job;
   }
 
@@ -259,7 +259,8 @@ export class BackupRunner {
   async #removeLeftovers(): Promise<void> {
     const { reports, installs, staging } = this.#store;
     let hasChanged = await this.#leases.releaseAbandoned();
-    const isNeeded = (id: string): boolean => this.#items === undefined || this.#items.has(id) || this.#active.has(id);
+    const isNeeded = (id: string): boolean =>
+      this.#items === undefined || this.#items.has(id) || this.#activeJobs.has(id);
     for (const id of reports.keys()) if (!isNeeded(id)) hasChanged = reports.delete(id);
     for (const [id, record] of installs) {
       if (isNeeded(id)) continue;
@@ -267,9 +268,9 @@ export class BackupRunner {
       hasChanged = installs.delete(id);
     }
     for (const runId of staging.keys()) {
-      const jobs = [...(this.#items?.values() ?? []), ...this.#active.values()];
+      const jobs = [...(this.#items?.values() ?? []), ...this.#activeJobs.values()];
       if (this.#items === undefined || jobs.some((job) => job.runId === runId)) continue;
-      await removeStaging(this.#options, this.#store, runId);
+      await removeStagingResources(this.#options, this.#store, runId);
       hasChanged = true;
     }
     if (hasChanged) await this.#store.save();

@@ -14,7 +14,7 @@ export function backUpDump(job: DumpJob, repository: Repository, context: JobCon
       bytes += chunk.length;
       return write(chunk);
     };
-    checkExit("dump", await context.engine.exec(containerId, { command: job.command, onOutput, signal }));
+    requireSuccessfulExit("dump", await context.engine.exec(containerId, { command: job.command, onOutput, signal }));
     if (bytes === 0) throw new Error("the dump command wrote nothing: it must write the dump to standard output");
   });
 }
@@ -30,7 +30,7 @@ export function backUpState(
   });
 }
 
-export function checkExit(purpose: "dump" | "restore" | "check", { exitCode, messages }: ExecResult): void {
+export function requireSuccessfulExit(purpose: "dump" | "restore" | "check", { exitCode, messages }: ExecResult): void {
   if (exitCode === 0) return;
   const hint = exitCode === 126 && messages === "" ? ": the image must contain sh" : "";
   throw new Error(`the ${purpose} command exited with code ${exitCode}${messages === "" ? hint : `: ${messages}`}`);

@@ -3,7 +3,7 @@ import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { Semaphore } from "../executor/semaphore.ts";
 import type { VolumeDirectory } from "../volumes/local-directory.ts";
 import { awaitAll, type JobContext, type JobResult } from "./context.ts";
-import { findRecentFiles, markChanged } from "./recent-files.ts";
+import { findRecentFiles, updateChangeTimes } from "./recent-files.ts";
 import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./restic/repository.ts";
 import { getMountPoint } from "./volume.ts";
 
@@ -17,11 +17,11 @@ const firstPassTag = "first-pass";
  * Twice the time for which Linux keeps a page dirty before writing it back. A write to a memory-mapped page that is
  * already dirty updates no file timestamp.
  */
-const dirtyPageMs = 60_000;
+const dirtyPageWindowMs = 60_000;
 const parallelVolumesMax = 4;
 
 /** A volume to back up, and the parent snapshot that restic uses to detect unchanged files. */
-interface Source {
+interface BackupSource {
   readonly name: string;
   readonly directory: VolumeDirectory;
   readonly tags: readonly string[];
@@ -39,32 +39,34 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   // path.
   const sourceTag = `source=${await engine.volumeStore.id()}`;
   const snapshots = await repository.listOrCreate([sourceTag]);
-  const sources = volumes.map(({ name, tags, directory }): Source => {
+  const sources = volumes.map(({ name, tags, directory }): BackupSource => {
     return { name, directory, tags: [...tags, sourceTag], ...findParent(snapshots, directory) };
   });
-  const run = (list: readonly Source[], options: Pick<VolumeBackup, "tolerates" | "signal">) =>
+  const run = (list: readonly BackupSource[], options: Pick<VolumeBackup, "tolerates" | "signal">) =>
     runPass(list, options, repository, context);
   const startedAt = clock.now();
-  const live = sources.map((source) => {
-    const liveSince = Math.min(source.liveSince ?? startedAt, startedAt - dirtyPageMs);
+  const liveSources = sources.map((source) => {
+    const liveSince = Math.min(source.liveSince ?? startedAt, startedAt - dirtyPageWindowMs);
     return { ...source, liveSince, tags: [...source.tags, `${liveTagPrefix}${Math.floor(liveSince / 1_000)}`] };
   });
   if (job.pause === undefined && job.isExclusive !== true)
     return summarize(
-      await repository.whenUnlocked(() => run(live, { tolerates: job.isWarmUp ? "all" : "deleted", signal })),
+      await repository.whenUnlocked(() => run(liveSources, { tolerates: job.isWarmUp ? "all" : "deleted", signal })),
     );
 
   const findContainers = (): readonly string[] =>
     (job.pause?.taskIds ?? []).flatMap((id) => context.findContainer(id) ?? []);
-  const tagged = live.map((source) => ({ ...source, tags: [...source.tags, firstPassTag] }));
+  const firstPassSources = liveSources.map((source) => ({ ...source, tags: [...source.tags, firstPassTag] }));
   const firstPass =
-    findContainers().length === 0 ? [] : await repository.whenUnlocked(() => run(tagged, { tolerates: "all", signal }));
-  const final = sources.map((source, index) => {
+    findContainers().length === 0
+      ? []
+      : await repository.whenUnlocked(() => run(firstPassSources, { tolerates: "all", signal }));
+  const finalPassSources = sources.map((source, index) => {
     const parent = firstPass[index]?.snapshotId;
-    return parent === undefined ? source : { ...source, parent, liveSince: live[index]?.liveSince };
+    return parent === undefined ? source : { ...source, parent, liveSince: liveSources[index]?.liveSince };
   });
   const recentFiles = await awaitAll(
-    final.map(async ({ directory, liveSince }) =>
+    finalPassSources.map(async ({ directory, liveSince }) =>
       liveSince === undefined ? [] : await findRecentFiles(directory, liveSince, signal),
     ),
   );
@@ -76,8 +78,8 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
     let pausedMs = 0;
     const results = await leases.whilePaused(containers, { maxMs: job.pause?.maxMs ?? 0, signal }, async (paused) => {
       const pausedAt = clock.monotonic();
-      await markChanged(recentFiles.flat(), paused);
-      const pass = await run(final, { tolerates: "none", signal: paused });
+      await updateChangeTimes(recentFiles.flat(), paused);
+      const pass = await run(finalPassSources, { tolerates: "none", signal: paused });
       pausedMs = Math.round(clock.monotonic() - pausedAt);
       return pass;
     });
@@ -91,7 +93,10 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
  * Finds the parent snapshot for an incremental backup. A snapshot of a paused task is used only if it was marked as
  * complete, because the task may otherwise have been unpaused before restic finished.
  */
-function findParent(snapshots: readonly StoredSnapshot[], directory: string): Pick<Source, "parent" | "liveSince"> {
+function findParent(
+  snapshots: readonly StoredSnapshot[],
+  directory: string,
+): Pick<BackupSource, "parent" | "liveSince"> {
   const findLiveTag = ({ tags }: StoredSnapshot): string | undefined =>
     tags.find((tag) => tag.startsWith(liveTagPrefix));
   const parent = snapshots.findLast(
@@ -108,7 +113,7 @@ function findParent(snapshots: readonly StoredSnapshot[], directory: string): Pi
 
 /** Backs up the volumes in parallel, to minimize the time that tasks are paused. */
 function runPass(
-  sources: readonly Source[],
+  sources: readonly BackupSource[],
   options: Pick<VolumeBackup, "tolerates" | "signal">,
   repository: Repository,
   context: JobContext,
@@ -135,16 +140,16 @@ function runPass(
  */
 async function checkWriters(
   engine: Engine,
-  sources: readonly Source[],
+  sources: readonly BackupSource[],
   paused: readonly string[],
 ): Promise<readonly string[]> {
   const writers: VolumeUser[] = [];
   for (const { name } of sources) {
     const users = ((await engine.volume(name))?.users ?? []).filter(({ isReadOnly }) => isReadOnly !== true);
-    const running = users.find(({ id, state }) => state === "running" && !paused.includes(id));
-    if (running !== undefined) {
+    const runningWriter = users.find(({ id, state }) => state === "running" && !paused.includes(id));
+    if (runningWriter !== undefined) {
       throw new Error(
-        `container ${running.name} can write to volume ${name} during the backup: stop it, mount the volume read-only in it, or set skein.backup.mode=live`,
+        `container ${runningWriter.name} can write to volume ${name} during the backup: stop it, mount the volume read-only in it, or set skein.backup.mode=live`,
       );
     }
     writers.push(...users.filter(({ state }) => state !== "created"));

@@ -22,7 +22,7 @@ import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
 import type { ContainerActions } from "./actions.ts";
-import { type OpenPorts, waitUntilListening } from "./listening.ts";
+import { type ListOpenPorts, waitUntilListening } from "./listening.ts";
 import { Semaphore } from "./semaphore.ts";
 import { TaskRecord } from "./task-record.ts";
 
@@ -36,7 +36,7 @@ export interface ExecutorOptions {
   readonly signal: AbortSignal;
   /** The procfs mount point, normally "/proc". */
   readonly processes: string;
-  readonly openPorts: OpenPorts | undefined;
+  readonly openPorts: ListOpenPorts | undefined;
   onReport(report: TaskReport): void;
   /** Called when the task has been completely removed from this node. */
   onForget(id: TaskId): void;

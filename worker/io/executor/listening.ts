@@ -11,10 +11,10 @@ const pollMs = { first: 10, most: 100 } as const;
  * Returns the externally reachable TCP ports in a network namespace. If the function returns undefined, the caller
  * reads /proc instead, which is much slower.
  */
-export type OpenPorts = (namespace: string) => readonly number[] | undefined;
+export type ListOpenPorts = (namespace: string) => readonly number[] | undefined;
 
 export interface ListeningOptions {
-  readonly openPorts: OpenPorts | undefined;
+  readonly openPorts: ListOpenPorts | undefined;
   /** The procfs directory of the container's process, such as "/proc/42". */
   readonly directory: string;
   readonly ports: AwaitedPorts;

@@ -30,7 +30,7 @@ export interface TaskFileDirectories {
   readonly configs: string;
 }
 
-const hostRoot: FileOwner = { uid: 0, gid: 0 };
+const rootOwner: FileOwner = { uid: 0, gid: 0 };
 
 /** Writes secrets and configs as files for containers, in one directory per task. Secrets are stored only in memory. */
 export class TaskFiles {
@@ -50,16 +50,16 @@ export class TaskFiles {
     task: TaskItem,
     node: TemplateNode,
     assignments: Assignments,
-    root: FileOwner = hostRoot,
+    root: FileOwner = rootOwner,
   ): Promise<readonly MountedFile[]> {
     // Reads everything before writing the first file, so that an error leaves no files behind.
-    const referenced: (FileReference & FileContent)[] = [];
+    const referencedFiles: (FileReference & FileContent)[] = [];
     for (const reference of listReferences(task)) {
-      referenced.push({ ...reference, ...getFileContent(reference, task, node, assignments) });
+      referencedFiles.push({ ...reference, ...getFileContent(reference, task, node, assignments) });
       await setImmediate(); // Yield to the event loop, because decoding a hundred large configs at once would delay heartbeats.
     }
     const files: MountedFile[] = [];
-    for (const [index, reference] of referenced.entries()) {
+    for (const [index, reference] of referencedFiles.entries()) {
       const directory = await this.#ensureDirectory(reference.isSecret ? "secret" : "config", task.id);
       const source = join(directory, `${index}-${reference.id}`); // The file name includes the index, because a task can mount the same secret twice with different modes.
       await writeFile(source, reference.bytes, { mode: 0o600 });
@@ -123,14 +123,14 @@ function listReferences(task: TaskItem): readonly FileReference[] {
 }
 
 function getFileContent(
-  referenced: FileReference,
+  referencedFiles: FileReference,
   task: TaskItem,
   node: TemplateNode,
   assignments: Assignments,
 ): FileContent {
-  const item = assignments.get(`${referenced.kind}/${referenced.id}`);
+  const item = assignments.get(`${referencedFiles.kind}/${referencedFiles.id}`);
   if (item?.kind !== "secret" && item?.kind !== "config") {
-    throw new SkeinError("NOT_FOUND", { kind: referenced.kind, name: referenced.name });
+    throw new SkeinError("NOT_FOUND", { kind: referencedFiles.kind, name: referencedFiles.name });
   }
   return renderContent(item, task, node, assignments);
 }

@@ -44,7 +44,7 @@ export interface WatcherOptions {
 }
 
 /** How often all containers are checked, because engine events can be dropped silently. */
-const relistMs = 15_000;
+const relistIntervalMs = 15_000;
 /**
  * An idle node checks its containers less often, because engines drop events only during bursts. A node is considered
  * idle after `after` checks without an event. It then checks only once per `every` intervals.
@@ -57,7 +57,7 @@ const pingIntervalMs = 5_000;
  * The node is reported as down after its engine has been unavailable for this long, because its containers may be dead
  * and new tasks cannot start. The timeout is much longer than an engine restart, which takes only a few seconds.
  */
-const engineDownMs = 20_000;
+const engineDownTimeoutMs = 20_000;
 
 /** Tracks the state of task containers through engine events and periodic full checks. */
 export class ContainerWatcher {
@@ -69,7 +69,7 @@ export class ContainerWatcher {
   #failures = 0;
   #lastResponseAt: number;
   /** The number of periodic checks, including skipped checks, since the last engine event. */
-  #quietChecks = 0;
+  #checksSinceLastEvent = 0;
 
   constructor(options: WatcherOptions) {
     this.#options = options;
@@ -128,7 +128,7 @@ export class ContainerWatcher {
       });
     // Do not report the engine as unavailable on the first failure, even if its last response was long ago. The host
     // may simply have been suspended in the meantime.
-    else if (clock.monotonic() - this.#lastResponseAt >= engineDownMs) target.onLost(reason);
+    else if (clock.monotonic() - this.#lastResponseAt >= engineDownTimeoutMs) target.onLost(reason);
   }
 
   async #pingPeriodically(signal: AbortSignal): Promise<void> {
@@ -143,7 +143,7 @@ export class ContainerWatcher {
     const { promise: failure, reject } = Promise.withResolvers<never>();
     const read = async (): Promise<void> => {
       for await (const { containerId, action, labels } of events) {
-        this.#quietChecks = 0;
+        this.#checksSinceLastEvent = 0;
         // Do not create a task record for a container that has just been destroyed.
         const record = this.#findRecordByLabels(labels, action === "destroy");
         if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
@@ -156,11 +156,11 @@ export class ContainerWatcher {
   }
 
   async #relist(signal: AbortSignal): Promise<void> {
-    this.#quietChecks = 0;
+    this.#checksSinceLastEvent = 0;
     for (;;) {
-      await wait(relistMs, signal);
-      this.#quietChecks += 1;
-      const skippableChecks = this.#quietChecks - idleChecks.after;
+      await wait(relistIntervalMs, signal);
+      this.#checksSinceLastEvent += 1;
+      const skippableChecks = this.#checksSinceLastEvent - idleChecks.after;
       if (skippableChecks <= 0 || skippableChecks % idleChecks.every === 0) await this.sync();
     }
   }

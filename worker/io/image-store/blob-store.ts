@@ -42,7 +42,7 @@ const chunkBytes = 256 * 1024;
  * A blob is flushed to disk each time this many bytes have been written. Flushing gigabytes at once would stall the
  * Raft log, which is usually on the same file system.
  */
-const flushBytes = 16 * 1024 * 1024;
+const flushIntervalBytes = 16 * 1024 * 1024;
 
 /**
  * Stores blobs in files that are named after their SHA-256 digests. A file is renamed to its final name only after its
@@ -66,7 +66,7 @@ export class BlobStore {
 
   /** Removes the partial files left by transfers that a crash interrupted. Call this before the first write. */
   removePartialFiles(): Promise<void> {
-    return this.#change(() => rm(this.#temporaryDirectory, { recursive: true, force: true }));
+    return this.#runSerialized(() => rm(this.#temporaryDirectory, { recursive: true, force: true }));
   }
 
   /** Returns undefined if the blob is not stored. */
@@ -91,7 +91,7 @@ export class BlobStore {
    * check and the deletion.
    */
   removeIf(digest: string, condition: () => boolean | Promise<boolean>): Promise<boolean> {
-    return this.#change(async () => {
+    return this.#runSerialized(async () => {
       if (!(await condition())) return false;
       await rm(this.#getPath(digest), { force: true });
       return true;
@@ -101,17 +101,17 @@ export class BlobStore {
   /** Stores the bytes atomically and durably. Throws BlobMismatchError, BlobWriteError or the error from `source`. */
   async write(source: AsyncIterable<Uint8Array>, expected: Partial<StoredBlob>): Promise<StoredBlob> {
     const path = join(this.#temporaryDirectory, randomUUID());
-    await onDisk(this.#createDirectories());
+    await wrapDiskError(this.#createDirectories());
     await this.#requireSpace(expected.size ?? 0);
-    const file = await onDisk(open(path, "wx", 0o600));
+    const file = await wrapDiskError(open(path, "wx", 0o600));
     try {
       const blob = await this.#copy(source, file, expected.size);
       if (blob.digest !== (expected.digest ?? blob.digest))
         throw new BlobMismatchError(
           `blob ${expected.digest} is corrupt: the received bytes have digest ${blob.digest}`,
         );
-      await onDisk(file.datasync());
-      await onDisk(this.#publish(path, blob.digest));
+      await wrapDiskError(file.datasync());
+      await wrapDiskError(this.#publish(path, blob.digest));
       return blob;
     } finally {
       await file.close();
@@ -191,10 +191,10 @@ export class BlobStore {
       if (size > (expectedSize ?? size)) break;
       hash.update(chunk);
       countStreamedBytes(chunk.length);
-      await onDisk(file.writeFile(chunk));
-      if (size - flushedSize < flushBytes) continue;
+      await wrapDiskError(file.writeFile(chunk));
+      if (size - flushedSize < flushIntervalBytes) continue;
       flushedSize = size;
-      await onDisk(file.datasync());
+      await wrapDiskError(file.datasync());
       // Check the free space again, because the blob's size may be unknown, and other writers use the same disk.
       await this.#requireSpace((expectedSize ?? size) - size);
     }
@@ -209,11 +209,11 @@ export class BlobStore {
   async #requireSpace(bytes: number): Promise<void> {
     const { directory, spaceOf = getDiskSpace, reclaimSpace } = this.#options;
     const hasSpace = async (): Promise<boolean> => {
-      const space = await onDisk(spaceOf(directory));
+      const space = await wrapDiskError(spaceOf(directory));
       return !isExhausted({ ...space, used: space.used + bytes }, true);
     };
     if (await hasSpace()) return;
-    await onDisk(reclaimSpace());
+    await wrapDiskError(reclaimSpace());
     if (await hasSpace()) return;
     throw new BlobWriteError(
       `no space left on device for ${directory}: free up disk space, or remove images with "skein image rm"`,
@@ -222,20 +222,20 @@ export class BlobStore {
 
   /** Creates the store's directories. This runs before every write, because an administrator may have deleted them. */
   #createDirectories(): Promise<void> {
-    return this.#change(async () => {
+    return this.#runSerialized(async () => {
       for (const path of [this.#blobDirectory, this.#temporaryDirectory]) await createDurableDirectory(path);
     });
   }
 
   #publish(temporaryPath: string, digest: string): Promise<void> {
-    return this.#change(async () => {
+    return this.#runSerialized(async () => {
       this.#options.onWrite(digest);
       await rename(temporaryPath, this.#getPath(digest));
       await syncDirectory(this.#blobDirectory);
     });
   }
 
-  #change<Result>(work: () => Promise<Result>): Promise<Result> {
+  #runSerialized<Result>(work: () => Promise<Result>): Promise<Result> {
     const change = this.#lastChange.then(work);
     this.#lastChange = change.catch(() => undefined);
     return change;
@@ -264,7 +264,7 @@ async function* readChunks(file: FileHandle, start: number, end: number, isReuse
   }
 }
 
-async function onDisk<Result>(work: Promise<Result>): Promise<Result> {
+async function wrapDiskError<Result>(work: Promise<Result>): Promise<Result> {
   try {
     return await work;
   } catch (error) {

@@ -5,7 +5,7 @@ import type { BlobStore } from "./blob-store.ts";
  * How long a blob is kept after it was written or was last assigned to this node. This gives the leader time to assign
  * a new blob, and lets other nodes finish downloading it.
  */
-export const graceMs = 5 * 60_000;
+export const gracePeriodMs = 5 * 60_000;
 
 /** Deletes the blobs that the leader no longer assigns to this node. */
 export class BlobCollector {
@@ -16,25 +16,25 @@ export class BlobCollector {
    * The digests of the blobs that are assigned to this node. Undefined while the assignments are unknown, in which case
    * nothing is deleted.
    */
-  #assigned: ReadonlySet<string> | undefined;
+  #assignedDigests: ReadonlySet<string> | undefined;
   /**
    * The unassigned blobs that are waiting for their grace period to expire. `isNew` marks a blob that has not been
    * assigned since it was written.
    */
-  readonly #unassigned = new Map<string, { readonly since: MonotonicTime; readonly isNew: boolean }>();
+  readonly #unassignedBlobs = new Map<string, { readonly since: MonotonicTime; readonly isNew: boolean }>();
 
   constructor(clock: Pick<Clock, "monotonic">) {
     this.#clock = clock;
   }
 
   setAssigned(digests: ReadonlySet<string> | undefined): void {
-    this.#assigned = digests;
-    if (digests === undefined) this.#unassigned.clear();
-    for (const digest of digests ?? []) this.#unassigned.delete(digest);
+    this.#assignedDigests = digests;
+    if (digests === undefined) this.#unassignedBlobs.clear();
+    for (const digest of digests ?? []) this.#unassignedBlobs.delete(digest);
   }
 
   recordWrite(digest: string): void {
-    this.#unassigned.set(digest, { since: this.#clock.monotonic(), isNew: true });
+    this.#unassignedBlobs.set(digest, { since: this.#clock.monotonic(), isNew: true });
   }
 
   /**
@@ -52,13 +52,13 @@ export class BlobCollector {
 
   /** Starts or ends the blob's grace period, and returns whether the blob must be deleted. */
   #expire(digest: string, isDiskFull: boolean): boolean {
-    if (this.#assigned === undefined) return false;
+    if (this.#assignedDigests === undefined) return false;
     const now = this.#clock.monotonic();
-    const { since, isNew } = this.#unassigned.get(digest) ?? { since: now, isNew: false };
-    const isAssigned = this.#assigned.has(digest);
-    const isExpired = !isAssigned && (now - since >= graceMs || (isDiskFull && !isNew));
-    if (isAssigned || isExpired) this.#unassigned.delete(digest);
-    else this.#unassigned.set(digest, { since, isNew });
+    const { since, isNew } = this.#unassignedBlobs.get(digest) ?? { since: now, isNew: false };
+    const isAssigned = this.#assignedDigests.has(digest);
+    const isExpired = !isAssigned && (now - since >= gracePeriodMs || (isDiskFull && !isNew));
+    if (isAssigned || isExpired) this.#unassignedBlobs.delete(digest);
+    else this.#unassignedBlobs.set(digest, { since, isNew });
     return isExpired;
   }
 }

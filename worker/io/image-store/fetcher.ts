@@ -36,7 +36,7 @@ interface Download {
 }
 
 /** A source that sends nothing for this long is treated as unreachable. */
-const stallMs = 30_000;
+const stallTimeoutMs = 30_000;
 /**
  * If a transfer is interrupted after at least `minBytes`, it is resumed from the same node. Such interruptions are
  * expected, because a leader change closes all channels. A transfer with less progress restarts from the next node,
@@ -49,7 +49,7 @@ export class BlobFetcher {
   readonly #options: BlobFetcherOptions;
   readonly #downloads = new Map<string, Download>();
   /** All unfinished downloads, including canceled downloads that are still deleting their partial files. */
-  readonly #unfinished = new Set<Promise<void>>();
+  readonly #unfinishedDownloads = new Set<Promise<void>>();
 
   constructor(options: BlobFetcherOptions) {
     this.#options = options;
@@ -77,7 +77,7 @@ export class BlobFetcher {
   }
 
   async idle(): Promise<void> {
-    await Promise.allSettled(this.#unfinished);
+    await Promise.allSettled(this.#unfinishedDownloads);
   }
 
   #start(image: ImageItem, blob: StoredBlob): Download {
@@ -87,11 +87,11 @@ export class BlobFetcher {
     };
     const done = this.#download(image, blob, { signal: cancel.signal, onProgress }).finally(() => {
       this.#forget(blob, cancel);
-      this.#unfinished.delete(done);
+      this.#unfinishedDownloads.delete(done);
     });
     const download = { image: image.digest, done, requests, cancel };
     this.#downloads.set(blob.digest, download);
-    this.#unfinished.add(done);
+    this.#unfinishedDownloads.add(done);
     return download;
   }
 
@@ -103,7 +103,7 @@ export class BlobFetcher {
     const { store, log } = this.#options;
     if ((await store.sizeOf(blob.digest)) === blob.size) return;
     const reasons: string[] = [];
-    let isLost = true;
+    let isLostOnAllSources = true;
     for (const source of image.sources) {
       try {
         await store.write(this.#receive(source, { image: image.digest, digest: blob.digest }, request), blob);
@@ -113,11 +113,11 @@ export class BlobFetcher {
         const reason = getErrorMessage(error);
         log("debug", "failed to download a blob", { blob: blob.digest, node: source, reason });
         reasons.push(`node ${source}: ${reason}`);
-        isLost &&= isLostBlobError(error) || error instanceof BlobMismatchError;
+        isLostOnAllSources &&= isLostBlobError(error) || error instanceof BlobMismatchError;
       }
     }
     const details = reasons.length === 0 ? "" : ` (${reasons.join("; ")})`;
-    if (!isLost) throw new SourcesUnavailableError(`failed to download blob ${blob.digest}${details}`);
+    if (!isLostOnAllSources) throw new SourcesUnavailableError(`failed to download blob ${blob.digest}${details}`);
     throw new Error(`no node has an intact copy of blob ${blob.digest}: push the image again${details}`);
   }
 
@@ -145,9 +145,12 @@ export class BlobFetcher {
   }
 
   async *#transfer(source: NodeId, body: GetBlobRequest, outer: AbortSignal): AsyncGenerator<Buffer> {
-    const stall = new AbortController();
-    const signal = AbortSignal.any([outer, stall.signal]);
-    const timer = setTimeout(() => stall.abort(new StallError(`no data for ${formatWaitTime(stallMs)}`)), stallMs);
+    const stallController = new AbortController();
+    const signal = AbortSignal.any([outer, stallController.signal]);
+    const timer = setTimeout(
+      () => stallController.abort(new StallError(`no data for ${formatWaitTime(stallTimeoutMs)}`)),
+      stallTimeoutMs,
+    );
     let stream: Duplex | undefined;
     try {
       stream = await this.#options.open(source, body, signal);

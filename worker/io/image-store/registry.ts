@@ -61,9 +61,9 @@ export class LoopbackRegistry {
   }
 
   async close(): Promise<void> {
-    const listening = this.#server;
+    const serverPromise = this.#server;
     this.#server = undefined;
-    const server = await listening?.catch(() => undefined); // Ignore a listen error, which `withAccess` has thrown.
+    const server = await serverPromise?.catch(() => undefined); // Ignore a listen error, which `withAccess` has thrown.
     server?.close().closeAllConnections();
   }
 

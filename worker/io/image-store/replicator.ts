@@ -39,10 +39,10 @@ export class Replicator {
    * may be waiting for it.
    */
   readonly #queue = new Set<Target>();
-  readonly #running = new Set<Target>();
-  readonly #check = new CoalescedJob(() => this.#checkFiles());
+  readonly #activeTargets = new Set<Target>();
+  readonly #checkJob = new CoalescedJob(() => this.#checkFiles());
   /** Aborted and replaced whenever the report may have changed. */
-  #changed = new AbortController();
+  #changeController = new AbortController();
 
   constructor(options: ReplicatorOptions) {
     this.#options = options;
@@ -72,7 +72,7 @@ export class Replicator {
 
   /** Checks which blobs of the assigned images are missing on disk, and starts downloading them. */
   check(): Promise<void> {
-    return this.#check.request();
+    return this.#checkJob.request();
   }
 
   /** Waits until the report's version differs from `knownVersion`, or for at most `waitMs`, and returns the report. */
@@ -84,14 +84,14 @@ export class Replicator {
       const version = digestJson(images);
       const remainingMs = deadline - performance.now();
       if (version !== knownVersion || remainingMs <= 0 || this.#options.signal.aborted) return { version, images };
-      await wait(Math.ceil(remainingMs), this.#changed.signal).catch(() => undefined); // A change aborts the wait.
+      await wait(Math.ceil(remainingMs), this.#changeController.signal).catch(() => undefined); // A change aborts the wait.
     }
   }
 
   async #checkFiles(): Promise<void> {
     // Skip images that are being downloaded, because the directory listing could be outdated by the time that their
     // download finishes.
-    const targets = [...this.#targets.values()].filter((target) => !this.#running.has(target));
+    const targets = [...this.#targets.values()].filter((target) => !this.#activeTargets.has(target));
     const copies = new Map(targets.map((target) => [target, target.copy]));
     if (targets.length === 0) return;
     const sizes = new Map((await this.#options.store.list()).map(({ digest, size }) => [digest, size]));
@@ -122,10 +122,10 @@ export class Replicator {
 
   #startNext(): void {
     for (const target of [...this.#queue].reverse()) {
-      if (this.#running.size >= concurrency.images) return;
-      if (this.#running.has(target)) continue;
+      if (this.#activeTargets.size >= concurrency.images) return;
+      if (this.#activeTargets.has(target)) continue;
       this.#queue.delete(target);
-      this.#running.add(target);
+      this.#activeTargets.add(target);
       void this.#replicate(target);
     }
   }
@@ -140,7 +140,7 @@ export class Replicator {
         await this.#options.fetcher.fetch(item, blob, { signal: cancel.signal }).catch((error) => errors.push(error));
     };
     await Promise.all(Array.from({ length: concurrency.blobsPerImage }, fetchBlobs));
-    this.#running.delete(target);
+    this.#activeTargets.delete(target);
     if (errors.length === 0) this.#setComplete(target, item);
     else if (target.item !== item && !cancel.signal.aborted) this.#queue.add(target);
     else if (!cancel.signal.aborted) this.#setFailed(target, getErrorMessage(errors[0]));
@@ -159,7 +159,7 @@ export class Replicator {
   }
 
   #notify(): void {
-    this.#changed.abort();
-    this.#changed = new AbortController();
+    this.#changeController.abort();
+    this.#changeController = new AbortController();
   }
 }

@@ -11,9 +11,9 @@ import type { SelfItem } from "../../../model/task/assignment.ts";
 import { taskWith } from "../../test/sample.ts";
 import { ImageCleaner } from "../images/cleaner.ts";
 import { until } from "../test/harness.ts";
-import { graceMs } from "./collector.ts";
+import { gracePeriodMs } from "./collector.ts";
 import { resume } from "./fetcher.ts";
-import { scrubMs } from "./store.ts";
+import { scrubIntervalMs } from "./store.ts";
 import { digestOf, sampleImage, TestNode } from "./test/nodes.ts";
 
 const [base, top, newTop] = [randomBytes(600_000), randomBytes(1_000), randomBytes(1_000)];
@@ -287,7 +287,7 @@ describe("copies", () => {
     await first.hold(v1);
     await second.hold(v1, [first]);
     corrupt(second, base);
-    second.monotonic += scrubMs;
+    second.monotonic += scrubIntervalMs;
     await second.store.maintain();
     await second.awaitState("complete");
     expect(isIntact(second, base)).toBe(true);
@@ -306,21 +306,21 @@ describe("garbage collection", () => {
     await node.hold(v1);
     await node.upload(newTop);
     node.assign({ kind: "blob", digest: digestOf(base) });
-    expect(await collectAfter(graceMs - 1)).toEqual([true, true, true]);
+    expect(await collectAfter(gracePeriodMs - 1)).toEqual([true, true, true]);
     await node.upload(newTop);
     expect(await collectAfter(1)).toEqual([true, false, true]);
-    expect(await collectAfter(graceMs)).toEqual([true, false, false]);
+    expect(await collectAfter(gracePeriodMs)).toEqual([true, false, false]);
     expect(node.store.bytes).toBe(base.length);
   });
 
   test("deletes nothing until a leader that supports the image store has sent the assignments", async () => {
     await node.hold(v1);
     await node.restart();
-    expect(await collectAfter(graceMs)).toEqual([true, true, false]);
+    expect(await collectAfter(gracePeriodMs)).toEqual([true, true, false]);
     node.store.update(new Map([["self", { kind: "self" } as SelfItem]]));
-    expect(await collectAfter(graceMs)).toEqual([true, true, false]);
+    expect(await collectAfter(gracePeriodMs)).toEqual([true, true, false]);
     node.assign();
-    expect(await collectAfter(graceMs)).toEqual([false, false, false]);
+    expect(await collectAfter(gracePeriodMs)).toEqual([false, false, false]);
   });
 
   test("deletes a removed image at once when the disk is full, but keeps a new upload", async () => {

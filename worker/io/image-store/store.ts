@@ -39,11 +39,11 @@ export interface ServeRequest {
   onDownload(blob: BlobDescriptor, bytes: number): void;
 }
 
-const maintenanceMs = 60_000;
+const maintenanceIntervalMs = 60_000;
 /**
  * How often all assigned blobs are read and verified, to detect corruption while another node still has a good copy.
  */
-export const scrubMs = 24 * 3_600_000;
+export const scrubIntervalMs = 24 * 3_600_000;
 
 /**
  * This node's part of the cluster's image store. It creates no directory, port or timer until the node stores a blob.
@@ -69,7 +69,7 @@ export class NodeImageStore {
   readonly #replicator: Replicator;
   readonly #registry = new LoopbackRegistry();
   readonly #maintenance = new CoalescedJob(() => this.#maintain());
-  readonly #unfinished = new Set<Promise<unknown>>();
+  readonly #pendingWork = new Set<Promise<unknown>>();
   #images: ReadonlyMap<string, ImageItem> = new Map();
   #timer: NodeJS.Timeout | undefined;
   #scrubbedAt: MonotonicTime;
@@ -116,8 +116,8 @@ export class NodeImageStore {
     const self = assignments.get("self");
     // Delete no blobs if the leader runs an older version. Such a leader assigns no images, although the cluster still
     // needs them.
-    const canCollect = self?.kind === "self" && self.hasImageStore === true;
-    this.#collector.setAssigned(canCollect ? new Set(blobs.map(({ digest }) => digest)) : undefined);
+    const canDeleteBlobs = self?.kind === "self" && self.hasImageStore === true;
+    this.#collector.setAssigned(canDeleteBlobs ? new Set(blobs.map(({ digest }) => digest)) : undefined);
     this.#images = new Map(images.map((image) => [image.digest, image]));
     this.#replicator.setTargets(images.filter(({ isTarget }) => isTarget));
     this.#runInBackground(this.#replicator.check());
@@ -165,7 +165,7 @@ export class NodeImageStore {
   async *keepCopy(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { log, signal } = this.#options;
     const copy = addAbortSignal(signal, new PassThrough()).on("error", () => undefined); // `blobs.write` reports errors.
-    const written = this.#track(this.blobs.write(copy, {})).catch((error: unknown) => {
+    const writeDone = this.#track(this.blobs.write(copy, {})).catch((error: unknown) => {
       copy.destroy();
       log("debug", "failed to keep a copy of an uploaded layer", { reason: getErrorMessage(error) });
     });
@@ -175,7 +175,7 @@ export class NodeImageStore {
         if (!copy.destroyed) await writeChunks(copy, [chunk]).catch(() => undefined);
       }
       copy.end();
-      await written;
+      await writeDone;
     } finally {
       copy.destroy();
     }
@@ -194,7 +194,7 @@ export class NodeImageStore {
   /** Waits until all writes to the store's directory have finished. Call this after the signal has aborted. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer);
-    await Promise.allSettled([...this.#unfinished, this.#fetcher.idle()]);
+    await Promise.allSettled([...this.#pendingWork, this.#fetcher.idle()]);
     await this.#registry.close();
   }
 
@@ -210,7 +210,7 @@ export class NodeImageStore {
     try {
       await this.#collector.collect(this.blobs);
       await this.#replicator.check();
-      if (clock.monotonic() - this.#scrubbedAt < scrubMs) return;
+      if (clock.monotonic() - this.#scrubbedAt < scrubIntervalMs) return;
       this.#scrubbedAt = clock.monotonic();
       for (const { digest } of await this.blobs.list()) await this.blobs.verify(digest, signal);
     } finally {
@@ -223,12 +223,12 @@ export class NodeImageStore {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
       this.#runInBackground(this.maintain());
-    }, maintenanceMs);
+    }, maintenanceIntervalMs);
   }
 
   async #track(work: Promise<unknown>): Promise<void> {
-    this.#unfinished.add(work);
-    await work.finally(() => this.#unfinished.delete(work));
+    this.#pendingWork.add(work);
+    await work.finally(() => this.#pendingWork.delete(work));
   }
 
   /** Runs work in the background. Errors are only logged, because the next maintenance run repeats the work. */

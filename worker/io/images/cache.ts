@@ -36,7 +36,7 @@ export interface ImageCacheOptions {
  */
 export type CacheOutcome = "pulled" | "unreachable" | "absent";
 
-interface Pull {
+interface PullContext {
   readonly task: TaskItem;
   readonly digest: string;
   readonly signal: AbortSignal;
@@ -54,11 +54,11 @@ export class ImageCache {
   readonly #puller: StoredImagePuller;
   readonly #options: ImageCacheOptions;
   /** For each task whose image came from the image store, the name of that image in the engine. */
-  readonly #names = new Map<TaskId, string>();
+  readonly #imageNamesByTask = new Map<TaskId, string>();
   /**
-   * Like `#names`, but for the temporary tasks that restores and volume moves use, which are not in the assignments.
+   * Like `#imageNamesByTask`, but for the temporary tasks that restores and volume moves use, which are not in the assignments.
    */
-  readonly #unassignedNames = new WeakMap<TaskItem, string>();
+  readonly #imageNamesByUnassignedTask = new WeakMap<TaskItem, string>();
 
   constructor(engine: Engine, puller: StoredImagePuller, options: ImageCacheOptions) {
     this.#engine = engine;
@@ -67,19 +67,19 @@ export class ImageCache {
   }
 
   getEngineName(task: TaskItem): string | undefined {
-    return this.#names.get(task.id) ?? this.#unassignedNames.get(task);
+    return this.#imageNamesByTask.get(task.id) ?? this.#imageNamesByUnassignedTask.get(task);
   }
 
   /**
    * Tries to pull the task's image through the cache. Throws only if the signal aborts or the engine is unavailable.
    * After any other failure, the caller must fall back to a normal pull by the engine.
    */
-  async pull(task: TaskItem, signal: AbortSignal, onStatus: Pull["onStatus"]): Promise<CacheOutcome> {
+  async pull(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"]): Promise<CacheOutcome> {
     const { assignments, log } = this.#options;
     const image = task.spec.ContainerSpec.Image;
     const { digest } = parseRegistryReference(image);
-    this.#names.delete(task.id);
-    this.#unassignedNames.delete(task);
+    this.#imageNamesByTask.delete(task.id);
+    this.#imageNamesByUnassignedTask.delete(task);
     if (!isDigest(digest)) return "absent";
     const pull = { task, digest, signal, onStatus };
     const name = getEngineImageName(image, digest);
@@ -102,24 +102,25 @@ export class ImageCache {
       });
       return error instanceof SourcesUnavailableError ? "unreachable" : "absent";
     }
-    for (const id of this.#names.keys()) if (!assignments().has(`task/${id}`)) this.#names.delete(id);
-    if (assignments().has(`task/${task.id}`)) this.#names.set(task.id, name);
-    else this.#unassignedNames.set(task, name);
+    for (const id of this.#imageNamesByTask.keys())
+      if (!assignments().has(`task/${id}`)) this.#imageNamesByTask.delete(id);
+    if (assignments().has(`task/${task.id}`)) this.#imageNamesByTask.set(task.id, name);
+    else this.#imageNamesByUnassignedTask.set(task, name);
     return "pulled";
   }
 
-  #hasAccess({ task, digest }: Pull): boolean {
+  #hasAccess({ task, digest }: PullContext): boolean {
     const current = this.#options.assignments().get(`task/${task.id}`) ?? task;
     return current.kind === "task" && current.storedImage === digest;
   }
 
-  #isAssigned(pull: Pull, blobCount = 0): boolean {
+  #isAssigned(pull: PullContext, blobCount = 0): boolean {
     const item = this.#options.assignments().get(`image/${pull.digest}`);
     return this.#hasAccess(pull) && item?.kind === "image" && item.blobs.length >= blobCount;
   }
 
   /** Adds the task's image to the image store if necessary. Returns whether the task can now pull it from there. */
-  async #addToStore(pull: Pull): Promise<boolean> {
+  async #addToStore(pull: PullContext): Promise<boolean> {
     const { task, signal, onStatus } = pull;
     const { assignments, call, waitFor } = this.#options;
     const self = assignments().get("self");
@@ -128,7 +129,7 @@ export class ImageCache {
     const origins = listRegistryOrigins(registry, (await this.#engine.info()).registries, hasOwnProxy());
     // The leader allows a download only for a task that is assigned to this node.
     if (origins.length === 0 || !assignments().has(`task/${task.id}`)) return this.#isAssigned(pull);
-    for (let waits = 0; ; waits += 1) {
+    for (let waitCount = 0; ; waitCount += 1) {
       let response = await call({ taskId: task.id, step: "claim" }, signal);
       if (response.action === "getManifests") {
         const client = new RegistryClient({ origins, path, auth: task.registryAuth });
@@ -143,7 +144,7 @@ export class ImageCache {
       }
       if (response.action !== "wait") return false;
       // Do not report a short wait, because each status update causes a Raft write.
-      if (waits === 1) onStatus({ progress: `pulling image: waiting for the download on ${response.hostname}` });
+      if (waitCount === 1) onStatus({ progress: `pulling image: waiting for the download on ${response.hostname}` });
     }
   }
 
@@ -151,14 +152,18 @@ export class ImageCache {
    * Downloads the image from its registry. The download continues for a while after its task has stopped, because other
    * tasks may be waiting for it.
    */
-  async #download(pull: Pull, registry: RegistryClient, platforms: readonly ImagePlatform[]): Promise<CacheResponse> {
+  async #download(
+    pull: PullContext,
+    registry: RegistryClient,
+    platforms: readonly ImagePlatform[],
+  ): Promise<CacheResponse> {
     const { task, digest, signal, onStatus } = pull;
     const { store, call, signal: stopped } = this.#options;
     const send = (step: CacheStep): Promise<CacheResponse> => call({ taskId: task.id, ...step }, stopped);
     let response: CacheResponse = { action: "useEngine" };
     const run = async (request: Omit<PullRequest, "registryAuth">): Promise<void> => {
       const downloaded: string[] = [];
-      const renewal = setInterval(() => {
+      const leaseRenewalTimer = setInterval(() => {
         store.keepBlobs(downloaded);
         send({ step: "renew" }).catch(() => undefined); // After a leader change, the next renewal succeeds.
       }, cacheTimes.renewMs);
@@ -169,7 +174,7 @@ export class ImageCache {
           onProgress: (event) => request.onProgress?.(event),
         });
       } finally {
-        clearInterval(renewal);
+        clearInterval(leaseRenewalTimer);
         // Release the download lease. If this request fails, the lease simply expires.
         if (response.action !== "useStore")
           send({ step: "release", hasFailed: !signal.aborted }).catch(() => undefined);

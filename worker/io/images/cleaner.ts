@@ -46,9 +46,9 @@ export class ImageCleaner {
         await this.clean();
       } catch (error) {
         // Not fatal, because the cleanup runs again in a minute. The same error is logged only once.
-        const isNew = getErrorMessage(error) !== lastError && !isEngineError(error, "away");
+        const isNewError = getErrorMessage(error) !== lastError && !isEngineError(error, "away");
         lastError = getErrorMessage(error);
-        if (isNew) this.#options.log("warn", "failed to remove unused images", { reason: lastError });
+        if (isNewError) this.#options.log("warn", "failed to remove unused images", { reason: lastError });
       }
       await wait(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
     }

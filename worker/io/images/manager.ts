@@ -17,7 +17,7 @@ import type { NodeImageStore } from "../image-store/store.ts";
 import { ImageCache, type ImageCacheOptions } from "./cache.ts";
 import { Puller } from "./puller.ts";
 import { isRateLimit } from "./rate-limits.ts";
-import { PullTimeout } from "./shared-pull.ts";
+import { PullTimeoutError } from "./shared-pull.ts";
 import { rejectStoredImage, StoredImagePuller } from "./stored-images.ts";
 
 /** The status of a task's image pull. Each status replaces the previous status, so an absent field is cleared. */
@@ -47,7 +47,7 @@ const responseTimeoutMs = {
  */
 const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 /**
- * The maximum number of entries in `#checks`. Evicting a service's entry only causes one extra request to the registry.
+ * The maximum number of entries in `#tagChecks`. Evicting a service's entry only causes one extra request to the registry.
  */
 const maxRecordedChecks = 1_000;
 /** The retry delay when the nodes that have cached an image are unreachable, but are not yet marked as down. */
@@ -67,7 +67,7 @@ export class ImageManager {
   /** IDs of the images that were pulled for tasks, and when a task last needed each. Excludes images that users pulled. */
   readonly pulled = new Map<string, Instant>();
   /** For each service, the task spec for which its image tag was last pulled, and whether that pull failed. */
-  readonly #checks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
+  readonly #tagChecks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
 
   constructor(
     engine: Engine,
@@ -119,7 +119,7 @@ export class ImageManager {
   #needsRefresh(task: TaskItem): boolean {
     if (task.spec.ContainerSpec.Image.includes("@")) return false;
     const policy = task.serviceLabels[pullLabel];
-    return policy === undefined ? this.#lastCheck(task) !== "succeeded" : policy === "always";
+    return policy === undefined ? this.#getLastCheckOutcome(task) !== "succeeded" : policy === "always";
   }
 
   /**
@@ -130,7 +130,7 @@ export class ImageManager {
     const { task, signal, onStatus } = context;
     const image = task.spec.ContainerSpec.Image;
     let retry: PullStatus = {};
-    for (let stalls = 0; ; ) {
+    for (let stallCount = 0; ; ) {
       const cached = await this.#cache?.pull(task, signal, (status) => onStatus({ ...retry, ...status }));
       if (cached === "pulled") return await this.#recordUse(task);
       // Another node may have cached the image during the backoff.
@@ -139,21 +139,22 @@ export class ImageManager {
         await this.#puller.pull(task, undefined, {
           signal,
           responseTimeoutMs: undefined,
-          stallMs: backoffDelay(stallMs, stalls),
+          stallMs: backoffDelay(stallMs, stallCount),
           onProgress: (progress) => onStatus({ ...retry, progress }),
         });
         return this.#recordCheck(task, false);
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         if (isRateLimit(error)) continue;
-        if (cached === "unreachable" && !(error instanceof PullTimeout)) {
+        if (cached === "unreachable" && !(error instanceof PullTimeoutError)) {
           retry = { warning: `waiting for the image cache or the registry: ${getErrorMessage(error)}` };
           onStatus(retry);
           await wait(cacheRetryMs, signal);
           continue;
         }
-        if (!(error instanceof PullTimeout)) throw new EngineError("refused", describeMissingImage(task, error), error);
-        stalls += 1;
+        if (!(error instanceof PullTimeoutError))
+          throw new EngineError("refused", describeMissingImage(task, error), error);
+        stallCount += 1;
         retry = { warning: `restarted the pull of ${image}: ${error.message}` };
         onStatus(retry);
       }
@@ -184,7 +185,7 @@ export class ImageManager {
     // A failed pull is normal for an image that was built or loaded on the node. Its name usually has no registry, so
     // the pull goes to Docker Hub.
     const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
-    const useShortTimeout = isLocalBuild || this.#lastCheck(task) === "failed";
+    const useShortTimeout = isLocalBuild || this.#getLastCheckOutcome(task) === "failed";
     try {
       const backoff = this.#puller.backoffFor(task);
       if (backoff !== undefined) throw new EngineError("refused", backoff.reason);
@@ -210,17 +211,17 @@ export class ImageManager {
   }
 
   /** Returns the outcome of the last pull for the same service and task spec. */
-  #lastCheck({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
-    const check = this.#checks.get(serviceId);
+  #getLastCheckOutcome({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
+    const check = this.#tagChecks.get(serviceId);
     if (check === undefined || !isSame(check.spec, spec)) return undefined;
     return check.hasFailed ? "failed" : "succeeded";
   }
 
   #recordCheck({ serviceId, spec }: TaskItem, hasFailed: boolean): void {
-    this.#checks.delete(serviceId);
-    const [oldest] = this.#checks.keys();
-    if (oldest !== undefined && this.#checks.size >= maxRecordedChecks) this.#checks.delete(oldest);
-    this.#checks.set(serviceId, { spec, hasFailed });
+    this.#tagChecks.delete(serviceId);
+    const [oldest] = this.#tagChecks.keys();
+    if (oldest !== undefined && this.#tagChecks.size >= maxRecordedChecks) this.#tagChecks.delete(oldest);
+    this.#tagChecks.set(serviceId, { spec, hasFailed });
   }
 }
 

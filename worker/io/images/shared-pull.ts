@@ -4,8 +4,8 @@ import type { PullEvent, PullRequest } from "../../engine/engine.ts";
 import { PullProgress } from "./progress.ts";
 
 /** The registry has not responded, or the pull has stopped making progress. */
-export class PullTimeout extends Error {
-  override readonly name = "PullTimeout";
+export class PullTimeoutError extends Error {
+  override readonly name = "PullTimeoutError";
 }
 
 export interface SharedPullOptions {
@@ -25,12 +25,12 @@ export interface Waiter {
  * The intervals for progress reports. Each report causes one Raft write per waiting task. The intervals are chosen so
  * that short pulls send no reports, and long pulls cause at most one Raft write per second.
  */
-const reportMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
+const reportIntervalMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
 /**
  * How long a pull continues after no task needs it, in case a replacement task needs the same image. Canceling a pull
  * discards its downloaded layers.
  */
-const abandonMs = 60_000;
+const abandonTimeoutMs = 60_000;
 
 /** An image pull that is shared by all tasks that are waiting for the image. */
 export class SharedPull {
@@ -46,9 +46,9 @@ export class SharedPull {
 
   constructor({ run, stallMs }: SharedPullOptions) {
     const { signal } = this.#cancel;
-    const stall = (): void => this.#abort(new PullTimeout(`no progress for ${formatWaitTime(stallMs)}`));
+    const stall = (): void => this.#abort(new PullTimeoutError(`no progress for ${formatWaitTime(stallMs)}`));
     this.#stallTimer = setTimeout(stall, stallMs).unref();
-    this.#reportTimer = setTimeout(() => this.#report(), reportMs.first).unref();
+    this.#reportTimer = setTimeout(() => this.#report(), reportIntervalMs.first).unref();
     this.done = abortable(run({ signal, onProgress: (event) => this.#record(event) }), signal).finally(() => {
       this.#isOver = true;
       for (const timer of [this.#stallTimer, this.#reportTimer, this.#abandonTimer]) clearTimeout(timer);
@@ -65,7 +65,7 @@ export class SharedPull {
   }
 
   /**
-   * Waits for the pull to finish. Throws PullTimeout if the registry does not respond within the caller's timeout, or
+   * Waits for the pull to finish. Throws PullTimeoutError if the registry does not respond within the caller's timeout, or
    * the abort reason of the caller's signal.
    */
   async join(waiter: Waiter): Promise<void> {
@@ -73,7 +73,7 @@ export class SharedPull {
     const timeout = Promise.withResolvers<never>();
     const expire = (): void => {
       if (!this.#hasResponse)
-        timeout.reject(new PullTimeout(`no response from the registry in ${formatWaitTime(timeoutMs ?? 0)}`));
+        timeout.reject(new PullTimeoutError(`no response from the registry in ${formatWaitTime(timeoutMs ?? 0)}`));
     };
     const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
     clearTimeout(this.#abandonTimer);
@@ -89,7 +89,7 @@ export class SharedPull {
 
   #abandon(): void {
     const abort = (): void => this.#abort(new Error("no task needs the image"));
-    if (this.#hasResponse) this.#abandonTimer = setTimeout(abort, abandonMs).unref();
+    if (this.#hasResponse) this.#abandonTimer = setTimeout(abort, abandonTimeoutMs).unref();
     else abort();
   }
 
@@ -110,7 +110,7 @@ export class SharedPull {
       if (state.reported !== message) waiter.onProgress(message);
       state.reported = message;
     }
-    const delayMs = Math.max(reportMs.min, this.#waiters.size * reportMs.perWaiter);
+    const delayMs = Math.max(reportIntervalMs.min, this.#waiters.size * reportIntervalMs.perWaiter);
     this.#reportTimer = setTimeout(() => this.#report(), delayMs).unref();
   }
 }

@@ -7,7 +7,7 @@ import type { Engine, PullRequest } from "../../engine/engine.ts";
 import { SourcesUnavailableError } from "../image-store/fetcher.ts";
 import type { NodeImageStore } from "../image-store/store.ts";
 import type { PullStatus } from "./manager.ts";
-import { PullTimeout, SharedPull, type Waiter } from "./shared-pull.ts";
+import { PullTimeoutError, SharedPull, type Waiter } from "./shared-pull.ts";
 
 export interface StoredImageReference {
   /** The image's name in the service spec. */
@@ -53,16 +53,16 @@ export class StoredImagePuller {
       responseTimeoutMs: undefined,
       onProgress: (progress: string) => onStatus({ ...retry, progress }),
     };
-    for (let attempt = 0, stalls = 0; ; attempt += 1) {
+    for (let attempt = 0, stallCount = 0; ; attempt += 1) {
       try {
-        return await this.pullOnce(reference, waiter, backoffDelay(stallMs, stalls));
+        return await this.pullOnce(reference, waiter, backoffDelay(stallMs, stallCount));
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         const reason = getErrorMessage(error);
         // Start the message with Docker's "No such image", because clients match on that text.
-        if (!isTemporary(error))
+        if (!isTemporaryError(error))
           throw new EngineError("refused", `No such image: ${reference.image} (image store: ${reason})`, error);
-        if (error instanceof PullTimeout) stalls += 1;
+        if (error instanceof PullTimeoutError) stallCount += 1;
         retry = { warning: `waiting for the image store: ${reason}` };
         onStatus(retry);
       }
@@ -102,8 +102,9 @@ export class StoredImagePuller {
     if (id !== undefined) this.#onNewImage(id);
     // Remove the image's loopback registry names. This includes names with an old registry port, which a crash may have
     // left behind.
-    for (const other of await this.#engine.imageNames(name))
-      if (isEngineImageName(other) && other.endsWith(`/${repository}@${digest}`)) await this.#engine.untagImage(other);
+    for (const imageName of await this.#engine.imageNames(name))
+      if (isEngineImageName(imageName) && imageName.endsWith(`/${repository}@${digest}`))
+        await this.#engine.untagImage(imageName);
   }
 }
 
@@ -112,15 +113,15 @@ export class StoredImagePuller {
  * stacks share the engine's images, so call this for every task that has not been given access to a stored image.
  */
 export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, image: string): Promise<void> {
-  const mayBeId = /^(sha256:)?[0-9a-f]+$/.test(image);
-  const names = mayBeId ? await engine.imageNames(image) : [image];
+  const looksLikeImageId = /^(sha256:)?[0-9a-f]+$/.test(image);
+  const names = looksLikeImageId ? await engine.imageNames(image) : [image];
   if (names.length === 0 || !names.every(isEngineImageName)) return;
   const hint = "refer to an image in the image store by the name that it was pushed with";
   throw new EngineError("refused", `No such image: ${image} (${hint})`);
 }
 
-function isTemporary(error: unknown): boolean {
-  if (error instanceof SourcesUnavailableError || error instanceof PullTimeout) return true;
+function isTemporaryError(error: unknown): boolean {
+  if (error instanceof SourcesUnavailableError || error instanceof PullTimeoutError) return true;
   // Authentication errors are temporary. The engine shares a layer's download between pulls, and keeps using the first
   // pull's token even after that pull has failed and its token has expired.
   return error instanceof EngineError && /authentication required|401 Unauthorized/.test(error.message);

@@ -61,7 +61,7 @@ async function* readLines(
   container: string,
   { request, signal }: { readonly request: LogRequest; readonly signal: AbortSignal },
 ): AsyncGenerator<LogLine> {
-  for (let timeouts = 0; ; ) {
+  for (let timeoutCount = 0; ; ) {
     let hasStarted = false;
     try {
       for await (const line of engine.logs(container, request, signal)) {
@@ -71,8 +71,8 @@ async function* readLines(
       return;
     } catch (error) {
       if (hasStarted || signal.aborted || !isEngineError(error, "away")) throw error;
-      if (await respondsToPing(engine)) timeouts += 1;
-      if (timeouts === maxTimeouts) throw error;
+      if (await respondsToPing(engine)) timeoutCount += 1;
+      if (timeoutCount === maxTimeouts) throw error;
     }
     await wait(retryMs, signal);
   }

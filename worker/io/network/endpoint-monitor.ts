@@ -33,7 +33,7 @@ const periodMs = 5_000;
  * How often a container is checked even if its routing table is unchanged. This check is needed because an interface
  * can lose its carrier without any route changing.
  */
-const fullCheckMs = 30_000;
+const fullCheckIntervalMs = 30_000;
 /**
  * The number of consecutive failed checks after which the task is replaced, for each kind of fault. A single failure is
  * not enough, because a check may run while the network is being reconfigured.
@@ -61,7 +61,7 @@ interface RunningTask {
  */
 export class EndpointMonitor {
   readonly #options: EndpointMonitorOptions;
-  readonly #verifiedStates = new WeakMap<TaskRecord, HealthyState>();
+  readonly #healthyStates = new WeakMap<TaskRecord, HealthyState>();
   readonly #failures = new WeakMap<TaskRecord, number>();
 
   constructor(options: EndpointMonitorOptions) {
@@ -97,9 +97,9 @@ export class EndpointMonitor {
     const before = getRunningTask(record);
     if (before === undefined) return;
     const routes = readKernelFile(`${processes}/${before.pid}/net/route`);
-    const verified = this.#verifiedStates.get(record);
-    const hasChanged = verified?.routes !== routes || this.#failures.has(record);
-    if (!hasChanged && clock.monotonic() - verified.at < fullCheckMs) return;
+    const lastHealthyState = this.#healthyStates.get(record);
+    const hasChanged = lastHealthyState?.routes !== routes || this.#failures.has(record);
+    if (!hasChanged && clock.monotonic() - lastHealthyState.at < fullCheckIntervalMs) return;
     if (hasChanged) {
       await record.refresh();
       executor.advance(record);
@@ -110,8 +110,9 @@ export class EndpointMonitor {
     const networking = dataplane.networkingOf(task, assignments());
     const requiredNetworks = getRequiredNetworks(task, networking, network);
     const connectedNetworks = network.endpoints.map((endpoint) => endpoint.network);
-    const disconnected = requiredNetworks.filter((name) => !connectedNetworks.includes(name));
-    if (disconnected.length > 0) return await this.#reconnect(record, running, { networking, disconnected });
+    const disconnectedNetworks = requiredNetworks.filter((name) => !connectedNetworks.includes(name));
+    if (disconnectedNetworks.length > 0)
+      return await this.#reconnect(record, running, { networking, disconnectedNetworks });
     await actions.restoreLatePorts(task, running.id, connectedNetworks);
 
     const managedNetworks = [
@@ -125,10 +126,10 @@ export class EndpointMonitor {
     const fault = sandbox && findInterfaceFault(endpoints, sandbox, network.isSelfManaged);
     if (fault !== undefined) return this.#recordFailure(record, fault.reason, fault.isOutside ? "outside" : "inside");
     // Linux deletes the routes of an interface that goes down, and does not restore them when it comes up.
-    if (sandbox?.hasDefaultRoute === false && verified?.hasDefaultRoute === true && !network.isSelfManaged)
+    if (sandbox?.hasDefaultRoute === false && lastHealthyState?.hasDefaultRoute === true && !network.isSelfManaged)
       return this.#recordFailure(record, "the default route was deleted", "inside");
     this.#failures.delete(record);
-    this.#verifiedStates.set(record, {
+    this.#healthyStates.set(record, {
       routes,
       at: clock.monotonic(),
       hasDefaultRoute: sandbox?.hasDefaultRoute ?? false,
@@ -140,12 +141,12 @@ export class EndpointMonitor {
     { task, id }: RunningTask,
     {
       networking,
-      disconnected,
-    }: { readonly networking: ContainerNetworking; readonly disconnected: readonly string[] },
+      disconnectedNetworks,
+    }: { readonly networking: ContainerNetworking; readonly disconnectedNetworks: readonly string[] },
   ): Promise<void> {
     const { actions, log } = this.#options;
-    const reason = `the container was disconnected from network ${disconnected.join(", ")}`;
-    const attachments = planReconnections(task, networking, disconnected);
+    const reason = `the container was disconnected from network ${disconnectedNetworks.join(", ")}`;
+    const attachments = planReconnections(task, networking, disconnectedNetworks);
     if (attachments === undefined) return this.#replaceTask(record, reason);
     if ((this.#failures.get(record) ?? 0) >= maxFailures.reconnect) return this.#replaceTask(record, reason);
     try {

@@ -6,10 +6,10 @@ import { label } from "../../naming.ts";
 /** Creates and removes engine networks as tasks need them. Operations on the same network are serialized. */
 export class NetworkManager {
   readonly #engine: Engine;
-  readonly #tails = new Map<string, Promise<void>>();
+  readonly #lastJobByNetwork = new Map<string, Promise<void>>();
   /** The networks that are known to be up to date, by name, so that `ensure` can skip them. */
   readonly #knownFingerprints = new Map<string, string>();
-  #bridge: Promise<boolean> | undefined;
+  #hasDefaultBridge: Promise<boolean> | undefined;
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -27,16 +27,16 @@ export class NetworkManager {
 
   /** Whether the engine has its default bridge network, which can be disabled in its configuration. */
   hasBridge(): Promise<boolean> {
-    this.#bridge ??= this.#engine.hasNetwork("bridge").catch((error: unknown) => {
-      this.#bridge = undefined;
+    this.#hasDefaultBridge ??= this.#engine.hasNetwork("bridge").catch((error: unknown) => {
+      this.#hasDefaultBridge = undefined;
       throw error;
     });
-    return this.#bridge;
+    return this.#hasDefaultBridge;
   }
 
   /** Makes `ensure` check every network again, because the engine may have changed. */
   invalidate(): void {
-    this.#bridge = undefined;
+    this.#hasDefaultBridge = undefined;
     this.#knownFingerprints.clear();
   }
 
@@ -63,11 +63,11 @@ export class NetworkManager {
   }
 
   #serialize(name: string, job: () => Promise<void>): Promise<void> {
-    const before = this.#tails.get(name) ?? Promise.resolve();
+    const before = this.#lastJobByNetwork.get(name) ?? Promise.resolve();
     const result = before.catch(() => undefined).then(job); // The previous job's error is ignored here, because it is reported to that job's caller.
-    this.#tails.set(name, result);
+    this.#lastJobByNetwork.set(name, result);
     const cleanUp = (): void => {
-      if (this.#tails.get(name) === result) this.#tails.delete(name);
+      if (this.#lastJobByNetwork.get(name) === result) this.#lastJobByNetwork.delete(name);
     };
     result.then(cleanUp, cleanUp);
     return result;

@@ -43,7 +43,7 @@ export interface ProxyControllerOptions {
 }
 
 /** How often the proxy's health is checked while it has routes, and how often a failed update is retried. */
-const checkMs = 2_000;
+const checkIntervalMs = 2_000;
 /** These limits keep the node description that is sent to the leader well below its maximum size. */
 const rejectionsMax = 32;
 const reasonLengthMax = 300;
@@ -58,12 +58,12 @@ export class ProxyController {
    * False until a leader has sent assignments. Until then, `#assignments` holds the saved state, which may be older
    * than the running proxy's configuration.
    */
-  #isFromLeader = false;
+  #hasLeaderAssignments = false;
   #hasRoutes = false;
   #isOutdated = false;
-  #unresponsive: ReadonlySet<string> = new Set();
+  #unresponsiveAddresses: ReadonlySet<string> = new Set();
   /** The assignments that the most recent update tried to apply, even if that update failed. */
-  #attempted: Assignments | undefined;
+  #lastAttemptedAssignments: Assignments | undefined;
   #acmeThumbprint: string | undefined;
   #health: ProxyHealth = {};
   #timer: NodeJS.Timeout | undefined;
@@ -84,8 +84,9 @@ export class ProxyController {
    * host processes are listening on.
    */
   describe(description: NodeDescription): NodeDescription {
-    const own: readonly number[] = this.#hasRoutes && this.#health.error === undefined ? Object.values(proxyPorts) : [];
-    const listening = description.listening?.filter((port) => !own.includes(port));
+    const proxyOwnedPorts: readonly number[] =
+      this.#hasRoutes && this.#health.error === undefined ? Object.values(proxyPorts) : [];
+    const listening = description.listening?.filter((port) => !proxyOwnedPorts.includes(port));
     return { ...description, ...(listening !== undefined && { listening }), proxy: this.#health };
   }
 
@@ -103,15 +104,15 @@ export class ProxyController {
   update(assignments: Assignments): void {
     this.#assignments = assignments;
     this.#hasRoutes = hasRoutes(assignments);
-    this.#isFromLeader = true;
+    this.#hasLeaderAssignments = true;
     this.#isOutdated = true;
     this.#request();
   }
 
   /** Sets the mesh addresses of the tasks on nodes that do not respond. */
   setUnresponsive(addresses: ReadonlySet<string>): void {
-    if (isDeepStrictEqual(addresses, this.#unresponsive)) return;
-    this.#unresponsive = addresses;
+    if (isDeepStrictEqual(addresses, this.#unresponsiveAddresses)) return;
+    this.#unresponsiveAddresses = addresses;
     this.#isOutdated = true;
     this.#request();
   }
@@ -139,7 +140,7 @@ export class ProxyController {
   async #reconcile(): Promise<void> {
     const { signal } = this.#options;
     clearTimeout(this.#timer);
-    if (signal.aborted || !(this.#hasRoutes || this.#isFromLeader)) return;
+    if (signal.aborted || !(this.#hasRoutes || this.#hasLeaderAssignments)) return;
     const assignments = this.#assignments;
     const mustApply = this.#isOutdated || this.#health.error !== undefined;
     this.#isOutdated = false;
@@ -154,16 +155,17 @@ export class ProxyController {
       this.#acmeThumbprint = undefined;
       this.#setHealth({ error: getErrorMessage(error).slice(0, 2 * reasonLengthMax) });
     }
-    this.#attempted = assignments;
+    this.#lastAttemptedAssignments = assignments;
     const needsCheck = this.#hasRoutes || this.#health.error !== undefined;
-    if (needsCheck && !signal.aborted) this.#timer = setTimeout(() => this.#request(), checkMs);
+    if (needsCheck && !signal.aborted) this.#timer = setTimeout(() => this.#request(), checkIntervalMs);
   }
 
   async #serve(assignments: Assignments, mustApply: boolean): Promise<void> {
     const driver = await this.#load();
     if (!mustApply && (await driver.isHealthy())) return;
-    if (!mustApply && this.#attempted !== undefined) this.#options.log("warn", "HAProxy has exited; restarting it");
-    const { state, rejections } = buildProxyState(assignments, this.#unresponsive);
+    if (!mustApply && this.#lastAttemptedAssignments !== undefined)
+      this.#options.log("warn", "HAProxy has exited; restarting it");
+    const { state, rejections } = buildProxyState(assignments, this.#unresponsiveAddresses);
     const all = [...rejections, ...(await driver.apply(state))];
     this.#acmeThumbprint = state.acmeThumbprint;
     this.#setHealth(all.length === 0 ? {} : { rejections: all.slice(0, rejectionsMax).map(truncateReason) });
@@ -210,10 +212,12 @@ export class ProxyController {
    */
   async #listBusyTasks({ tasks }: ProxyDrainRequest): Promise<readonly TaskId[]> {
     await withTimeout(drainTimeoutMs, this.#options.signal, (signal) => abortable(this.#job.request(), signal));
-    if (!this.#isFromLeader || this.#attempted === undefined) return tasks.map(({ id }) => id);
-    const routed = listRoutedTasks(this.#attempted);
-    const busy = await this.#driver?.listBusyAddresses();
-    return tasks.filter(({ id, address }) => routed.has(id) || busy?.has(address) === true).map(({ id }) => id);
+    if (!this.#hasLeaderAssignments || this.#lastAttemptedAssignments === undefined) return tasks.map(({ id }) => id);
+    const routedTaskIds = listRoutedTasks(this.#lastAttemptedAssignments);
+    const busyAddresses = await this.#driver?.listBusyAddresses();
+    return tasks
+      .filter(({ id, address }) => routedTaskIds.has(id) || busyAddresses?.has(address) === true)
+      .map(({ id }) => id);
   }
 }
 

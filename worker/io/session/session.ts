@@ -60,7 +60,7 @@ interface Attempt {
   readonly abortController: AbortController;
 }
 
-const describeMs = 20_000;
+const descriptionRefreshMs = 20_000;
 const describeRetryMs = 500;
 const maxSleepMs = 60_000;
 /**
@@ -72,8 +72,8 @@ const maxSleepMs = 60_000;
  * - `all`: a task is running and several other tasks are still starting, or a task is in an intermediate state.
  *   Short-lived intermediate states are therefore never reported.
  */
-const flushMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
-type Flush = keyof typeof flushMs;
+const flushDelayMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
+type FlushKind = keyof typeof flushDelayMs;
 
 /**
  * Maintains this node's session with the leader, and searches for a new leader when the session is lost. If the leader
@@ -84,7 +84,7 @@ export class Session {
   readonly #options: SessionOptions;
   readonly #search: LeaderSearch;
   readonly #outbox = new Outbox();
-  #commits = Promise.withResolvers<void>();
+  #commitSignal = Promise.withResolvers<void>();
   readonly #attempts = new Map<string, Attempt>();
   /** Open connections to followers that rejected a session. They can be reused without another handshake. */
   readonly #idleClients = new Map<string, grpc.Client>();
@@ -97,8 +97,8 @@ export class Session {
   #lastDescription: { readonly description: NodeDescription; readonly at: number } | undefined;
   /** The description last sent to the leader, as JSON. */
   #sentDescription = "";
-  /** The kinds of report batches (see `flushMs`) whose timer is currently running. */
-  readonly #flushes = new Set<Flush>();
+  /** The kinds of report batches (see `flushDelayMs`) whose timer is currently running. */
+  readonly #pendingFlushes = new Set<FlushKind>();
   /**
    * The length of the window in which workers reconnect at random times. The previous session's leader sets this value.
    */
@@ -203,13 +203,14 @@ export class Session {
   /** Waits until the leader has committed the task's last report. Returns immediately if there is no session. */
   async untilCommitted(id: TaskId, signal: AbortSignal): Promise<void> {
     if (this.#outbox.has(id)) this.#flush("awaited");
-    while (this.#currentAttempt !== undefined && this.#outbox.has(id)) await abortable(this.#commits.promise, signal);
+    while (this.#currentAttempt !== undefined && this.#outbox.has(id))
+      await abortable(this.#commitSignal.promise, signal);
   }
 
   /** Maintains the session until the signal aborts. */
   async run(): Promise<void> {
     const { signal } = this.#options;
-    const described = this.#fetchInitialDescription().then(() => this.#wake());
+    const initialDescriptionFetch = this.#fetchInitialDescription().then(() => this.#wake());
     signal.addEventListener("abort", () => this.#wake(), { once: true });
     for (let isSearching = false; !signal.aborted; ) {
       const before = isSearching;
@@ -221,7 +222,7 @@ export class Session {
     const ended = [...this.#attempts.values()].map(({ stream }) => stream.ended);
     this.#cancelAttempts([...this.#attempts.values()], "the node is shutting down");
     this.#closeIdleClients();
-    await Promise.all([described, ...ended]);
+    await Promise.all([initialDescriptionFetch, ...ended]);
   }
 
   get #isSearching(): boolean {
@@ -304,8 +305,8 @@ export class Session {
       },
       onReportsCommitted: (sequence) => {
         this.#outbox.acknowledge(sequence);
-        this.#commits.resolve();
-        this.#commits = Promise.withResolvers();
+        this.#commitSignal.resolve();
+        this.#commitSignal = Promise.withResolvers();
       },
       onManagers: (addresses) => {
         this.#search.setManagers(addresses);
@@ -321,8 +322,8 @@ export class Session {
       this.#onSuspensionReported();
       return;
     }
-    const others = [...this.#attempts.values()].filter((other) => other !== attempt);
-    this.#cancelAttempts(others, `${address} is the leader`);
+    const otherAttempts = [...this.#attempts.values()].filter((other) => other !== attempt);
+    this.#cancelAttempts(otherAttempts, `${address} is the leader`);
     this.#currentAttempt = attempt;
     this.#reader = reader;
     this.#search.markConnected(performance.now());
@@ -371,7 +372,7 @@ export class Session {
     while (!signal.aborted) {
       this.#sendDescription();
       const age = performance.now() - (this.#lastDescription?.at ?? 0);
-      await waitCoalesced(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
+      await waitCoalesced(Math.max(0, descriptionRefreshMs - age), signal).catch(() => undefined); // Rejects when the session ends.
       if (signal.aborted) return;
       await this.#describe();
     }
@@ -401,16 +402,16 @@ export class Session {
     return description;
   }
 
-  #flushSoon(kind: Flush): void {
-    if (this.#flushes.has(kind)) return;
-    this.#flushes.add(kind);
+  #flushSoon(kind: FlushKind): void {
+    if (this.#pendingFlushes.has(kind)) return;
+    this.#pendingFlushes.add(kind);
     setTimeout(() => {
-      this.#flushes.delete(kind);
+      this.#pendingFlushes.delete(kind);
       this.#flush(kind);
-    }, flushMs[kind]);
+    }, flushDelayMs[kind]);
   }
 
-  #flush(kind: Flush): void {
+  #flush(kind: FlushKind): void {
     const isDue = kind === "all" ? (): boolean => true : isAwaited;
     while (this.#currentAttempt !== undefined) {
       const message = this.#outbox.next(limits.reportsPerMessageMax, isDue);

@@ -15,7 +15,7 @@ const commitLine = '"commit"';
 /**
  * The file is rewritten when the size of its obsolete lines exceeds the size of the current entries by this many bytes.
  */
-const slackBytes = 1024 * 1024;
+const rewriteMarginBytes = 1024 * 1024;
 
 /**
  * A map of JSON values that is stored in an append-only file. Each line is `[key, value]` for a new value, or `[key]`
@@ -64,12 +64,12 @@ export class Journal {
     if (length === undefined || size < length) return await this.#rewrite(entries);
     const { lines, changes } = diffEntries(this.#storedEntries, entries);
     if (lines.length === 0) return;
-    const appended = await this.#append(lines, length);
+    const appendedBytes = await this.#append(lines, length);
     this.#apply(changes);
-    this.#length = length + appended;
+    this.#length = length + appendedBytes;
     let currentBytes = 0;
     for (const { bytes } of this.#storedEntries.values()) currentBytes += bytes;
-    if (this.#length > 2 * currentBytes + slackBytes) await this.#rewrite(entries);
+    if (this.#length > 2 * currentBytes + rewriteMarginBytes) await this.#rewrite(entries);
   }
 
   async remove(): Promise<void> {

@@ -132,16 +132,16 @@ export class StateStore {
   }
 
   async #writeToDisk({ assignments, reports, images, managers }: SavedState): Promise<void> {
-    const stored = [...assignments.values()].flatMap(toStoredItem);
-    const proxyItems = stored.filter(isProxyItem);
+    const storedItems = [...assignments.values()].flatMap(toStoredItem);
+    const proxyItems = storedItems.filter(isProxyItem);
     const state = {
-      assignments: stored.filter((item) => !isProxyItem(item)),
+      assignments: storedItems.filter((item) => !isProxyItem(item)),
       reports,
       images,
       ...(proxyItems.length > 0 && { proxyItems }),
     };
     const header = { version: 1, nodeId: this.#nodeId, managers } as const;
-    if (this.#isClosing && configBytes(state.assignments) <= fileBytesMax) {
+    if (this.#isClosing && getTotalConfigBytes(state.assignments) <= fileBytesMax) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
       await this.#journal.remove();
       this.#isCompacted = true;
@@ -168,7 +168,7 @@ function toStoredItem(item: AssignmentItem): readonly AssignmentItem[] {
   return [item.kind === "self" ? withoutSecret(item) : item];
 }
 
-function configBytes(items: readonly AssignmentItem[]): number {
+function getTotalConfigBytes(items: readonly AssignmentItem[]): number {
   return items.reduce((sum, item) => sum + (item.kind === "config" ? item.data.length : 0), 0);
 }
 

@@ -17,7 +17,7 @@ export interface ContainerMeter {
 }
 
 /** The files and formats that differ between cgroup v1 and v2. */
-const versions = {
+const cgroupFormats = {
   1: {
     cpu: { file: "cpuacct.usage", pattern: /^(\d+)/, perSecond: 1e9 },
     memory: "memory.usage_in_bytes",
@@ -38,10 +38,10 @@ const versions = {
 export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pid: number): ContainerMeter | undefined {
   const groups = parseCgroups(readKernelFile(`${proc}/${pid}/cgroup`), id);
   if (groups.size === 0) return undefined;
-  const isUnified = !groups.has("cpuacct");
-  const { cpu, memory, cache, oom, io } = versions[isUnified ? 2 : 1];
+  const isCgroupV2 = !groups.has("cpuacct");
+  const { cpu, memory, cache, oom, io } = cgroupFormats[isCgroupV2 ? 2 : 1];
   const getCgroupDirectory = (controller: string): string =>
-    `${sys}/fs/cgroup${isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`}`;
+    `${sys}/fs/cgroup${isCgroupV2 ? groups.get("") : `/${controller}${groups.get(controller)}`}`;
   const text = (controller: string, file: string): string =>
     readKernelFile(`${getCgroupDirectory(controller)}/${file}`);
   // Count traffic only if the container has its own network namespace. Otherwise all of the host's traffic would be
@@ -61,11 +61,11 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
         hasOwnNetwork ? readKernelFile(`${proc}/${pid}/net/dev`) : "",
         (name) => name !== "lo",
       );
-      const charged = text("memory", memory);
+      const memoryUsageText = text("memory", memory);
       const bytes =
-        charged === ""
+        memoryUsageText === ""
           ? sumResidentBytes(proc, getCgroupDirectory("cpuacct"))
-          : Number(charged) - matchNumber(text("memory", "memory.stat"), cache);
+          : Number(memoryUsageText) - matchNumber(text("memory", "memory.stat"), cache);
       // Read the CPU time last. If the cgroup still exists at this point, the earlier reads were also valid.
       const time = text("cpuacct", cpu.file);
       if (time === "") return undefined;
@@ -82,15 +82,15 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
  * counters.
  */
 function createProcessIoCounter(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
-  const counted = { read: 0, written: 0 };
-  let before = { ...counted };
+  const totals = { read: 0, written: 0 };
+  let before = { ...totals };
   return (pids) => {
     const text = (pids.match(/\d+/g) ?? []).map((pid) => readKernelFile(`${proc}/${pid}/io`)).join("");
     const sums = { read: sumMatches(text, /^read_bytes: (\d+)/gm), written: sumMatches(text, /^write_bytes: (\d+)/gm) };
-    counted.read += Math.max(0, sums.read - before.read);
-    counted.written += Math.max(0, sums.written - before.written);
+    totals.read += Math.max(0, sums.read - before.read);
+    totals.written += Math.max(0, sums.written - before.written);
     before = sums;
-    return { ...counted };
+    return { ...totals };
   };
 }
 

@@ -53,16 +53,16 @@ export class DiskMonitor {
       this.#engineDirectory = await engineDirectory().catch(() => this.#engineDirectory);
     }
     this.#checks += 1;
-    const exhausted: string[] = [];
+    const exhaustedDirectories: string[] = [];
     for (const directory of new Set([this.#engineDirectory ?? stateDir, stateDir])) {
-      if (await this.#isExhausted(directory)) exhausted.push(directory);
+      if (await this.#isExhausted(directory)) exhaustedDirectories.push(directory);
     }
-    if (exhausted.join() === this.#exhaustedDirectories.join()) return;
-    this.#exhaustedDirectories = exhausted;
-    if (exhausted.length > 0)
-      log("error", "disk full: this node will not accept new tasks", { directories: exhausted.join(", ") });
+    if (exhaustedDirectories.join() === this.#exhaustedDirectories.join()) return;
+    this.#exhaustedDirectories = exhaustedDirectories;
+    if (exhaustedDirectories.length > 0)
+      log("error", "disk full: this node will not accept new tasks", { directories: exhaustedDirectories.join(", ") });
     else log("info", "disk space is available again: this node accepts new tasks", {});
-    onChange(exhausted);
+    onChange(exhaustedDirectories);
   }
 
   async #isExhausted(directory: string): Promise<boolean> {

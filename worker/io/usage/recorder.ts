@@ -35,7 +35,7 @@ const saveIntervalMinutes = 30;
  * The current usage is reported as the average since the previous usage request, if the time since that request is
  * within these bounds. If more time has passed, usage is measured over the next second instead.
  */
-const currentMs = { least: 1_000, most: 20_000 } as const;
+const averagingWindowMs = { least: 1_000, most: 20_000 } as const;
 
 /**
  * Samples this host and its tasks at the end of each minute, keeps one day of history, and serves the leader's usage
@@ -43,20 +43,20 @@ const currentMs = { least: 1_000, most: 20_000 } as const;
  */
 export class UsageRecorder {
   readonly topics: Topics = {
-    usage: () => this.#currentUsage(),
-    "usage-history": (since) => this.#historicalUsage(Number(since)),
+    usage: () => this.#getCurrentUsage(),
+    "usage-history": (since) => this.#getHistoricalUsage(Number(since)),
   };
   readonly #options: RecorderOptions;
   readonly #path: string;
   readonly #history = new UsageHistory();
   readonly #loaded: Promise<void>;
   #snapshot: Snapshot | undefined;
-  #lastMinute: HostUsage | undefined;
+  #lastMinuteUsage: HostUsage | undefined;
   #lastRequest: { readonly at: number; readonly snapshot: Snapshot; readonly reply: CurrentUsage } | undefined;
   #engineDisk: DiskSpace | undefined;
   #fullDisks: readonly string[] = [];
-  #disksChecked: Promise<void> | undefined;
-  #unsaved = 0;
+  #diskCheck: Promise<void> | undefined;
+  #unsavedSampleCount = 0;
 
   constructor(options: RecorderOptions) {
     this.#options = options;
@@ -69,12 +69,12 @@ export class UsageRecorder {
     const { clock, signal } = this.#options;
     while (!signal.aborted) {
       await this.sample();
-      if (this.#unsaved >= saveIntervalMinutes) await this.#save();
+      if (this.#unsavedSampleCount >= saveIntervalMinutes) await this.#save();
       // Wake slightly after the minute ends, because timers drift relative to the wall clock. The wait rejects when the
       // signal aborts, which ends the loop.
       await wait(minuteMs - (clock.now() % minuteMs) + 250, signal).catch(() => undefined);
     }
-    if (this.#unsaved > 0) await this.#save();
+    if (this.#unsavedSampleCount > 0) await this.#save();
   }
 
   /** Records the usage since the previous call. */
@@ -86,12 +86,12 @@ export class UsageRecorder {
     void this.#checkDisks();
     if (before === undefined) return;
     const { machine, tasks } = computeIntervalUsage(before, this.#snapshot);
-    this.#lastMinute = this.#hostUsage(machine, this.#snapshot);
+    this.#lastMinuteUsage = this.#buildHostUsage(machine, this.#snapshot);
     this.#history.record(this.#options.clock.now(), [
-      { task: "", service: "", usage: this.#lastMinute.usage },
+      { task: "", service: "", usage: this.#lastMinuteUsage.usage },
       ...tasks,
     ]);
-    this.#unsaved += 1;
+    this.#unsavedSampleCount += 1;
   }
 
   /** The node description field that lists the full disks. */
@@ -99,27 +99,27 @@ export class UsageRecorder {
     return this.#fullDisks.length > 0 ? { fullDisks: this.#fullDisks } : {};
   }
 
-  async #historicalUsage(since: Instant): Promise<HistoricalUsage> {
+  async #getHistoricalUsage(since: Instant): Promise<HistoricalUsage> {
     await this.#loaded;
-    const machine = this.#lastMinute ?? (await this.#currentUsage()).machine;
+    const machine = this.#lastMinuteUsage ?? (await this.#getCurrentUsage()).machine;
     const now = this.#options.clock.now();
     return { now, machine, series: this.#history.pack(since <= now ? since : 0) };
   }
 
-  async #currentUsage(): Promise<CurrentUsage> {
+  async #getCurrentUsage(): Promise<CurrentUsage> {
     const { clock, signal } = this.#options;
     const lastRequest = this.#lastRequest;
     const age = clock.monotonic() - (lastRequest?.at ?? 0);
-    if (lastRequest !== undefined && age < currentMs.least) return lastRequest.reply;
+    if (lastRequest !== undefined && age < averagingWindowMs.least) return lastRequest.reply;
     let before = lastRequest?.snapshot;
-    if (before === undefined || age > currentMs.most) {
+    if (before === undefined || age > averagingWindowMs.most) {
       before = await this.#takeSnapshot();
-      await wait(currentMs.least, signal);
+      await wait(averagingWindowMs.least, signal);
     }
     const snapshot = await this.#takeSnapshot();
     const { machine, tasks } = computeIntervalUsage(before, snapshot);
     const reply = {
-      machine: this.#hostUsage(machine, snapshot),
+      machine: this.#buildHostUsage(machine, snapshot),
       tasks: tasks.map(({ task, usage, counters, meter }) => ({
         id: task,
         usage,
@@ -135,7 +135,7 @@ export class UsageRecorder {
     return takeSnapshot(this.#options.kernel, this.#options.running(), this.#snapshot);
   }
 
-  #hostUsage(usage: Usage, { machine }: Snapshot): HostUsage {
+  #buildHostUsage(usage: Usage, { machine }: Snapshot): HostUsage {
     const { used = 0, size = 0 } = this.#engineDisk ?? {};
     const imageStoreBytes = this.#options.imageStore?.bytes() ?? 0;
     return {
@@ -161,12 +161,12 @@ export class UsageRecorder {
         .filter((disk) => isFull(disk, this.#fullDisks.includes(disk.directory)))
         .map(({ directory }) => directory);
     };
-    this.#disksChecked ??= check()
+    this.#diskCheck ??= check()
       .catch((error: unknown) => log("debug", "failed to measure disk usage", { reason: getErrorMessage(error) }))
       .finally(() => {
-        this.#disksChecked = undefined;
+        this.#diskCheck = undefined;
       });
-    return this.#disksChecked;
+    return this.#diskCheck;
   }
 
   async #load(): Promise<void> {
@@ -179,7 +179,7 @@ export class UsageRecorder {
   }
 
   async #save(): Promise<void> {
-    this.#unsaved = 0;
+    this.#unsavedSampleCount = 0;
     await replaceFile(this.#path, JSON.stringify(this.#history.pack(0))).catch((error: unknown) => {
       this.#options.log("warn", "failed to save the resource usage history", { reason: getErrorMessage(error) });
     });

@@ -58,7 +58,7 @@ export async function takeSnapshot(
   return { uptime, machine, tasks };
 }
 
-const zero: Counters = { cpu: 0, read: 0, written: 0, received: 0, sent: 0 };
+const zeroCounters: Counters = { cpu: 0, read: 0, written: 0, received: 0, sent: 0 };
 
 interface IntervalUsage {
   readonly machine: Usage;
@@ -78,7 +78,7 @@ export function computeIntervalUsage(before: Snapshot, after: Snapshot): Interva
     // A new container may have started before the previous snapshot, because it runs briefly before the worker detects
     // it.
     const age = after.uptime - task.meter.startedAt;
-    return age <= 2 * seconds ? { ...task, usage: computeUsage(zero, task, Math.max(age, 1)) } : [];
+    return age <= 2 * seconds ? { ...task, usage: computeUsage(zeroCounters, task, Math.max(age, 1)) } : [];
   });
   return { machine: computeUsage(before.machine.counters, after.machine, seconds), tasks };
 }

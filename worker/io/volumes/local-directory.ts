@@ -28,8 +28,9 @@ export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: s
   if (volume.driver !== "local" || Object.keys(volume.options).length > 0)
     throw reject("has a volume driver or driver options: only plain local volumes are supported");
   const { directory } = volume;
-  const hasLayout = isAbsolute(directory) && basename(directory) === "_data" && basename(dirname(directory)) === name;
-  const stats = hasLayout ? await lstat(directory).catch(() => undefined) : undefined;
+  const hasDockerVolumeLayout =
+    isAbsolute(directory) && basename(directory) === "_data" && basename(dirname(directory)) === name;
+  const stats = hasDockerVolumeLayout ? await lstat(directory).catch(() => undefined) : undefined;
   if (stats?.isDirectory() !== true)
     throw reject(`has the mount point "${directory}", which is not a volume directory`);
   // Docker's data directory may be behind a symbolic link. Containers cannot change that part of the path.

@@ -43,24 +43,26 @@ export class VolumeManager {
     if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
-      const requested = getRequestedVolume(mount);
-      const found = requested === undefined ? undefined : await this.#engine.volume(name);
-      if (requested === undefined || found === undefined || matchesRequest(found, requested)) continue;
-      const mismatch = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requested)}`;
+      const requestedVolume = getRequestedVolume(mount);
+      const found = requestedVolume === undefined ? undefined : await this.#engine.volume(name);
+      if (requestedVolume === undefined || found === undefined || matchesRequest(found, requestedVolume)) continue;
+      const mismatchMessage = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requestedVolume)}`;
       if (!isDeviceReference(found))
-        throw preconditionError(`${mismatch}. The volume may hold data, so it was not recreated: ${formatHint(name)}`);
+        throw preconditionError(
+          `${mismatchMessage}. The volume may hold data, so it was not recreated: ${formatHint(name)}`,
+        );
       const users = found.users.filter((user) => !isFinished(user, assignments));
       if (users.length > 0 && task.desiredState === "ready" && users.every((user) => isPredecessor(user, plan))) {
-        throw new VolumeInUseError(mismatch);
+        throw new VolumeInUseError(mismatchMessage);
       }
       if (users.length > 0) {
         const names = users.map((user) => user.name).join(", ");
         throw preconditionError(
-          `${mismatch}. The volume cannot be recreated while containers use it (${names}): remove them first, or ${renameHint}`,
+          `${mismatchMessage}. The volume cannot be recreated while containers use it (${names}): remove them first, or ${renameHint}`,
         );
       }
       await this.#remove(name, found);
-      this.#log("info", "recreating volume with different options", { volume: name, reason: mismatch });
+      this.#log("info", "recreating volume with different options", { volume: name, reason: mismatchMessage });
     }
   }
 
@@ -75,13 +77,13 @@ export class VolumeManager {
       );
     }
     // If a host lost its state and rejoined the swarm, containers from its previous node ID may still be running.
-    const isLeftOver = ({ state, labels }: VolumeUser): boolean =>
+    const isFromPreviousNodeId = ({ state, labels }: VolumeUser): boolean =>
       state === "running" &&
       label.managed in labels &&
       label.taskId in labels &&
       labels[label.nodeId] !== plan.labels[label.nodeId];
     for (const name of getNodeVolumeSources(plan.spec)) {
-      const user = (await this.#engine.volume(name))?.users.find(isLeftOver);
+      const user = (await this.#engine.volume(name))?.users.find(isFromPreviousNodeId);
       if (user === undefined) continue;
       const cause = `volume ${name} on node ${hostname} is still used by a task from the host's previous node ID`;
       throw preconditionError(`${cause}: run "docker stop ${user.name}" on that node`);

@@ -40,21 +40,21 @@ export class VolumeReporter {
   #inventory: VolumeInventory | undefined;
   #version = 0;
   #changed = Promise.withResolvers<void>();
-  #polls = 0;
-  #watching: Promise<void> | undefined;
+  #pollCount = 0;
+  #watchLoop: Promise<void> | undefined;
 
   constructor(options: VolumeReporterOptions) {
     this.#options = options;
   }
 
   async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
-    this.#watching ??= this.#watch();
-    const poll = ++this.#polls;
+    this.#watchLoop ??= this.#watch();
+    const poll = ++this.#pollCount;
     // Wake up any long poll from an earlier session. That poll then fails, because this request replaces it.
     this.#notify();
     while (this.#inventory === undefined || known === this.#version) {
       await this.#changed.promise;
-      if (poll !== this.#polls) throw new Error("superseded by a newer request");
+      if (poll !== this.#pollCount) throw new Error("superseded by a newer request");
     }
     return { version: this.#version, inventory: this.#inventory };
   }

@@ -19,7 +19,9 @@ export interface AccessSettings {
 export function buildAccessSettings(access: RepositoryAccess, directory: string): AccessSettings {
   const kind = getTargetKind(access.targetUrl);
   const { files, env, flags } =
-    kind === "directory" ? { files: {}, env: {}, flags: [] } : (kind === "s3" ? forS3 : forSftp)(access, directory);
+    kind === "directory"
+      ? { files: {}, env: {}, flags: [] }
+      : (kind === "s3" ? buildS3Settings : buildSftpSettings)(access, directory);
   const passwordFile = join(directory, "password");
   return {
     files: { ...files, [passwordFile]: access.password },
@@ -28,7 +30,7 @@ export function buildAccessSettings(access: RepositoryAccess, directory: string)
   };
 }
 
-function forS3({ credentials }: RepositoryAccess, directory: string): AccessSettings {
+function buildS3Settings({ credentials }: RepositoryAccess, directory: string): AccessSettings {
   const { accessKeyId = "", secretAccessKey = "", region, caCertificate } = credentials;
   // Require explicit keys. Without them, restic would fetch the host's credentials from a cloud metadata service.
   if (![accessKeyId, secretAccessKey].every((key) => /^[ -~]+$/.test(key) && !key.includes('"""')))
@@ -46,18 +48,18 @@ function forS3({ credentials }: RepositoryAccess, directory: string): AccessSett
   };
 }
 
-const sftpUrl = /^sftp:\/\/(?:([\w.-]+)@)?(\w[\w.-]*|\[[\da-f:.]+\])(?::(\d+))?\//i;
-const shortSftpUrl = /^sftp:(?:([\w.-]+)@)?(\w[\w.-]*):/;
+const sftpUrlPattern = /^sftp:\/\/(?:([\w.-]+)@)?(\w[\w.-]*|\[[\da-f:.]+\])(?::(\d+))?\//i;
+const shortSftpUrlPattern = /^sftp:(?:([\w.-]+)@)?(\w[\w.-]*):/;
 
 /**
  * Builds the settings for an SFTP target. ssh uses only the generated files, and ignores the host's configuration, keys
  * and known hosts.
  */
-function forSftp(
+function buildSftpSettings(
   { targetUrl, credentials: { sshKey, knownHosts } }: RepositoryAccess,
   directory: string,
 ): AccessSettings {
-  const [, user, host, port = "22"] = sftpUrl.exec(`${targetUrl}/`) ?? shortSftpUrl.exec(targetUrl) ?? [];
+  const [, user, host, port = "22"] = sftpUrlPattern.exec(`${targetUrl}/`) ?? shortSftpUrlPattern.exec(targetUrl) ?? [];
   if (host === undefined) throw new Error(`invalid SFTP address ${targetUrl}: use sftp://USER@HOST:PORT//PATH`);
   if (!sshKey || !knownHosts) throw new Error("the SFTP target needs a private key and the server's host key");
   const configFile = join(directory, "ssh-config");

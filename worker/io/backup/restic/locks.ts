@@ -11,7 +11,7 @@ interface Lock {
 }
 
 /** The age at which restic considers a lock stale. A running restic process refreshes its lock every five minutes. */
-const staleMs = 30 * 60_000;
+const staleLockAgeMs = 30 * 60_000;
 
 /**
  * Removes the repository's locks if all of them are stale. Otherwise, returns a description of a lock that is still
@@ -23,7 +23,7 @@ export async function removeStaleLocks(restic: Restic, now: Instant, signal: Abo
   let isPidReused = false;
   for (const id of ids) {
     const lock = await readLock(restic, id, signal);
-    if (lock === undefined || now - Date.parse(lock.time) > staleMs) continue;
+    if (lock === undefined || now - Date.parse(lock.time) > staleLockAgeMs) continue;
     const isLocal = lock.hostname === hostname();
     const commandLine = isLocal
       ? await readFile(`/proc/${lock.pid}/cmdline`, "utf8").catch(() => undefined)

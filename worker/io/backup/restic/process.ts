@@ -27,13 +27,13 @@ export interface ProcessRequest {
  * command or is killed. It sends SIGINT first, so that restic can remove its lock. `$$` is the command's PID, because
  * the shell starts the command with `exec`.
  */
-const stopWithParent = "{ read -r _ <&3; kill -INT $$; sleep 5; kill -KILL 0; } >/dev/null 2>&1 &";
+const stopWithParentScript = "{ read -r _ <&3; kill -INT $$; sleep 5; kill -KILL 0; } >/dev/null 2>&1 &";
 /**
  * A shell snippet that keeps restic's input open until skeind confirms on file descriptor 4 that the data is complete.
  * Without it, an interrupted dump would be stored, because restic creates a snapshot as soon as its input ends. restic
  * 0.14 cannot run the dump command itself.
  */
-const holdInputOpen = [
+const holdInputOpenScript = [
   'fifo=$1; shift; mkfifo "$fifo" || exit; exec 5<&0',
   '{ cat <&5 && read -r _ <&4 || sleep 86400; } >"$fifo" 2>/dev/null &',
   'exec <"$fifo" 4<&- 5<&-; rm "$fifo"',
@@ -46,7 +46,7 @@ const holdInputOpen = [
 export async function runSupervised(request: ProcessRequest): Promise<number> {
   const { argv, env, cwd, input, output, signal } = request;
   signal.throwIfAborted();
-  const script = [stopWithParent, ...(input ? [holdInputOpen] : []), 'exec "$@" 3<&-'].join("\n");
+  const script = [stopWithParentScript, ...(input ? [holdInputOpenScript] : []), 'exec "$@" 3<&-'].join("\n");
   const child = spawn("/bin/sh", ["-c", script, "sh", ...(input ? [input.fifo] : []), ...argv], {
     env,
     cwd,
@@ -55,12 +55,12 @@ export async function runSupervised(request: ProcessRequest): Promise<number> {
   });
   const { stdin, stdout, stderr } = child;
   const [control, confirmation] = child.stdio.slice(3) as [Duplex, Duplex];
-  const exited = new AbortController();
+  const exitController = new AbortController();
   const exitCode = new Promise<number>((resolve, reject) => {
     child.on("error", reject).on("close", (code) => resolve(code ?? 128));
   });
   child.on("exit", () => {
-    exited.abort(new Error("restic has exited"));
+    exitController.abort(new Error("restic has exited"));
     killGroup(child.pid);
   });
   // Ignore pipe errors. The pipes break when the command exits, and its exit code then describes the failure.
@@ -74,19 +74,19 @@ export async function runSupervised(request: ProcessRequest): Promise<number> {
   };
   signal.addEventListener("abort", stop, { once: true });
   let failure: { readonly error: unknown } | undefined;
-  const feed = async (): Promise<void> => {
-    const feeding = AbortSignal.any([signal, exited.signal]);
+  const writeInput = async (): Promise<void> => {
+    const inputSignal = AbortSignal.any([signal, exitController.signal]);
     // A write fails only if the command has stopped reading. In that case, wait for the command to exit, so that
     // restic's error is reported instead of the write error.
     const write: Write = (chunk) =>
-      abortable(new Promise((resolve) => stdin.write(chunk, (error) => error || resolve())), feeding);
-    await input?.produce(write, feeding);
-    feeding.throwIfAborted();
+      abortable(new Promise((resolve) => stdin.write(chunk, (error) => error || resolve())), inputSignal);
+    await input?.produce(write, inputSignal);
+    inputSignal.throwIfAborted();
     await finished(stdin.end(), { readable: false });
     confirmation.end("\n");
   };
-  const fed = feed().catch((error: unknown) => {
-    if (input === undefined || exited.signal.aborted) return;
+  const inputDone = writeInput().catch((error: unknown) => {
+    if (input === undefined || exitController.signal.aborted) return;
     failure = { error };
     stop();
   });
@@ -97,9 +97,9 @@ export async function runSupervised(request: ProcessRequest): Promise<number> {
     if (code === 0) output?.end();
     return code;
   } finally {
-    exited.abort();
+    exitController.abort();
     signal.removeEventListener("abort", stop);
-    await fed;
+    await inputDone;
   }
 }
 

@@ -70,8 +70,10 @@ export class Repository {
     try {
       const text = await this.#run(["snapshots", "--json", "--no-lock", ...filter]);
       const json = text.split("\n").find((line) => /^(\[|null)/.test(line)) ?? "";
-      const listed = JSON.parse(json) as readonly (Omit<StoredSnapshot, "time"> & { readonly time: string })[] | null;
-      return (listed ?? [])
+      const listedSnapshots = JSON.parse(json) as
+        | readonly (Omit<StoredSnapshot, "time"> & { readonly time: string })[]
+        | null;
+      return (listedSnapshots ?? [])
         .map((snapshot) => ({ ...snapshot, tags: snapshot.tags ?? [], time: Date.parse(snapshot.time) }))
         .sort((left, right) => left.time - right.time);
     } catch (error) {
@@ -134,9 +136,11 @@ export class Repository {
     if (ids.length === 0) throw new Error("the backup has no snapshots");
     await this.whenUnlocked(() => this.#run(["tag", `--add=${completeTag}`, ...ids.map(checkId)]));
     // Verify the result, because `restic tag` ignores IDs that do not exist.
-    const complete = (await this.list([completeTag])) ?? [];
-    const missing = ids.find((id) => !complete.some((one) => one.id.startsWith(id) || one.original?.startsWith(id)));
-    if (missing !== undefined) throw new Error(`snapshot ${missing} is missing from the repository`);
+    const completeSnapshots = (await this.list([completeTag])) ?? [];
+    const missingId = ids.find(
+      (id) => !completeSnapshots.some((one) => one.id.startsWith(id) || one.original?.startsWith(id)),
+    );
+    if (missingId !== undefined) throw new Error(`snapshot ${missingId} is missing from the repository`);
   }
 
   async forget(ids: readonly string[]): Promise<void> {
@@ -146,9 +150,9 @@ export class Repository {
   /** Restores the snapshot's files into a volume's mount point. */
   async restore(id: string, directory: VolumeDirectory, onProgress: OnProgress): Promise<void> {
     const { restic, signal } = this.#options;
-    const sparse = restic.minorVersion >= 15 ? ["--sparse"] : [];
+    const sparseFlags = restic.minorVersion >= 15 ? ["--sparse"] : [];
     await restic.run({
-      args: ["restore", "--json", "--no-lock", ...sparse, `--target=${directory}`, checkId(id)],
+      args: ["restore", "--json", "--no-lock", ...sparseFlags, `--target=${directory}`, checkId(id)],
       volume: directory,
       onMessage: ({ bytes_restored: bytes, total_bytes: total }) => bytes === undefined || onProgress(bytes, total),
       signal,
@@ -169,9 +173,9 @@ export class Repository {
       } catch (error) {
         if (!isLocked(error)) throw error;
       }
-      const holder = await removeStaleLocks(restic, clock.now(), signal);
-      if (holder === undefined && attempt === 0) continue;
-      onWait(holder ?? "the repository is locked");
+      const lockHolder = await removeStaleLocks(restic, clock.now(), signal);
+      if (lockHolder === undefined && attempt === 0) continue;
+      onWait(lockHolder ?? "the repository is locked");
       await wait(lockRetryMs, signal);
       onWait(undefined);
     }

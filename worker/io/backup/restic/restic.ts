@@ -33,8 +33,8 @@ export interface ResticCommand {
   readonly signal: AbortSignal;
 }
 
-const inheritedVariables = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
-const oldestMinorVersion = 14;
+const inheritedVariablePattern = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
+const minMinorVersion = 14;
 const errorLinesMax = 8;
 
 /**
@@ -61,19 +61,19 @@ export class Restic {
 
   /** Writes the credential files. The caller must call `close` to remove them. */
   static async open(access: RepositoryAccess, options: ResticOptions): Promise<Restic> {
-    const inherited = Object.fromEntries(
+    const inheritedEnv = Object.fromEntries(
       Object.entries(options.environment).filter(
-        (entry): entry is [string, string] => inheritedVariables.test(entry[0]) && entry[1] !== undefined,
+        (entry): entry is [string, string] => inheritedVariablePattern.test(entry[0]) && entry[1] !== undefined,
       ),
     );
-    const minorVersion = await checkRequirements(access.targetUrl, inherited);
+    const minorVersion = await checkRequirements(access.targetUrl, inheritedEnv);
     await mkdir(options.secretDirectory, { recursive: true, mode: 0o700 });
     const directory = await mkdtemp(join(options.secretDirectory, "restic-"));
     try {
       const settings = buildAccessSettings(access, directory);
       for (const [path, content] of Object.entries(settings.files)) await writeFile(path, content, { mode: 0o600 });
       const env = {
-        ...inherited,
+        ...inheritedEnv,
         ...settings.env,
         HOME: directory,
         RESTIC_CACHE_DIR: options.cacheDirectory,
@@ -110,9 +110,9 @@ export class Restic {
     // Confining restic to the volume needs a mount, which requires root. skeind always runs as root, but unit tests may
     // not.
     const isConfined = volume !== undefined && process.getuid?.() === 0;
-    const confine = isConfined ? ["unshare", "--mount", "sh", "-c", confineScript, "sh", volume] : [];
+    const confinementArgs = isConfined ? ["unshare", "--mount", "sh", "-c", confineScript, "sh", volume] : [];
     const exitCode = await runSupervised({
-      argv: [...confine, "restic", "--cleanup-cache", ...this.#settings.flags, ...args],
+      argv: [...confinementArgs, "restic", "--cleanup-cache", ...this.#settings.flags, ...args],
       env: this.#settings.env,
       cwd: volume === undefined ? "/" : dirname(volume),
       ...(input !== undefined && { input: { fifo: join(this.#directory, randomUUID()), produce: input } }),
@@ -165,8 +165,8 @@ async function checkRequirements(targetUrl: string, env: Readonly<Record<string,
   const version = await readVersion("restic", "version", '"restic"');
   const [, major, minor] = /^restic (\d+)\.(\d+)/.exec(version) ?? [];
   const minorVersion = major === "0" ? Number(minor) : Number.POSITIVE_INFINITY;
-  if (minorVersion < oldestMinorVersion)
-    throw new Error(`this node has restic 0.${minor}: install restic 0.${oldestMinorVersion} or later`);
+  if (minorVersion < minMinorVersion)
+    throw new Error(`this node has restic 0.${minor}: install restic 0.${minMinorVersion} or later`);
   const kind = getTargetKind(targetUrl);
   if (kind === "sftp") await readVersion("ssh", "-V", '"openssh-client" or "openssh-clients"');
   if (kind === "directory") await checkDirectory(targetUrl);

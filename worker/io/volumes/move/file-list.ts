@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { assertPresent } from "../../../../base/assert.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
-import { exitError, spawnInVolume } from "./process.ts";
+import { createExitError, spawnInVolume } from "./process.ts";
 
 /** File names are arbitrary bytes, so they are stored as Latin-1 strings, which preserve every byte. */
 export const pathEncoding = "latin1";
@@ -16,7 +16,7 @@ interface ListedFile {
   readonly diskBytes: number;
 }
 
-export interface Listing {
+export interface VolumeListing {
   /** A hash that changes whenever any file, link or directory in the volume changes. */
   readonly fingerprint: string;
   /**
@@ -41,10 +41,10 @@ const recordPattern = /^(\d+) ((.) \d+ (\S+) (\d+) (\d+) (.*))$/s;
  * Lists all files in the volume. This uses `find`, which is several times faster than Node.js, because the time adds to
  * the task's downtime.
  */
-export async function listVolume(
+export async function listVolumeFiles(
   directory: VolumeDirectory,
   { isLive, signal, onFile }: ListOptions,
-): Promise<Listing> {
+): Promise<VolumeListing> {
   const command = ["find", ".", "-xdev", "-printf", String.raw`%b %y %i %C@ %s %n %P\0`];
   const { child, exit } = spawnInVolume(directory, command, { access: "ro", signal });
   const hash = createHash("sha256");
@@ -55,10 +55,10 @@ export async function listVolume(
     // For the root directory, hash only the type and inode, because Docker Engine changes its owner when it creates a
     // container.
     hash.update(path === "" ? version.split(" ", 2).join() : version, pathEncoding).update("\0");
-    const share = type === "f" ? Math.max(1, Number(links)) : 1;
-    diskBytes += (Number(blocks) * 512) / share;
+    const linkCount = type === "f" ? Math.max(1, Number(links)) : 1;
+    diskBytes += (Number(blocks) * 512) / linkCount;
     if (type !== "f") continue;
-    bytes += Number(size) / share;
+    bytes += Number(size) / linkCount;
     onFile?.({
       path,
       version,
@@ -69,7 +69,7 @@ export async function listVolume(
   }
   const result = await exit;
   signal.throwIfAborted();
-  if (result.code !== 0 && !(isLive && result.code === 1)) throw exitError("find", result);
+  if (result.code !== 0 && !(isLive && result.code === 1)) throw createExitError("find", result);
   return { fingerprint: hash.digest("hex").slice(0, 32), bytes: Math.round(bytes), diskBytes: Math.round(diskBytes) };
 }
 

@@ -25,7 +25,7 @@ interface MoveHandlerOptions {
 /**
  * The source node is not notified when a volume move ends, so it discards the move's state after this much idle time.
  */
-const idleMs = 10 * 60_000;
+const idleTimeoutMs = 10 * 60_000;
 
 /** Runs this node's part of volume moves (see model/volume/move-protocol.ts). */
 export class VolumeMoveHandler {
@@ -35,18 +35,22 @@ export class VolumeMoveHandler {
   readonly channelHandlers: ChannelHandlers = {
     [moveOperationChannel]: async ({ isFromManager }, stream, signal) => {
       if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may control a volume move" });
-      const closed = AbortSignal.any([signal, onClose(stream)]);
+      const closeSignal = AbortSignal.any([signal, createCloseSignal(stream)]);
       // The cast is safe because the leader serialized the same type.
-      const operation = JSON.parse(await readLine(stream, closed)) as MoveOperation;
+      const operation = JSON.parse(await readLine(stream, closeSignal)) as MoveOperation;
       const key = operation.kind === "expire" ? operation.name : operation.moveId;
-      stream.write(JSON.stringify(await this.#runExclusively(key, closed, () => this.#run(operation, closed))));
+      stream.write(
+        JSON.stringify(await this.#runExclusively(key, closeSignal, () => this.#run(operation, closeSignal))),
+      );
     },
     [moveDataChannel]: ({ body }, stream, signal) => {
       // The leader has validated `moveId` and `name`. The other fields need no validation, because they are only
       // compared with constants.
       const request = body as DataRequest;
-      const closed = AbortSignal.any([signal, onClose(stream)]);
-      return this.#runExclusively(request.moveId, closed, () => this.#target.receive(request, stream, closed));
+      const closeSignal = AbortSignal.any([signal, createCloseSignal(stream)]);
+      return this.#runExclusively(request.moveId, closeSignal, () =>
+        this.#target.receive(request, stream, closeSignal),
+      );
     },
   };
   readonly #options: MoveHandlerOptions;
@@ -94,7 +98,7 @@ export class VolumeMoveHandler {
     try {
       return await work(entry.source);
     } finally {
-      entry.timer = setTimeout(() => this.#sources.delete(moveId), idleMs).unref();
+      entry.timer = setTimeout(() => this.#sources.delete(moveId), idleTimeoutMs).unref();
     }
   }
 
@@ -115,7 +119,7 @@ export class VolumeMoveHandler {
 }
 
 /** Returns a signal that aborts when the stream is destroyed. */
-function onClose(stream: Duplex): AbortSignal {
+function createCloseSignal(stream: Duplex): AbortSignal {
   const controller = new AbortController();
   const abort = (): void => controller.abort(stream.errored ?? undefined);
   if (stream.destroyed) abort();

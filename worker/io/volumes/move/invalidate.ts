@@ -2,10 +2,10 @@ import { lstat, lutimes, realpath, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { VolumeDirectory } from "../local-directory.ts";
 import { pathEncoding } from "./file-list.ts";
-import { rejection } from "./process.ts";
+import { createPreconditionError } from "./process.ts";
 
 /** A modification time, in seconds, that no real file has. */
-const invalidTime = 1.234_567;
+const sentinelModificationTime = 1.234_567;
 
 /**
  * Forces the next rsync pass to compare these files in a staging volume by content. The paths come from another node,
@@ -15,10 +15,10 @@ export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIt
   const root = Buffer.from(directory).toString(pathEncoding);
   const encode = (path: string): Buffer => Buffer.from(path, pathEncoding);
   let parent = { path: "", isCanonical: false };
-  for await (const relative of paths) {
-    if (relative.split("/").some((part) => part === "" || part === "." || part === ".."))
-      throw rejection("the source sent an invalid path");
-    const path = `${root}/${relative}`;
+  for await (const relativePath of paths) {
+    if (relativePath.split("/").some((part) => part === "" || part === "." || part === ".."))
+      throw createPreconditionError("the source sent an invalid path");
+    const path = `${root}/${relativePath}`;
     if (dirname(path) !== parent.path) {
       const resolved = await realpath(encode(dirname(path)), pathEncoding).catch(ignoreMissing);
       parent = { path: dirname(path), isCanonical: resolved === dirname(path) };
@@ -28,7 +28,7 @@ export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIt
     // Delete a file that has several hard links. The source may have replaced just one link, but an in-place update
     // would change all of them.
     if (stats.nlink > 1) await unlink(encode(path));
-    else await lutimes(encode(path), invalidTime, invalidTime);
+    else await lutimes(encode(path), sentinelModificationTime, sentinelModificationTime);
   }
 }
 

@@ -2,7 +2,7 @@ import { type ChildProcess, type StdioOptions, spawn } from "node:child_process"
 import { SkeinError } from "../../../../base/error.ts";
 import { confineToVolume, type VolumeDirectory } from "../local-directory.ts";
 
-export interface Exit {
+export interface ExitResult {
   readonly code: number | undefined;
   /** The beginning of the standard error output, as one line. */
   readonly errors: string;
@@ -11,7 +11,7 @@ export interface Exit {
 export interface ConfinedProcess {
   readonly child: ChildProcess;
   /** Resolves when the command and all of its children have exited. Never rejects. */
-  readonly exit: Promise<Exit>;
+  readonly exit: Promise<ExitResult>;
 }
 
 interface SpawnOptions {
@@ -42,7 +42,7 @@ export function spawnInVolume(
   child.on("error", (error) => append(error.message));
   // Ignore pipe errors. They occur if the command exits early, and its exit code then shows the cause.
   for (const pipe of child.stdio) pipe?.on("error", () => undefined);
-  const exit = new Promise<Exit>((resolve) => {
+  const exit = new Promise<ExitResult>((resolve) => {
     child.once("close", (code) =>
       resolve({ code: code ?? undefined, errors: errors.trim().replace(/\s*\n\s*/g, "; ") }),
     );
@@ -63,7 +63,7 @@ export async function runInVolume(
   });
   const result = await exit;
   signal.throwIfAborted();
-  if (result.code !== 0) throw exitError(command[0] ?? "", result);
+  if (result.code !== 0) throw createExitError(command[0] ?? "", result);
   return output;
 }
 
@@ -72,13 +72,14 @@ export async function flushVolume(directory: VolumeDirectory, signal: AbortSigna
   await runInVolume(directory, ["sync", "--file-system", "."], signal);
 }
 
-export function exitError(program: string, { code, errors }: Exit): SkeinError {
-  if (code === 127) return rejection(`${program} is not installed: install the ${program} package on the node`);
-  return rejection(
+export function createExitError(program: string, { code, errors }: ExitResult): SkeinError {
+  if (code === 127)
+    return createPreconditionError(`${program} is not installed: install the ${program} package on the node`);
+  return createPreconditionError(
     `${program} ${code === undefined ? "was killed" : `exited with code ${code}`}${errors && `: ${errors}`}`,
   );
 }
 
-export function rejection(reason: string): SkeinError {
+export function createPreconditionError(reason: string): SkeinError {
   return new SkeinError("PRECONDITION", { reason });
 }

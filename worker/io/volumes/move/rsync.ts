@@ -5,7 +5,7 @@ import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import { forward } from "../../../../base/io/forward.ts";
 import type { DataRequest } from "../../../../model/volume/move-protocol.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
-import { type Exit, exitError, rejection, runInVolume, spawnInVolume } from "./process.ts";
+import { createExitError, createPreconditionError, type ExitResult, runInVolume, spawnInVolume } from "./process.ts";
 
 /*
  * Each node builds its own rsync arguments, with "." as the only path, and never runs a command line from the other
@@ -30,10 +30,10 @@ const protocolFeatures = "-e.LsfxCIv";
  * A stand-in for rsync's remote shell (--rsh). It connects rsync to file descriptor 3, and exits when the peer has
  * finished.
  */
-const bridge = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3' sh";
+const remoteShellCommand = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3' sh";
 
 /** Exit codes 23 and 24 mean that some files were skipped, which is normal while the application removes and truncates files. */
-function hasSkippedFiles({ code }: Exit): boolean {
+function hasSkippedFiles({ code }: ExitResult): boolean {
   return code === 23 || code === 24;
 }
 
@@ -41,7 +41,7 @@ function hasSkippedFiles({ code }: Exit): boolean {
 export async function requireRsync(directory: VolumeDirectory, signal: AbortSignal): Promise<void> {
   const [, major, minor] =
     /version v?(\d+)\.(\d+)/.exec(await runInVolume(directory, ["rsync", "--version"], signal)) ?? [];
-  if (!(Number(major) * 100 + Number(minor) >= 302)) throw rejection("rsync 3.2 or later is required");
+  if (!(Number(major) * 100 + Number(minor) >= 302)) throw createPreconditionError("rsync 3.2 or later is required");
 }
 
 interface SendOptions {
@@ -56,8 +56,8 @@ interface SendOptions {
  */
 export async function sendVolume(directory: VolumeDirectory, stream: Duplex, options: SendOptions): Promise<boolean> {
   const { isFinal, signal, onProgress } = options;
-  const transport = ["--no-inc-recursive", "--info=progress2", "--blocking-io", "--rsh", bridge];
-  const { child, exit } = spawnInVolume(directory, ["rsync", ...commonOptions, ...transport, "./", "target:."], {
+  const transportOptions = ["--no-inc-recursive", "--info=progress2", "--blocking-io", "--rsh", remoteShellCommand];
+  const { child, exit } = spawnInVolume(directory, ["rsync", ...commonOptions, ...transportOptions, "./", "target:."], {
     access: "ro",
     signal,
     stdio: ["ignore", "pipe", "pipe", "pipe"],
@@ -75,7 +75,7 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
   };
   stream.pipe(socket.once("end", endStream));
   // The target node closes the stream only after it has flushed the data to disk.
-  const received = finished(stream, { writable: false }).then(
+  const targetResult = finished(stream, { writable: false }).then(
     () => undefined,
     (error: unknown) => {
       stopSending().end();
@@ -87,16 +87,16 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
   signal.throwIfAborted();
   if (!stream.writableEnded) stream.end();
   stream.resume();
-  const targetFailure = await received;
+  const targetFailure = await targetResult;
   const hasFailed = result.code !== 0 && (isFinal || !hasSkippedFiles(result));
   if (targetFailure instanceof SkeinError && targetFailure.code === "UNAVAILABLE") throw targetFailure;
   // If rsync fails on one node, it also exits on the other node, so report both errors to show the cause.
   const causes = [
     ...(targetFailure === undefined ? [] : [`on the target, ${getErrorMessage(targetFailure)}`]),
-    ...(hasFailed ? [`on the source, ${exitError("rsync", result).message}`] : []),
+    ...(hasFailed ? [`on the source, ${createExitError("rsync", result).message}`] : []),
   ];
   signal.throwIfAborted();
-  if (causes.length > 0) throw rejection(causes.join("; "));
+  if (causes.length > 0) throw createPreconditionError(causes.join("; "));
   return result.code !== 23;
 }
 
@@ -131,5 +131,5 @@ export async function receiveVolume(
   // These errors would also occur in the final pass, so fail the move now, before the task is stopped.
   const isPermanent = /No space|quota|not supported|not permitted/.test(result.errors);
   if (result.code !== 0 && (isFinal === true || isPermanent || !hasSkippedFiles(result)))
-    throw exitError("rsync", result);
+    throw createExitError("rsync", result);
 }

@@ -14,14 +14,14 @@ import type { Engine } from "../../../engine/engine.ts";
 import { label } from "../../../naming.ts";
 import type { ChannelOpener } from "../../session/channels.ts";
 import { type LocalVolume, requireLocalVolume } from "../local-directory.ts";
-import { listVolume, pathEncoding } from "./file-list.ts";
-import { flushVolume, rejection } from "./process.ts";
+import { listVolumeFiles, pathEncoding } from "./file-list.ts";
+import { createPreconditionError, flushVolume } from "./process.ts";
 import { requireRsync, sendVolume } from "./rsync.ts";
 
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
 
 /** The files in one volume that an rsync pass must send, even if their size and modification time are unchanged. */
-interface Changes {
+interface ChangedFiles {
   readonly paths: string[];
   bytes: number;
   hasHoles: boolean;
@@ -34,12 +34,12 @@ interface Changes {
  * A file that changed within this time before a pass is not treated as copied, because it may change again without
  * getting a new change time. File timestamps are coarse, and a write updates them before it stores its data.
  */
-const settleMs = 2_000;
+const recentChangeWindowMs = 2_000;
 /**
  * The maximum number of file versions that are tracked per volume, which limits memory usage. Any further files are
  * compared by content in every pass.
  */
-const maxVersions = 500_000;
+const maxTrackedFiles = 500_000;
 const hugeFileBytes = 8 * 1024 ** 3;
 
 /**
@@ -53,7 +53,7 @@ export class MoveSource {
   readonly #engine: Engine;
   readonly #channels: ChannelOpener;
   /** For each volume, the file versions that the target node is known to have. */
-  readonly #sent = new Map<string, ReadonlySet<string>>();
+  readonly #sentVersions = new Map<string, ReadonlySet<string>>();
   /** The fingerprint of each volume at the start of its successful final pass. */
   readonly #finalFingerprints = new Map<string, string>();
 
@@ -68,7 +68,7 @@ export class MoveSource {
     for (const name of operation.names) {
       const { directory, labels } = await this.#open(name, operation.serviceId);
       await requireRsync(directory, signal);
-      const listing = await listVolume(directory, { isLive: true, signal });
+      const listing = await listVolumeFiles(directory, { isLive: true, signal });
       volumes.push({ labels, diskBytes: listing.diskBytes });
       bytes += listing.bytes;
     }
@@ -88,7 +88,7 @@ export class MoveSource {
     const passBytes = volumes.reduce((sum, { changes }) => sum + changes.bytes, 0);
     const bytes = volumes.reduce((sum, { listing }) => sum + listing.bytes, 0);
     this.progress = { ...this.progress, bytes, pass: this.progress.pass + 1, passBytes, passDoneBytes: 0 };
-    const isDelta = !isFinal && volumes.every(({ name }) => this.#sent.has(name));
+    const isIncrementalPass = !isFinal && volumes.every(({ name }) => this.#sentVersions.has(name));
     for (const { name, volume, changes, listing } of volumes) {
       const { hasHoles, hasHugeFile } = changes;
       const open = (step: DataRequest["step"]) => {
@@ -97,18 +97,18 @@ export class MoveSource {
       };
       const paths = await open("invalidate");
       await Promise.all([pipeline(Readable.from(encodePaths(changes.paths)), paths), finished(paths.resume())]);
-      const doneBefore = this.progress.passDoneBytes;
+      const previousDoneBytes = this.progress.passDoneBytes;
       const onProgress = (done: number): void => {
-        this.progress = { ...this.progress, passDoneBytes: doneBefore + done };
+        this.progress = { ...this.progress, passDoneBytes: previousDoneBytes + done };
       };
       const stream = await open("rsync");
       const isComplete = await sendVolume(volume.directory, stream, { isFinal, signal, onProgress }).finally(() =>
         stream.destroy(),
       );
-      this.#sent.set(name, isComplete ? changes.versions : (this.#sent.get(name) ?? new Set()));
+      this.#sentVersions.set(name, isComplete ? changes.versions : (this.#sentVersions.get(name) ?? new Set()));
       if (isFinal) this.#finalFingerprints.set(name, listing.fingerprint);
     }
-    if (isDelta) this.progress = { ...this.progress, deltaMs: Math.ceil(performance.now() - startedAt) };
+    if (isIncrementalPass) this.progress = { ...this.progress, deltaMs: Math.ceil(performance.now() - startedAt) };
     return null;
   }
 
@@ -116,11 +116,11 @@ export class MoveSource {
     const fingerprints: string[] = [];
     for (const name of names) {
       const expected = this.#finalFingerprints.get(name);
-      if (expected === undefined) throw rejection("skeind restarted during the final copy");
+      if (expected === undefined) throw createPreconditionError("skeind restarted during the final copy");
       const { directory } = await this.#open(name, undefined);
-      const { fingerprint } = await listVolume(directory, { isLive: false, signal });
+      const { fingerprint } = await listVolumeFiles(directory, { isLive: false, signal });
       if (fingerprint !== expected)
-        throw rejection(`another process changed volume ${name} after the task had stopped`);
+        throw createPreconditionError(`another process changed volume ${name} after the task had stopped`);
       fingerprints.push(fingerprint);
     }
     return fingerprints;
@@ -135,7 +135,7 @@ export class MoveSource {
     const isAllowed = (labels: LocalVolume["labels"]): boolean =>
       allowed !== undefined && labels[label.serviceId] === allowed;
     if (volume.users.some(({ state, labels }) => state === "running" && !isAllowed(labels)))
-      throw rejection(
+      throw createPreconditionError(
         `another container is using volume ${name}: find it with "skein volume inspect ${name}", and stop it`,
       );
     return volume;
@@ -144,17 +144,17 @@ export class MoveSource {
   async #findChanges(name: string, { directory }: LocalVolume, isFinal: boolean, signal: AbortSignal) {
     // A write through a memory mapping updates the change time only if the page is clean, so flush the volume to clean
     // all pages. That does not work on tmpfs, so files there are never treated as unchanged.
-    const settledBefore = isInMemory(directory) ? 0 : realClock.now() - settleMs;
+    const recentChangeCutoff = isInMemory(directory) ? 0 : realClock.now() - recentChangeWindowMs;
     if (!isFinal) await flushVolume(directory, signal);
-    const sent = this.#sent.get(name);
-    const changes: Changes = { paths: [], bytes: 0, hasHoles: false, hasHugeFile: false, versions: new Set() };
-    const listing = await listVolume(directory, {
+    const sentVersions = this.#sentVersions.get(name);
+    const changes: ChangedFiles = { paths: [], bytes: 0, hasHoles: false, hasHugeFile: false, versions: new Set() };
+    const listing = await listVolumeFiles(directory, {
       isLive: !isFinal,
       signal,
       onFile: ({ path, version, changedAtMs, bytes, diskBytes }) => {
-        if (!isFinal && changedAtMs < settledBefore && changes.versions.size < maxVersions)
+        if (!isFinal && changedAtMs < recentChangeCutoff && changes.versions.size < maxTrackedFiles)
           changes.versions.add(version);
-        if (sent?.has(version) === true) return;
+        if (sentVersions?.has(version) === true) return;
         changes.paths.push(path);
         changes.bytes += bytes;
         changes.hasHoles ||= diskBytes + 4_096 <= bytes;

@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { MemoryEngine } from "../../../engine/test/memory.ts";
 import { requireLocalVolume, type VolumeDirectory } from "../local-directory.ts";
-import { listVolume } from "./file-list.ts";
+import { listVolumeFiles } from "./file-list.ts";
 import { invalidateFiles } from "./invalidate.ts";
 import { runInVolume } from "./process.ts";
 import { MoveTarget } from "./target.ts";
@@ -50,7 +50,7 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
   });
 
   test("deletes an expired copy only if its files are unchanged", async () => {
-    const getFingerprint = async () => (await listVolume(directory, { isLive: false, signal })).fingerprint;
+    const getFingerprint = async () => (await listVolumeFiles(directory, { isLive: false, signal })).fingerprint;
     const expire = (fingerprint: string) => target().expire({ kind: "expire", name: "data", fingerprint }, signal);
     const atMove = await getFingerprint();
     fs.appendFileSync(`${directory}/file`, "more");

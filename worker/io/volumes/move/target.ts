@@ -17,9 +17,9 @@ import type { Engine, VolumeUser } from "../../../engine/engine.ts";
 import { label } from "../../../naming.ts";
 import { type LocalVolume, requireLocalVolume } from "../local-directory.ts";
 import { isMounted } from "../mount-point.ts";
-import { listVolume, splitRecords } from "./file-list.ts";
+import { listVolumeFiles, splitRecords } from "./file-list.ts";
 import { invalidateFiles } from "./invalidate.ts";
-import { flushVolume, rejection, runInVolume } from "./process.ts";
+import { createPreconditionError, flushVolume, runInVolume } from "./process.ts";
 import { receiveVolume, requireRsync } from "./rsync.ts";
 import { describeRemappedRoot } from "./source.ts";
 
@@ -52,34 +52,38 @@ export class MoveTarget {
     signal: AbortSignal,
   ): Promise<null> {
     if (source.remappedRoot !== (await describeRemappedRoot(this.#engine)))
-      throw rejection("Docker's userns-remap setting differs from the source, so the files would have the wrong owner");
+      throw createPreconditionError(
+        "Docker's userns-remap setting differs from the source, so the files would have the wrong owner",
+      );
     for (const name of names) await this.#requireReplaceable(name, replaceable, signal);
     // Pull the image before checking the free space, because the image is stored on the same disk.
     await this.#pullImage(task, signal);
-    let needed =
+    let neededBytes =
       source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0) * spaceMargin.factor + spaceMargin.bytes;
-    let free = 0;
+    let freeBytes = 0;
     for (const name of names) {
       await this.#engine.createVolume(getStagingName(moveId, name), { [stagingLabel]: moveId });
       const { directory } = await this.#openStaging(moveId, name);
       await requireRsync(directory, signal);
-      needed -= (await listVolume(directory, { isLive: false, signal })).diskBytes;
+      neededBytes -= (await listVolumeFiles(directory, { isLive: false, signal })).diskBytes;
       const { bavail, bsize } = await statfs(directory);
-      free = bavail * bsize;
+      freeBytes = bavail * bsize;
     }
     const toMiB = (bytes: number): number => Math.ceil(bytes / 1024 ** 2);
-    if (needed > free)
-      throw rejection(`not enough disk space: ${toMiB(needed)} MiB are needed, and ${toMiB(free)} MiB are free`);
+    if (neededBytes > freeBytes)
+      throw createPreconditionError(
+        `not enough disk space: ${toMiB(neededBytes)} MiB are needed, and ${toMiB(freeBytes)} MiB are free`,
+      );
     return null;
   }
 
   async receive(request: DataRequest, stream: Duplex, signal: AbortSignal): Promise<void> {
     const { directory } = await this.#openStaging(request.moveId, request.name);
     if (request.step === "invalidate") return await invalidateFiles(directory, splitRecords(stream));
-    const received = new AbortController();
+    const receiveController = new AbortController();
     const results = await Promise.allSettled([
-      receiveVolume(directory, stream, request, signal).finally(() => received.abort()),
-      flushUntil(received.signal, directory, signal),
+      receiveVolume(directory, stream, request, signal).finally(() => receiveController.abort()),
+      flushUntil(receiveController.signal, directory, signal),
     ]);
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
@@ -92,7 +96,7 @@ export class MoveTarget {
       const labels = omit(source.volumes[index]?.labels ?? {}, [stagingLabel]);
       await this.#engine.createVolume(name, { ...labels, [movedByLabel]: moveId });
       const { directory, users } = await requireLocalVolume(this.#engine, name);
-      if (users.length > 0) throw rejection(`a container has started to use volume ${name}`);
+      if (users.length > 0) throw createPreconditionError(`a container has started to use volume ${name}`);
       // The rename is atomic, and fails unless the new volume is empty.
       await rename(staging.directory, directory);
       await mkdir(staging.directory);
@@ -110,8 +114,8 @@ export class MoveTarget {
     // Keep the volume if it is in use or was modified. After the cluster state is restored from a backup, the leader
     // may treat a completed move as failed.
     const { directory, users } = await requireLocalVolume(this.#engine, name);
-    const findChange = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
-    if (users.length > 0 || (await runInVolume(directory, findChange, signal)) !== "") return "modified";
+    const findModifiedCommand = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
+    if (users.length > 0 || (await runInVolume(directory, findModifiedCommand, signal)) !== "") return "modified";
     await this.#engine.removeVolume(name);
     return "absent";
   }
@@ -122,7 +126,8 @@ export class MoveTarget {
     if (found.driver !== "local" || Object.keys(found.options).length > 0 || !found.users.every(isStoppedTask))
       return "modified";
     const volume = await requireLocalVolume(this.#engine, name);
-    if ((await listVolume(volume.directory, { isLive: true, signal })).fingerprint !== fingerprint) return "modified";
+    if ((await listVolumeFiles(volume.directory, { isLive: true, signal })).fingerprint !== fingerprint)
+      return "modified";
     await this.#remove(name, volume);
     return "absent";
   }
@@ -130,7 +135,7 @@ export class MoveTarget {
   async #openStaging(moveId: string, name: string): Promise<LocalVolume> {
     const volume = await requireLocalVolume(this.#engine, getStagingName(moveId, name));
     if (volume.labels[stagingLabel] !== moveId || volume.users.length > 0)
-      throw rejection(`the staging volume for ${name} was replaced, or is used by a container`);
+      throw createPreconditionError(`the staging volume for ${name} was replaced, or is used by a container`);
     return volume;
   }
 
@@ -145,17 +150,19 @@ export class MoveTarget {
   ): Promise<LocalVolume | undefined> {
     if ((await this.#engine.volume(name)) === undefined) return undefined;
     const volume = await requireLocalVolume(this.#engine, name);
-    if (!volume.users.every(isStoppedTask)) throw rejection(`volume ${name} already exists, and a container uses it`);
+    if (!volume.users.every(isStoppedTask))
+      throw createPreconditionError(`volume ${name} already exists, and a container uses it`);
     if ((await readdir(volume.directory)).length === 0) return volume;
-    if (fingerprints.includes((await listVolume(volume.directory, { isLive: true, signal })).fingerprint))
+    if (fingerprints.includes((await listVolumeFiles(volume.directory, { isLive: true, signal })).fingerprint))
       return volume;
-    throw rejection(
+    throw createPreconditionError(
       `volume ${name} already exists: if its data is not needed, run "docker volume rm ${name}" on that node`,
     );
   }
 
   async #remove(name: string, { users, directory }: LocalVolume): Promise<void> {
-    if (await isMounted(directory)) throw rejection(`failed to remove volume ${name}: ${directory} is a mount point`);
+    if (await isMounted(directory))
+      throw createPreconditionError(`failed to remove volume ${name}: ${directory} is a mount point`);
     // These containers will not run again, and were kept only for their logs.
     for (const { id } of users) await this.#engine.remove(id);
     await this.#engine.removeVolume(name);
