@@ -48,23 +48,26 @@ test.each([
   ["opal\0", "the value contains a NUL byte"],
   [Buffer.from([...Buffer.from("opal"), 0xff]), "secret key-v2 is not UTF-8 text"],
   ["opal".repeat(32 * 1024), "the value is larger than 128 KiB"],
-])("rejects a value that the runtime cannot pass, without quoting it (%#)", (data, reason) => {
-  const error = getError('{{secret "key"}}', secretOf(data));
-  expect(error).toContain(`expanding Env A failed: ${reason}`);
-  expect(error).not.toContain("opal");
-});
+])(
+  "rejects a value that the container runtime cannot pass, without including the value in the error (%#)",
+  (data, reason) => {
+    const error = getError('{{secret "key"}}', secretOf(data));
+    expect(error).toContain(`expanding Env A failed: ${reason}`);
+    expect(error).not.toContain("opal");
+  },
+);
 
 test("accepts the largest value that Linux can pass", () => {
   expect(expand('{{secret "key"}}', secretOf("x".repeat(128 * 1024 - 3)))).toHaveLength(128 * 1024 - 1);
 });
 
-test("hides a template error that could quote the secret", () => {
+test("hides a template error that could reveal the secret", () => {
   expect(getError('{{secret (secret "key")}}', secretOf("opal"))).toMatch(
     /expanding Env A failed: template: the error is hidden, because it could contain a secret$/,
   );
 });
 
-test("throws NOT_FOUND until the secret is assigned", () => {
+test("throws NOT_FOUND until the node has received the secret", () => {
   expect(() => expandTaskSpec(taskOf('A={{secret "key"}}'), node, new Map())).toThrow("secret key-v2 not found");
 });
 
@@ -73,7 +76,7 @@ test("rejects a config that reads a secret environment variable", () => {
   expect(() => renderContent(config, taskOf('A={{secret "key"}}'), node, new Map())).toThrow("A includes a secret");
 });
 
-test("lists only the environment variables that call the function", () => {
+test("lists only the environment variables whose template calls the `secret` function", () => {
   const Env = ['A={{secret "key"}}', "B={{.Node.ID}}-secret", 'C={{index .Service.Labels "secret"}}', "D={{secret"];
   expect(listSecretEnvNames({ Env })).toEqual(["A"]);
   expect(containerLabels(taskOf(...Env), node.id)).toMatchObject({ "skein.secret-env": '["A"]' });

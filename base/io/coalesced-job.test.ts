@@ -44,7 +44,7 @@ test("serves all requests that arrive during a run with a single follow-up run",
   expect(started).toBe(2);
 });
 
-test("limits the effect of a failed run to the requests that waited for it", async () => {
+test("rejects only the requests that were waiting for a failed run", async () => {
   let started = 0;
   const job = new CoalescedJob(async () => {
     started += 1;

@@ -24,7 +24,7 @@ async function measureFinishTimes(ms: number, wakes: readonly number[], untilMs:
   return ends;
 }
 
-test("aligns the end of each wait with a heartbeat", async () => {
+test("finishes each wait at the same time as a heartbeat", async () => {
   const heartbeats = (first: number) => Array.from({ length: 7 }, (_, beat) => first + beat * 1_002);
   expect(await measureFinishTimes(2_000, heartbeats(300), 7_000)).toEqual([2_304, 4_308, 6_312]);
   expect(await measureFinishTimes(2_000, heartbeats(700), 7_000)).toEqual([1_702, 3_706, 5_710]);

@@ -23,7 +23,7 @@ test("resolves a tag with one HEAD request", async () => {
   expect(registry.manifestRequests).toEqual(["HEAD latest"]);
 });
 
-test("uses HTTP only if it is listed as an origin", async () => {
+test("falls back to HTTP only if an HTTP origin is configured", async () => {
   const { digest } = registry.push(["a"]);
   await expect(connect("opal", ["https"]).resolveTag("latest", signal)).rejects.toThrow("failed to reach");
   expect(await connect("opal", ["https", "http"]).resolveTag("latest", signal)).toBe(digest);

@@ -17,7 +17,7 @@ async function startSlowTask() {
   return { task, arrived: arrived.promise };
 }
 
-test("runs only while there are routes, without root privileges", async () => {
+test("runs HAProxy without root privileges, and only while there are routes", async () => {
   const { apply, get, getWorkerPid, options } = createProxy();
   await apply([]);
   await expect(get("http://shop.test/")).rejects.toThrow("ECONNREFUSED");
@@ -46,7 +46,7 @@ test("changes tasks, routes and certificates without a reload", async () => {
   expect([getWorkerPid(), warnings]).toEqual([pid, []]);
 });
 
-test("adopts a running HAProxy after a restart, and restarts one that has died", async () => {
+test("takes over a running HAProxy after skeind restarts, and restarts HAProxy if it has died", async () => {
   const { apply, get, getWorkerPid, options } = createProxy();
   const [old, replacement] = [await startTask("old"), await startTask("new")];
   await apply([createRoute("shop.test", [old])]);
@@ -104,7 +104,7 @@ test.each([
   expect((await response).body).toBe("slow");
 });
 
-test("holds a request while the only replica restarts, but not when the service is scaled to zero", async () => {
+test("delays a request while the only replica restarts, but not when the service is scaled to zero", async () => {
   const { apply, get, proxy } = createProxy();
   await apply([createRoute("shop.test", [], { replicas: 1 }), createRoute("off.test", [])]);
   const response = get("http://shop.test/", { method: "POST" });
@@ -184,7 +184,7 @@ test("serves the new state when skeind was killed during a reload", async () => 
   expect(await restarted.isHealthy()).toBe(true);
 });
 
-test("names the fix when HAProxy is missing or too old", async () => {
+test("explains how to fix a missing or outdated HAProxy", async () => {
   const { options } = createProxy();
   const binary = `${dirname(options.directory)}/haproxy`;
   const apply = () => new IngressProxy({ ...options, binary }).apply({ ...empty, routes: [createRoute("a.test", [])] });
@@ -201,7 +201,7 @@ test("does not share its ports with another HAProxy of the same user", async () 
   await expect(rival.apply({ ...empty, routes })).rejects.toThrow("Address already in use");
 });
 
-test("reports a port that is in use, and starts once it is free", async () => {
+test("reports that a port is in use, and starts HAProxy once the port is free", async () => {
   const { apply, get, address, options } = createProxy();
   const server = createServer();
   await once(server.listen(options.httpPort, address), "listening");
@@ -212,7 +212,7 @@ test("reports a port that is in use, and starts once it is free", async () => {
   expect((await get("http://shop.test/")).status).toBe(200);
 });
 
-test("does not pass the requests of a rejected route to a route with a shorter prefix", async () => {
+test("does not let requests for a rejected route fall through to a route with a shorter prefix", async () => {
   const { options, get } = createProxy();
   const binary = `${dirname(options.directory)}/haproxy`;
   const script = `#!/bin/sh\ngrep -qs refused.test "$2" && exit 1\nexec ${options.binary} "$@"\n`;
@@ -232,7 +232,7 @@ test("does not pass the requests of a rejected route to a route with a shorter p
   }
 });
 
-test("adds, changes and removes an allow list without a reload, and keeps it across one", async () => {
+test("adds, changes and removes an allow list without a reload, and preserves the list across a reload", async () => {
   const { apply, get, getWorkerPid, warnings } = createProxy();
   const tasks = [await startTask("web")];
   const other = createRoute("other.test", tasks);
@@ -252,7 +252,7 @@ test("adds, changes and removes an allow list without a reload, and keeps it acr
   expect(getWorkerPid()).not.toBe(pid);
 });
 
-test("keeps holding requests at the moment when a crashed replica is removed", async () => {
+test("keeps requests waiting when a crashed replica is removed from the route", async () => {
   const { apply, get } = createProxy();
   const healthy = await startTask("back");
   const crashed = { address: healthy.address, port: 2 };

@@ -48,7 +48,7 @@ test("redirects HTTP to HTTPS and one host to another", async () => {
   expect((await get("https://shop.test/a", { ca: certificates[0].pem })).body).toBe("shop /a");
 });
 
-test("offers a certificate only for its own host, even if it contains other names", async () => {
+test("serves a certificate only for the host that it was configured for, even if it lists other names", async () => {
   const { apply, get } = createProxy();
   const certificate = createCertificate("a.test", "b.test");
   const tasks = [await startTask("task")];
@@ -81,7 +81,7 @@ test("replaces forwarding headers unless the peer is a trusted proxy", async () 
   expect(await received()).toMatchObject({ "x-forwarded-for": "203.0.113.9", "x-forwarded-proto": "https" });
 });
 
-test("enforces allow lists and basic authentication, however the path is spelled", async () => {
+test("enforces allow lists and basic authentication regardless of how the path is encoded or capitalized", async () => {
   const { apply, get } = createProxy();
   const tasks = [await startTask("task")];
   const passwordHash = execFileSync("openssl", ["passwd", "-6", "secret"]).toString().trim();
@@ -138,7 +138,7 @@ test("strips only the prefix that the route matched", async () => {
   expect((await get("http://shop.test//%61pi/a%2Fb")).body).toBe("task /a%2Fb");
 });
 
-test("forwards no request that hides a protected path in its target, framing or upgrade", async () => {
+test("blocks attempts to reach a protected path through a crafted request target, request smuggling or a protocol upgrade", async () => {
   const { apply, address, options } = createProxy();
   const received = [];
   const task = await startTask("", (request, response) => {
@@ -173,7 +173,7 @@ test("rejects password hashes that are unsupported or would stall the proxy", as
   expect((await apply(routes)).map(({ id }) => id)).toEqual(rejected);
 });
 
-test("keeps a browser on one task, whichever node it connects to", async () => {
+test("routes a sticky session to the same task on every node", async () => {
   const nodes = [createProxy(), createProxy()];
   const tasks = await Promise.all(["a", "b", "c"].map((name) => startTask(name)));
   await nodes[0].apply([createRoute("shop.test", tasks, { isSticky: true })]);
@@ -193,7 +193,7 @@ test("serves a maintenance page exactly as written", async () => {
   expect((await get("http://b.test/")).body).toContain("Down for maintenance");
 });
 
-test("responds to HTTP-01 challenges, and reflects nothing but a token", async () => {
+test("responds to ACME HTTP-01 challenges, and echoes only a valid token from the path", async () => {
   const { apply, get } = createProxy();
   const acmeThumbprint = "t".repeat(43);
   await apply([createRoute("shop.test", [], { isHttps: true })], { acmeThumbprint });
@@ -225,7 +225,7 @@ test("forwards HTTP/2 streams in both directions with trailers, as gRPC requires
   expect((await trailers)[0]["grpc-status"]).toBe("0");
 });
 
-test("rejects routes and certificates that contain HAProxy syntax or are unusable, and serves the rest", async () => {
+test("rejects routes and certificates that are invalid or contain HAProxy syntax, and keeps serving the valid ones", async () => {
   const { apply, get } = createProxy();
   const tasks = [await startTask("task")];
   const [good, other] = [createCertificate("good.test"), createCertificate("bad.test")];

@@ -50,19 +50,22 @@ const eventClients = {
   },
 };
 
-test.each(Object.keys(eventClients))("delivers each event unbuffered over %s, also after a reload", async (version) => {
-  const opened = Promise.withResolvers();
-  const task = await startTask("", (_, response) => {
-    response.writeHead(200, { "content-type": "text/event-stream" }).write("data: 1\n\n");
-    opened.resolve(response);
-  });
-  const { origin, tls, disturb } = await serveOverTls(task);
-  const events = (await eventClients[version](origin, tls)).setEncoding("utf8")[Symbol.asyncIterator]();
-  expect((await events.next()).value).toBe("data: 1\n\n");
-  await disturb();
-  const response = await opened.promise;
-  response.write("data: 2\n\n");
-  expect((await events.next()).value).toBe("data: 2\n\n");
-  response.end();
-  expect((await events.next()).done).toBe(true);
-});
+test.each(Object.keys(eventClients))(
+  "delivers each event without buffering over %s, even after a reload",
+  async (version) => {
+    const opened = Promise.withResolvers();
+    const task = await startTask("", (_, response) => {
+      response.writeHead(200, { "content-type": "text/event-stream" }).write("data: 1\n\n");
+      opened.resolve(response);
+    });
+    const { origin, tls, disturb } = await serveOverTls(task);
+    const events = (await eventClients[version](origin, tls)).setEncoding("utf8")[Symbol.asyncIterator]();
+    expect((await events.next()).value).toBe("data: 1\n\n");
+    await disturb();
+    const response = await opened.promise;
+    response.write("data: 2\n\n");
+    expect((await events.next()).value).toBe("data: 2\n\n");
+    response.end();
+    expect((await events.next()).done).toBe(true);
+  },
+);

@@ -49,7 +49,7 @@ test("uses a joint configuration for a single change if requested", () => {
   expect(applyChanges({ voters: [1] }, "v2", "implicit")).toEqual({ voters: [1, 2], outgoing: [1], autoLeave: true });
 });
 
-test("accepts an empty change only as the exit from a joint configuration", () => {
+test("accepts an empty change only when leaving a joint configuration", () => {
   expect(applyChanges({ voters: [1, 2], outgoing: [1] }, "", "explicit")).toEqual({ voters: [1, 2] });
   expect(applyChanges({ voters: [1] }, "", "explicit")).toBe("the configuration is not joint");
 });

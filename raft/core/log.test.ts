@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test("does not mark replacement entries as durable when an outdated save completes", () => {
+test("does not mark entries as durable when the completed save was for the entries that they replaced", () => {
   const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);

@@ -242,7 +242,7 @@ test("allows only one pending membership change", () => {
   expect(net.core(4).config.voters).toEqual([1, 3, 4]);
 });
 
-test("notifies a stale leader of the newer term when the member in that term cannot campaign", () => {
+test("notifies a stale leader of the newer term when the member with the newer term cannot campaign", () => {
   const withoutPreVote = { preVote: false, checkQuorum: false };
   const append = { kind: "heartbeat", from: 1, term: 2, commit: 1, read: 0 } as const;
   const responses = [2, 4].map((id) => {
@@ -385,7 +385,7 @@ test("limits the total size of entries that are being applied", () => {
   expect(core.ready().committed.map(({ index }) => index)).toEqual([3]);
 });
 
-test("lists a member's votes and acknowledgements to itself in `Ready.promises`", () => {
+test("includes the votes and acknowledgements that a member sends to itself in `Ready.promises`", () => {
   const core = createCore(1, threeVoters, { preVote: false });
   core.campaign();
   const { messagesAfterSave, promises } = core.ready();

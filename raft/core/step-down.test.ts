@@ -26,7 +26,7 @@ test("waits for a normal election when no voter is reachable at step-down", () =
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("allows an unelectable member only to vote", () => {
+test("lets an unelectable member vote but not campaign", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).setElectable(false);

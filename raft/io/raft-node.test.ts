@@ -55,7 +55,7 @@ test("rejects proposals and reads on a follower with an error that identifies th
   await expect(follower?.running.readIndex()).rejects.toBeInstanceOf(NotLeaderError);
 });
 
-test("shows all earlier writes on a follower that has reached the read index", async () => {
+test("makes all earlier writes visible on a follower that has applied the read index", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const [follower] = await followers();

@@ -28,7 +28,7 @@ function getInterfaceBody(name: string): string {
   return new RegExp(`^export interface ${name} .*\\{\\n([\\s\\S]*?)^\\}`, "m").exec(source("io/types.ts"))?.[1] ?? "";
 }
 
-test("lists every option in the README, and no nonexistent option", () => {
+test("documents exactly the existing options in the README", () => {
   const options = [...getInterfaceBody("RaftOptions").matchAll(/^ {2}readonly (\w+)(\??):/gm)];
   expect(options.length).toBeGreaterThan(15);
   const required = options.filter(([, , optional]) => optional === "").map(([, name]) => name);

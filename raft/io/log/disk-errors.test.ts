@@ -237,7 +237,7 @@ test("fails to start when reading the log returns EIO", async () => {
   await again.log.close();
 });
 
-test("stops only the leader when its fdatasync fails", async () => {
+test("stops the leader, but not the other members, when the leader's fdatasync fails", async () => {
   const cluster = await TestCluster.create();
   try {
     let broken = false;

@@ -9,7 +9,7 @@ test.each([
   { by: "appends", overrides: {} },
   { by: "a snapshot", overrides: { snapshotEntries: entries, keepEntries: 0, keepBytes: 0 } },
 ] satisfies { by: string; overrides: Overrides }[])(
-  "sends no data twice over a 1 Mbit/s link (using $by)",
+  "does not send any data twice over a 1 Mbit/s link (using $by)",
   { timeout: 60_000 },
   async ({ overrides }) => {
     const links: SlowLink[] = [];

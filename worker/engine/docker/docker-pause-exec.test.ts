@@ -80,7 +80,7 @@ test("a container is unpaused when its time limit expires", async () => {
   expect(await pause.unpause()).toBe(false);
 });
 
-test("a second pause fails and does not end the first pause", async () => {
+test("a second pause request fails and leaves the container paused", async () => {
   const { engine } = await startEngine();
   const pause = await engine.pause("c1", 600_000);
   await expect(engine.pause("c1", 1)).rejects.toMatchObject({

@@ -34,7 +34,7 @@ const summary = `echo '{"message_type":"summary","snapshot_id":"0123abcd"}'`;
 const hangInFinalPass = (): void => fakeBackup(`[ -n "$first" ] || exec sleep 600; ${summary}; exit 0`);
 
 describe("volumes", () => {
-  test("commits only the pass that ran during the pause, and stock restic restores it with the root's metadata", async () => {
+  test("marks only the snapshot taken during the pause as complete, and plain restic restores it with the root directory's metadata", async () => {
     chmodSync(node.path("data"), 0o710);
     if (isRoot) chownSync(node.path("data"), 999, 998);
     const pause = node.engine.pause.bind(node.engine);
@@ -108,7 +108,7 @@ describe("volumes", () => {
     expect(node.engine.paused.size).toBe(0);
   });
 
-  test("resumes the task after a restart, without a leader, when the engine was unavailable", async () => {
+  test("unpauses the task after skeind restarts without a leader, if the engine was unavailable before", async () => {
     hangInFinalPass();
     await node.poll(node.assign(paused()), 0);
     await until("the pause", () => node.engine.paused.size > 0);
@@ -121,7 +121,7 @@ describe("volumes", () => {
     expect(node.engine.paused.size).toBe(0);
   });
 
-  test("keeps a task paused that a user has paused", async () => {
+  test("does not unpause a task that a user has paused", async () => {
     fakeBackup(`${summary}; exit 0`);
     await node.engine.pause(node.containerId);
     expect((await node.run(paused())).error).toContain("failed to pause the task");
@@ -179,7 +179,7 @@ describe("dumps", () => {
     expect((await node.run(dump())).error).toContain("wrote nothing");
   });
 
-  test("stores the cluster state from chunks that arrive before the job", async () => {
+  test("backs up the cluster state when its chunks arrive before the job starts", async () => {
     const send = (offset: number, text: string, isLast = false) =>
       node.query("backupState", { id: "job-1", offset, data: btoa(text), isLast });
     await send(0, "abandoned");
@@ -192,14 +192,14 @@ describe("dumps", () => {
 });
 
 describe("restic", () => {
-  test("names the package when restic is missing, and rejects an old version", async () => {
+  test("names the package to install when restic is missing, and rejects an outdated restic version", async () => {
     node.environment.PATH = `${node.directory}/bin`;
     expect((await node.run(live)).error).toBe('restic is not installed on this node: install the package "restic"');
     node.wrapRestic("echo restic 0.12.1 compiled with go1.18; exit");
     expect((await node.run(live)).error).toContain("install restic 0.14 or later");
   });
 
-  test("lists nothing in a missing repository, but rejects a missing target directory and a wrong password", async () => {
+  test("returns an empty list for a missing repository, but fails for a missing target directory or a wrong password", async () => {
     node.access = { ...node.access, password: "another-password" };
     await expect(node.list()).rejects.toThrow("wrong password");
     rmSync(node.repository, { recursive: true });
@@ -209,7 +209,7 @@ describe("restic", () => {
     expect(existsSync(node.access.targetUrl)).toBe(false);
   });
 
-  test("passes credentials in neither arguments nor variables, and removes them from errors and from the disk", async () => {
+  test("keeps credentials out of arguments, environment variables and errors, and removes the credential files", async () => {
     const credentials = { accessKeyId: "KEYID", secretAccessKey: "secret#key" };
     node.access = { ...node.access, targetUrl: "s3:http://127.0.0.1/bucket", credentials };
     const record = `{ echo "$*"; env; } > ${node.directory}/process`;
@@ -223,12 +223,12 @@ describe("restic", () => {
     expect(readdirSync(`${node.directory}/secrets`)).toEqual([]);
   });
 
-  test("fails a commit when a snapshot is missing, and never tags without IDs", async () => {
+  test("fails to mark a backup as complete when a snapshot is missing or no snapshot IDs are given", async () => {
     expect((await node.run({ kind: "commit", snapshotIds: ["0123abcd"] })).error).toContain("0123abcd");
     expect((await node.run({ kind: "commit", snapshotIds: [] })).error).toBe("the backup has no snapshots");
   });
 
-  test("removes the lock of a restic that was killed on this host", async () => {
+  test("removes the lock of a restic process that was killed on this host", async () => {
     const { snapshotIds = [] } = await node.run(live);
     node.wrapRestic(`echo $$ > ${node.directory}/pid`);
     node.engine.onExec = async ({ onOutput }) => {
@@ -242,7 +242,7 @@ describe("restic", () => {
     expect(await node.run({ kind: "commit", snapshotIds })).toEqual({ state: "complete" });
   });
 
-  test("waits for the recent lock of another host", async () => {
+  test("waits while another host holds a recent repository lock", async () => {
     const lock = JSON.stringify({ time: new Date().toISOString(), hostname: "w9", pid: 7 });
     node.wrapRestic(`case "$*" in
       *" tag "*) echo "unable to create lock in backend: repository is already locked by PID 7" >&2; exit 1;;

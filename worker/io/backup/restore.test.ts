@@ -46,7 +46,7 @@ async function createVolume(name: string, rows: string): Promise<void> {
 }
 
 describe("restore", () => {
-  test("restores into a staging volume, then switches the volume and keeps the previous data", async () => {
+  test("restores into a staging volume, then swaps it with the service's volume and keeps the previous data", async () => {
     chmodSync(node.path("data"), 0o710);
     symlinkSync("/etc", node.path("data", "link"));
     const snapshot = toSnapshot(await node.run({ kind: "volumes", volumes: [{ name: "data", tags: [] }] }));
@@ -76,7 +76,7 @@ describe("restore", () => {
     expect(report.error).toContain("not a backup of a volume");
   });
 
-  test("never takes over an existing volume as a staging volume", async () => {
+  test("never reuses an existing volume as a staging volume", async () => {
     await createVolume("staging", "mine");
     expect((await node.run({ kind: "restore", volumes: [staged] })).error).toContain("already exists");
     node.runner.update([]);
@@ -84,7 +84,7 @@ describe("restore", () => {
     expect(read("staging")).toBe("mine");
   });
 
-  test("keeps the staging volumes and the report after a restart, until the leader drops the run", async () => {
+  test("keeps the staging volumes and the job report across a restart, until the leader unassigns the job", async () => {
     const job: RestoreJob = { kind: "restore", volumes: [staged] };
     await node.run(job);
     writeFileSync(node.path("staging", "rows"), "restored");
@@ -118,7 +118,7 @@ describe("restore", () => {
     expect(node.engine.calls.slice(-2)).toEqual(["signal skein-scratch-run SIGTERM", "remove skein-scratch-run"]);
   });
 
-  test("cancels the restore command without ending its input when restic fails", async () => {
+  test("kills the restore command without closing its input when restic fails", async () => {
     node.wrapRestic('case "$*" in *" dump "*) echo partial; echo pack is damaged >&2; exit 1;; esac');
     let isEnded = false;
     node.engine.onExec = ({ input, signal }) =>
@@ -166,14 +166,14 @@ describe("install", () => {
     await createVolume("staging", "new");
   });
 
-  test("creates the volume on a node that has no copy", async () => {
+  test("creates the volume if it does not exist on the node", async () => {
     await createVolume("logs-staging", "new");
     expect(await node.run(install("logs"))).toEqual({ state: "complete", previousVolumes: [] });
     expect(read("logs")).toBe("new");
     expect((await node.engine.volume("logs"))?.labels).toEqual({ "com.docker.stack.namespace": "shop" });
   });
 
-  test("returns every volume to its old data when one volume cannot be switched", async () => {
+  test("rolls back all volumes to their old data when one volume cannot be swapped", async () => {
     for (const name of ["logs", "logs-staging", "logs.before"]) await createVolume(name, name);
     expect((await node.run(install("data", "logs"))).error).toContain("still have their data");
     await node.restart();
@@ -181,26 +181,29 @@ describe("install", () => {
     expect(await node.engine.volume("data.before")).toBeUndefined();
   });
 
-  test.each([0, 1, 2])("finishes the switch on startup when skeind was killed after %i renames", async (renames) => {
-    await node.engine.createVolume("data.before", {});
-    const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) =>
-      node.path(name).slice(0, -1),
-    );
-    const inode = (path: string): string => `${statSync(path, { bigint: true }).ino}`;
-    const store = new BackupStore(`${node.directory}/state`);
-    const swap = { current, staged: staging, previous, currentInode: inode(current), stagedInode: inode(staging) };
-    store.installs.set("job-1", { swaps: [swap], previousVolumes: ["data.before"], createdVolumes: ["data.before"] });
-    await store.save();
-    if (renames > 0) renameSync(current, previous);
-    if (renames > 1) renameSync(staging, current);
-    await node.restart();
-    expect([read("data"), read("data.before")]).toEqual(["new", "old"]);
-    expect(node.runner.isReplacing("data")).toBe(true);
-    expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
-    expect([read("data"), read("data.before"), node.runner.isReplacing("data")]).toEqual(["new", "old", false]);
-  });
+  test.each([0, 1, 2])(
+    "finishes swapping the volumes on startup when skeind was killed after %i renames",
+    async (renames) => {
+      await node.engine.createVolume("data.before", {});
+      const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) =>
+        node.path(name).slice(0, -1),
+      );
+      const inode = (path: string): string => `${statSync(path, { bigint: true }).ino}`;
+      const store = new BackupStore(`${node.directory}/state`);
+      const swap = { current, staged: staging, previous, currentInode: inode(current), stagedInode: inode(staging) };
+      store.installs.set("job-1", { swaps: [swap], previousVolumes: ["data.before"], createdVolumes: ["data.before"] });
+      await store.save();
+      if (renames > 0) renameSync(current, previous);
+      if (renames > 1) renameSync(staging, current);
+      await node.restart();
+      expect([read("data"), read("data.before")]).toEqual(["new", "old"]);
+      expect(node.runner.isReplacing("data")).toBe(true);
+      expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
+      expect([read("data"), read("data.before"), node.runner.isReplacing("data")]).toEqual(["new", "old", false]);
+    },
+  );
 
-  test("changes nothing while the plan cannot be saved", async () => {
+  test("changes no volume while the planned renames cannot be saved to disk", async () => {
     mkdirSync(`${node.directory}/state/jobs.json`, { recursive: true });
     const id = node.assign(install("data"));
     await expect.poll(async () => (await node.poll(id, 20)).message, { timeout: 20_000 }).toContain("failed to switch");

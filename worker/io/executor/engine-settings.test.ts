@@ -137,7 +137,7 @@ test.runIf(isRoot).each([
   ],
   [["name=seccomp,profile=default"], ["33:44", "0:0"]],
 ])(
-  "shifts the owner of secrets and configs only when user namespaces are enabled (security options: %j, owners: %j)",
+  "remaps the owner of secret and config files only when user namespaces are enabled (security options: %j, owners: %j)",
   async (SecurityOptions, owners) => {
     setInfo({ SecurityOptions, DockerRootDir: `${directory}/500000.600000` });
     await create();

@@ -114,7 +114,7 @@ test("gives the same response to every request without a valid token", async () 
   expect(prepare).not.toHaveBeenCalled();
 });
 
-test("opens only one image with a token, while another image is served under the same name", async () => {
+test("grants a token access to only its own image, even if another image is served under the same name", async () => {
   await registry.withAccess(createGrant(otherImage), async (otherAccess) => {
     for (const path of [`manifests/${otherImage.digest}`, `blobs/${digestOf(otherLayer)}`]) {
       expect((await read(await send(otherAccess, `/v2/a/app/${path}`))).status).toBe(200);

@@ -69,7 +69,7 @@ describe("uploads", () => {
     expect(await node.store.blobs.list()).toEqual([]);
   });
 
-  test("removes the partial files of a crash when it starts", async () => {
+  test("removes partial files left by a crash on startup", async () => {
     await node.upload(top);
     writeFileSync(`${node.directory}/tmp/partial`, base);
     await node.restart();
@@ -122,7 +122,7 @@ describe("pulls", () => {
     node.assign(v1.item([first, second]));
   });
 
-  test("downloads only the layers that the engine lacks, also after a restart without the cached blobs", async () => {
+  test("downloads only the layers that the engine lacks, even after a restart that lost the cached blobs", async () => {
     await node.pull(v1);
     await node.restart();
     rmSync(node.directory, { recursive: true });
@@ -133,14 +133,14 @@ describe("pulls", () => {
     expect([...node.engine.images]).toEqual([v1, v2].map(({ digest }) => getEngineImageName("app", digest)));
   });
 
-  test("shares one download between concurrent pulls and the node's own copy", async () => {
+  test("shares one download between concurrent pulls and replication to this node", async () => {
     await first.hold(v2);
     node.assign(v1.item([first], isTarget), v2.item([first]));
     await Promise.all([node.pull(v1), node.pull(v1), node.pull(v1, "other"), node.pull(v2)]);
     expect([base, top, newTop].map(countRequests)).toEqual([1, 1, 1]);
   });
 
-  test("uses the engine's image after a restart, when there is no leader and no holder", async () => {
+  test("uses the image that the engine already has after a restart, when neither the leader nor a node with the image is reachable", async () => {
     await node.pull(v1);
     await node.restart();
     first.isReachable = second.isReachable = false;
@@ -152,26 +152,29 @@ describe("pulls", () => {
     ["corrupt", () => corrupt(first, base)],
     ["truncated", () => truncateSync(first.pathOf(base), 300_000)],
     ["missing", () => rmSync(first.pathOf(base))],
-  ])("uses the second holder when a layer is %s on the first, which then repairs its copy", async (_, damage) => {
-    damage();
-    await node.pull(v1);
-    expect(isIntact(node, base)).toBe(true);
-    await first.awaitState("complete");
-    expect(isIntact(first, base)).toBe(true);
-  });
+  ])(
+    "downloads from the second node when a layer is %s on the first node, which then repairs its copy",
+    async (_, damage) => {
+      damage();
+      await node.pull(v1);
+      expect(isIntact(node, base)).toBe(true);
+      await first.awaitState("complete");
+      expect(isIntact(first, base)).toBe(true);
+    },
+  );
 
   test.each([
     ["other bytes", (size: number) => Buffer.alloc(size)],
     ["too many bytes", (size: number) => Buffer.alloc(size + 1)],
     ["too few bytes", () => Buffer.alloc(1)],
-  ])("uses the second holder when the first sends %s", async (_, build) => {
+  ])("downloads from the second node when the first node sends %s", async (_, build) => {
     const [manifest = top] = v1.contents;
     first.intercept = async (_request, stream) => void stream.write(build(manifest.length));
     await node.pull(v1);
     expect([countRequests(manifest), isIntact(node, manifest), node.listPartialFiles()]).toEqual([2, true, []]);
   });
 
-  test("uses the second holder when the first sends nothing for 30 seconds", async () => {
+  test("downloads from the second node when the first node sends nothing for 30 seconds", async () => {
     for (const content of [base, ...v1.contents.slice(0, 2)]) await node.upload(content);
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     const isOpen = Promise.withResolvers<void>();
@@ -201,7 +204,7 @@ describe("pulls", () => {
     await node.pull(v1);
   });
 
-  test("waits with a warning while the holders are unreachable, and then uses a new holder", async () => {
+  test("waits with a warning while the nodes with the image are unreachable, and then downloads from a new node", async () => {
     first.isReachable = false;
     node.assign(v1.item([first]));
     const pull = node.pull(v1);
@@ -218,7 +221,7 @@ describe("pulls", () => {
     expect([countRequests(base), node.listPartialFiles()]).toEqual([0, []]);
   });
 
-  test("rejects a task without access that names the cached image by its ID or by the engine's name", async () => {
+  test("rejects a task that has no access to a stored image but refers to it by ID or by its name in the engine", async () => {
     await node.pull(v1);
     const name = getEngineImageName("app", v1.digest);
     for (const Image of [name, `127.0.0.1:5000/${name}`, (await node.engine.imageId(name)) ?? ""])
@@ -240,7 +243,7 @@ describe("pulls", () => {
 });
 
 describe("copies", () => {
-  test("reports a target as complete when it has every blob, and replies to the waiting query", async () => {
+  test("reports an assigned image as complete once all its blobs are stored, and responds to the pending long poll", async () => {
     const { version, images } = await node.report();
     expect(images).toEqual([]);
     await first.hold(v1);
@@ -283,7 +286,7 @@ describe("copies", () => {
     ]);
   });
 
-  test("finds and repairs a corrupt blob that no node reads within a day", async () => {
+  test("detects and repairs a corrupt blob within a day, even if no node reads it", async () => {
     await first.hold(v1);
     await second.hold(v1, [first]);
     corrupt(second, base);
@@ -302,7 +305,7 @@ describe("garbage collection", () => {
     return [base, top, newTop].map((content) => node.has(content));
   }
 
-  test("deletes the blobs that no item lists after the grace period", async () => {
+  test("deletes unassigned blobs after the grace period", async () => {
     await node.hold(v1);
     await node.upload(newTop);
     node.assign({ kind: "blob", digest: digestOf(base) });

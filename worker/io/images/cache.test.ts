@@ -35,14 +35,14 @@ function createManager(...items: readonly AssignmentItem[]): ImageManager {
   });
 }
 
-test("uses the engine's copy after a restart, before the leader has sent the image's location", async () => {
+test("uses the engine's copy of the image after a restart, before the leader has sent the image's location", async () => {
   node.engine.images.add(name);
   const images = createManager(task);
   await images.ensure(task, signal);
   expect(images.getEngineName(task)).toBe(name);
 });
 
-test("uses the cache for a restore or a volume move, whose task is not assigned", async () => {
+test("uses the cache for the temporary task of a restore or volume move", async () => {
   const holder = new TestNode();
   await holder.hold(image);
   const other = { ...task, id: taskWith("t2", {}).id };

@@ -159,7 +159,7 @@ test.each([
   expect(await check(1)).toMatch(/^network endpoint lost: the container was disconnected from network/);
 });
 
-test("keeps a default bridge task running when its service publishes a new port", async () => {
+test("keeps a task on the default bridge network running when its service publishes a new port", async () => {
   const networking = { attachments: [bridge] };
   const { engine, check, change } = await startMonitor(networking, sampleTask("t1"));
   networking.attachments = [gateway];

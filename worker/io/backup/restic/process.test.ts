@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../test/harness.ts";
 
-test("a command never reaches the end of its input when skeind is killed, even if it ignores SIGINT", async () => {
+test("does not close a command's input when skeind is killed, even if the command ignores SIGINT", async () => {
   const directory = mkdtempSync(`${tmpdir()}/skein-process-`);
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const command = "trap '' INT; read -r line; echo $$ > pid; echo $line; cat; touch ended";

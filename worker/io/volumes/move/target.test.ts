@@ -49,7 +49,7 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
     await expect(runInVolume(directory, ["cat", "link/file"], signal)).rejects.toThrow("levels of symbolic links");
   });
 
-  test("deletes an expired copy only if its files are unchanged", async () => {
+  test("deletes an expired volume copy only if its files are unchanged", async () => {
     const getFingerprint = async () => (await listVolumeFiles(directory, { isLive: false, signal })).fingerprint;
     const expire = (fingerprint: string) => target().expire({ kind: "expire", name: "data", fingerprint }, signal);
     const atMove = await getFingerprint();
@@ -59,7 +59,7 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
     expect(fs.readdirSync(root)).toEqual(["outside"]);
   });
 
-  test("keeps a volume that a failed move did not create, or that has been written to since", async () => {
+  test("keeps a volume after a failed move if the move did not create it or it has since been modified", async () => {
     const discard = (moveId: string) => target().discard({ kind: "discard", name: "data", moveId }, signal);
     fs.utimesSync(`${root}/data`, 1_000, 1_000);
     expect([await discard("move2"), await discard("move1")]).toEqual(["unrelated", "modified"]);
