@@ -1,6 +1,7 @@
 import type { Swarm } from "../../model/api/responses.ts";
+import { withClusterName } from "../../model/cluster/name.ts";
 import { command } from "../command.ts";
-import { boolFlag } from "../flag.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
 import { applyEncryptionFlags, encryptionFlags } from "./encryption-flags.ts";
 import { applySwarmFlags, specFlags } from "./spec-flags.ts";
 import { fetchUnlockInstructions } from "./unlock-instructions.ts";
@@ -18,6 +19,7 @@ export const update = command({
   ],
   next: "run 'skein info' to view the swarm's status",
   flags: {
+    name: stringFlag("Display name of the cluster in the dashboard (an empty string removes the name)"),
     ...specFlags,
     ...encryptionFlags,
     "rotate-encryption-keys": boolFlag("Rotate the traffic encryption keys, one node at a time"),
@@ -27,7 +29,8 @@ export const update = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const swarm = await api.get<Swarm>("/swarm");
-    const labels = applyEncryptionFlags(swarm.Spec.Labels, values);
+    const named = values.name === undefined ? swarm.Spec.Labels : withClusterName(swarm.Spec.Labels, values.name);
+    const labels = applyEncryptionFlags(named, values);
     const isCacheOn = values["image-cache"];
     const Labels = isCacheOn === undefined ? labels : { ...labels, "skein.image-cache": String(isCacheOn) };
     const spec = { ...applySwarmFlags(swarm.Spec, values), Labels };

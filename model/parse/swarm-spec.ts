@@ -2,6 +2,7 @@ import { nanosPerMs } from "../../base/clock.ts";
 import { invalid, SkeinError } from "../../base/error.ts";
 import { times } from "../../base/limit.ts";
 import type { SwarmSpec } from "../cluster/cluster.ts";
+import { clusterNameLabel, findClusterNameError } from "../cluster/name.ts";
 import { createCaConfigSchema, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
 import { count, type Field, flag, integer, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
@@ -17,6 +18,10 @@ const fixedRaftSettings = ["ElectionTick", "HeartbeatTick"] as const;
 export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined): void {
   if (before !== undefined && spec.Name !== before.Name) throw invalid("modification of cluster name is not allowed");
   if (spec.Name !== "default") throw invalid('swarm spec must be named "default"');
+  const displayName = spec.Labels[clusterNameLabel] ?? "";
+  // Older versions accepted any value for this label, which must not block updates of other settings.
+  const nameError = displayName === before?.Labels[clusterNameLabel] ? undefined : findClusterNameError(displayName);
+  if (nameError !== undefined) throw invalid(`invalid label ${clusterNameLabel}: ${nameError}`);
   validateCaConfig(spec.CAConfig, before?.CAConfig);
   validateHeartbeat(spec.Dispatcher.HeartbeatPeriod);
   for (const name of fixedRaftSettings) {

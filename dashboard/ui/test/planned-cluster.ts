@@ -9,6 +9,16 @@ import { ScenarioRunner } from "../../../manager/plan/scenario/runner.ts";
 import type { OutageCause } from "../../../model/node/outage.ts";
 import type { MemoryCluster } from "./memory-cluster.ts";
 
+/** The paths of the pages that exist in every cluster, by name. */
+export const listPages: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    "stacks services jobs routes volumes backups images networks secrets configs nodes alerts activity access deploy"
+      .split(" ")
+      .map((name) => [name, `/${name}`]),
+  ),
+  create: "/services/new",
+};
+
 /** Adds the real planner and the nodes m1, w1 and w2 to an in-memory cluster. Tasks advance only through `play`. */
 export class PlannedCluster {
   readonly #script = new ScenarioRunner();
@@ -72,24 +82,13 @@ export class PlannedCluster {
   /** Returns the paths of all pages for the shop stack, by name. */
   pages(): Readonly<Record<string, string>> {
     const web = this.pathOf("shop_web");
-    const lists = [
-      "services",
-      "routes",
-      "jobs",
-      "nodes",
-      "networks",
-      "secrets",
-      "configs",
-      "activity",
-      "access",
-      "deploy",
-    ];
     return {
       overview: "/",
-      ...Object.fromEntries(lists.map((name) => [name, `/${name}`])),
-      ...Object.fromEntries(["tasks", "history", "compose"].map((tab) => [tab, `${web}/${tab}`])),
+      ...listPages,
+      ...Object.fromEntries(["summary", "tasks", "use", "history", "compose", "edit"].map((tab) => [tab, `${web}/${tab}`])),
       runs: `${this.pathOf("shop_backup")}/runs`,
       stack: "/stacks/shop",
+      volume: "/volumes/shop_data",
       node: "/nodes/w2",
       network: `/networks/${this.rows.networkByName("shop_back")?.id}`,
       secret: `/secrets/${[...this.rows.secrets()][0]?.id}`,

@@ -1,20 +1,30 @@
 import { mkdirSync, rmSync } from "node:fs";
+import { parseArgs } from "node:util";
 import type { Page } from "playwright-core";
 import { asId } from "../../../base/id.ts";
 import { startBrowser } from "./browser.ts";
 import { edgeCaseCluster } from "./edge-case-cluster.ts";
 import { buildUi, MemoryCluster } from "./memory-cluster.ts";
-import { PlannedCluster, shopFile } from "./planned-cluster.ts";
+import { listPages, PlannedCluster, shopFile } from "./planned-cluster.ts";
 import { addRoutes } from "./route-fixtures.ts";
 import { DashboardUser } from "./user.ts";
 
 /*
- * Takes screenshots of all pages, at two sizes and in both themes: node dashboard/ui/test/screenshots.ts LINK DIRECTORY, where LINK
- * comes from `skein dashboard --no-open`. Without a link, it uses an in-memory cluster that is hard to display, and
- * also captures the empty, read-only and disconnected states.
+ * Takes screenshots of all pages, at two sizes and in both themes:
+ *
+ *   node dashboard/ui/test/screenshots.ts [--only NAME,...] [--full-page] [LINK [DIRECTORY]]
+ *
+ * LINK comes from `skein dashboard --no-open`. If it is empty, the script uses in-memory clusters, and also captures
+ * dialogs and the empty, read-only and disconnected states. A NAME is the start of a file name, such as "shop-stack".
  */
 
-const [link = "", outputDirectory = "dist/screenshots"] = process.argv.slice(2);
+const { values, positionals } = parseArgs({
+  options: { only: { type: "string" }, "full-page": { type: "boolean", default: false } },
+  allowPositionals: true,
+});
+const [link = "", outputDirectory = "dist/screenshots"] = positionals;
+const selectedNames = values.only?.split(",");
+const missingNames = new Set(selectedNames);
 const sizes = { wide: { width: 1280, height: 800 }, narrow: { width: 390, height: 844 } } as const;
 
 mkdirSync(outputDirectory, { recursive: true });
@@ -29,6 +39,16 @@ try {
 } finally {
   await browser.close();
 }
+if (missingNames.size > 0) throw new Error(`--only: no page is named ${[...missingNames].join(", ")}`);
+
+function isSelected(name: string): boolean {
+  return selectedNames?.includes(name) ?? true;
+}
+
+/** Whether any page of a group is selected. Setting up a group takes several seconds. */
+function isGroupSelected(pattern: RegExp): boolean {
+  return selectedNames?.some((name) => pattern.test(name)) ?? true;
+}
 
 async function captureFromLink(from: string): Promise<void> {
   await page.goto(from);
@@ -41,13 +61,13 @@ async function captureFromLink(from: string): Promise<void> {
   const settings = `${service}/settings`;
   await capturePages(from, {
     overview: "/",
-    services: "/services",
+    ...listPages,
     service,
+    edit: `${service}/edit`,
     logs,
     history,
     settings,
     stack,
-    nodes: "/nodes",
     node,
   });
 }
@@ -57,11 +77,12 @@ async function captureInMemory(): Promise<void> {
   const cluster = await MemoryCluster.start(built);
   const { endpoint } = cluster;
   try {
-    await captureRoutes(built);
-    await captureShop(built);
+    if (isGroupSelected(/^(?:routes|requests)/)) await captureRoutes(built);
+    if (isGroupSelected(/^shop-/)) await captureShop(built);
+    if (missingNames.size === 0 && selectedNames !== undefined) return;
     const empty = await cluster.open();
     await page.goto(empty.link);
-    await capturePages(empty.link, { "empty-overview": "/", "empty-nodes": "/nodes" });
+    await capturePages(empty.link, addPrefix("empty", { overview: "/", ...listPages }));
     cluster.write(edgeCaseCluster());
     const text = "GET /orders/18244?include=lines,customer,address&page=3 200 12 ms ";
     endpoint.manager.logRecords = ["longt1", "longt2"].flatMap((taskId, at) =>
@@ -145,14 +166,17 @@ async function captureShop(built: string): Promise<void> {
     await user.waitForText("could not be scheduled");
     await captureCurrentPage("shop-drain");
     await user.press("Drain", page.getByRole("dialog"));
+    await page.getByRole("dialog").waitFor({ state: "detached" });
     await user.open("Access");
     await user.confirmAction("Grant access", "--token", { Name: "ci" });
     await user.press("Grant access");
     await captureCurrentPage("shop-grant");
+    await user.press("Cancel");
+    await user.press("Search");
+    await page.keyboard.type("shop");
+    await captureCurrentPage("shop-search");
     await capturePages(
-      address,
-      Object.fromEntries(Object.entries(planned.pages()).map(([name, path]) => [`shop-${name}`, path])),
-    );
+address, addPrefix("shop", planned.pages())    );
     await user.open("Deploy");
     await user.paste(`${shopFile.slice(0, shopFile.indexOf("  db:"))}      `);
     await page.keyboard.type("re");
@@ -178,9 +202,9 @@ async function captureShop(built: string): Promise<void> {
 
 async function capturePages(from: string, pages: Readonly<Record<string, string>>): Promise<void> {
   await page.locator(".who").waitFor({ state: "attached" }); // Wait until the one-time link has been redeemed.
-  for (const [name, path] of Object.entries(pages)) {
+  for (const [name, path] of Object.entries(pages).filter(([key]) => isSelected(key))) {
     await page.goto(new URL(path, from).href);
-    await page.locator("main h1, main .empty").first().waitFor({ state: "attached" });
+    await page.locator("main h1, main .empty-state").first().waitFor({ state: "attached" });
     await page.waitForLoadState("load");
     await page.waitForTimeout(700); // A fixed delay for the lists to load is good enough for screenshots.
     await captureCurrentPage(name);
@@ -188,13 +212,20 @@ async function capturePages(from: string, pages: Readonly<Record<string, string>
 }
 
 async function captureCurrentPage(name: string): Promise<void> {
+  if (!isSelected(name)) return;
+  missingNames.delete(name);
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });
     for (const [size, viewport] of Object.entries(sizes)) {
       await page.setViewportSize(viewport);
-      await page.screenshot({ path: `${outputDirectory}/${name}-${size}-${colorScheme}.png` });
+      await page.screenshot({ path: `${outputDirectory}/${name}-${size}-${colorScheme}.png`, fullPage: values["full-page"] });
     }
   }
+  await page.setViewportSize(sizes.wide);
+}
+
+function addPrefix(prefix: string, pages: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(pages).map(([name, path]) => [`${prefix}-${name}`, path]));
 }
 
 async function getHref(from: Page, selector: string): Promise<string> {

@@ -24,6 +24,17 @@ export class DashboardUser {
     return within.getByRole("button", { name, exact: true }).first().click();
   }
 
+  /** Opens an action's dialog, either with its button or from the page's "More actions" menu. */
+  async openAction(name: string): Promise<void> {
+    const button = this.#page.getByRole("button", { name, exact: true });
+    const menu = this.#page.getByRole("button", { name: "More actions", exact: true }).first();
+    // A button can appear later than the menu, so check both until one of them offers the action.
+    const item = this.#page.getByRole("menuitem", { name, exact: true });
+    await button.or(menu).first().waitFor();
+    if ((await button.count()) === 0) await menu.click();
+    await button.or(item).first().click();
+  }
+
   waitForText(text: string | RegExp): Promise<void> {
     return this.#page.getByText(text).filter({ visible: true }).first().waitFor();
   }
@@ -34,11 +45,11 @@ export class DashboardUser {
     shown: string | RegExp,
     fields: Readonly<Record<string, string>> = {},
   ): Promise<void> {
-    await this.press(name);
+    await this.openAction(name);
     const dialog = this.#page.getByRole("dialog", { name });
     for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(value);
     await dialog.getByText(shown).first().waitFor();
-    await this.press(name, dialog);
+    await dialog.locator("button[type=submit]").click();
     await dialog.waitFor({ state: "detached" });
   }
 

@@ -1,5 +1,6 @@
 import type { LucideIcon } from "lucide-react";
 import { type ReactNode, use, useEffect, useEffectEvent, useState } from "react";
+import { useClusterSelector } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
 import { useOperation } from "../data/use-operation.ts";
 import { CommandLine } from "./common.tsx";
@@ -75,6 +76,9 @@ export function Action(props: ActionProps): ReactNode {
 export function ActionDialog(props: ActionProps & { readonly onClose: () => void }): ReactNode {
   const { label, title = label, submitLabel = label, description, command, run, children, onClose } = props;
   const { start, cancel, isBusy, error } = useOperation(title);
+  const isOffline = useClusterSelector(
+    ({ disconnectedSince, leaderless }) => (disconnectedSince ?? leaderless) !== undefined,
+  );
   const isDanger = props.variant === "danger" || props.isIrreversible === true;
   const close = (): void => {
     cancel();
@@ -91,6 +95,11 @@ export function ActionDialog(props: ActionProps & { readonly onClose: () => void
         {error !== "" && (
           <p className="said error" role="alert">
             {error}
+          </p>
+        )}
+        {isBusy && isOffline && (
+          <p className="error warning" role="status">
+            Waiting for a manager. The request is retried until you cancel it, for up to 30 seconds.
           </p>
         )}
         <menu>

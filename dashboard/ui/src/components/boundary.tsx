@@ -2,10 +2,16 @@ import { Component, type ReactNode, Suspense } from "react";
 import { getErrorMessage } from "../data/api.ts";
 import { LoadingOrError } from "./common.tsx";
 
+interface LazyBoundaryProps {
+  /** Shows nothing while loading. */
+  readonly isSilent?: boolean;
+  readonly children: ReactNode;
+}
+
 /**
  * A loading and error boundary for lazy components. Loading can fail after an upgrade, because chunk file names change.
  */
-export class LazyBoundary extends Component<{ readonly children: ReactNode }, { readonly error: string }> {
+export class LazyBoundary extends Component<LazyBoundaryProps, { readonly error: string }> {
   override state = { error: "" };
 
   static getDerivedStateFromError(error: unknown): { readonly error: string } {
@@ -13,7 +19,8 @@ export class LazyBoundary extends Component<{ readonly children: ReactNode }, { 
   }
 
   override render(): ReactNode {
-    if (this.state.error === "") return <Suspense fallback={<LoadingOrError />}>{this.props.children}</Suspense>;
+    const { isSilent = false, children } = this.props;
+    if (this.state.error === "") return <Suspense fallback={!isSilent && <LoadingOrError />}>{children}</Suspense>;
     return (
       <p className="error" role="alert">
         Failed to display this section: {this.state.error}{" "}

@@ -1,10 +1,11 @@
+import { Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { Warnings } from "../../../../model/api/responses.ts";
 import { accessRoles } from "../../../../model/cluster/access.ts";
 import { callApi } from "../data/api.ts";
 import { Action } from "./action.tsx";
-import { Field } from "./field.tsx";
 import { quoteShellArgument } from "./format.ts";
+import { NumberField, SelectField, TextField } from "./ui/form.tsx";
 
 export interface NewToken {
   readonly name: string;
@@ -21,7 +22,7 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
   const [stacksInput, setStacksInput] = useState("");
   const [days, setDays] = useState("90");
   const stacks = role === "admin" ? [] : stacksInput.split(/[\s,]+/).filter((stack) => stack !== "");
-  const grant = async (): Promise<void> => {
+  const grant = async (signal: AbortSignal): Promise<void> => {
     const token = `skein_${toHex(crypto.getRandomValues(new Uint8Array(32)))}`;
     const Digest = toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(token))));
     const body = {
@@ -31,7 +32,7 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
       ...(stacks.length > 0 && { Stacks: stacks }),
       ...(days !== "" && { ExpiresIn: Number(days) * nanosPerDay }),
     };
-    const data = await callApi<Warnings>("/skein/v1/access", { method: "POST", body });
+    const data = await callApi<Warnings>("/skein/v1/access", { method: "POST", body, signal });
     onGranted({ name, token, warnings: data.Warnings ?? [] });
     setName("");
   };
@@ -43,24 +44,25 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
   return (
     <Action
       requiresAdmin
+      variant="primary"
+      icon={Plus}
       label="Grant access"
       description="Creates a token for the dashboard and the API. Any existing grant with the same name is replaced."
       command={`skein access grant ${quoteShellArgument(name || "NAME")} ${flags.join(" ")} --token`}
       run={grant}
     >
-      <Field label="Name" required value={name} set={setName} />
-      <label className="field">
-        <span>Role</span>
-        <select value={role} onChange={({ target }) => setRole(target.value)}>
-          {accessRoles.map((item) => (
-            <option key={item}>{item}</option>
-          ))}
-        </select>
-      </label>
+      <TextField label="Name" required placeholder="alice" value={name} set={setName} />
+      <SelectField label="Role" options={accessRoles} value={role} set={setRole} />
       {role !== "admin" && (
-        <Field label="Restrict to stacks" placeholder="all" value={stacksInput} set={setStacksInput} />
+        <TextField
+          label="Restrict to stacks"
+          placeholder="all"
+          hint="Separate several stacks with commas."
+          value={stacksInput}
+          set={setStacksInput}
+        />
       )}
-      <Field label="Expires in (days)" type="number" min={1} placeholder="never" value={days} set={setDays} />
+      <NumberField label="Expires in (days)" min={1} placeholder="never" value={days} set={setDays} />
     </Action>
   );
 }

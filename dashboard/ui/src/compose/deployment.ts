@@ -72,7 +72,9 @@ class Deployment {
 
   /** Stops the deploy. Like Ctrl-C, this does not undo requests that were already sent. */
   stop(): void {
-    this.#abortController.abort(new Error("Deploy stopped. Changes already applied were not rolled back."));
+    this.#abortController.abort(
+      new Error("Deploy stopped. Changes that a manager had already accepted were not rolled back."),
+    );
   }
 
   async #plan(signal: AbortSignal): Promise<void> {

@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useState } from "react";
-import { Checkbox, Field } from "../components/field.tsx";
+import { CheckboxField, Form, TextAreaField, TextField } from "../components/ui/form.tsx";
 import { getErrorMessage } from "../data/api.ts";
 import { getStackNames } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
@@ -19,9 +19,9 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
   }, [draft]);
   useDroppedFiles();
   return (
-    <div className="draft">
+    <Form className="draft">
       <div>
-        <Field
+        <TextField
           label="Stack"
           list="stacks"
           placeholder="Stack name (default: name in the file)"
@@ -38,24 +38,21 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
           ))}
         </div>
       </div>
-      <div className="fields">
-        <label className="field">
-          <span>Environment variables</span>
-          <textarea
-            rows={4}
-            spellCheck={false}
-            placeholder="TAG=1.4"
-            value={draft.variables}
-            onChange={({ target }) => deployment.edit({ variables: target.value })}
-          />
-        </label>
+      <div className="card fields">
+        <TextAreaField
+          label="Environment variables"
+          rows={4}
+          placeholder="TAG=1.4"
+          value={draft.variables}
+          set={(variables) => deployment.edit({ variables })}
+        />
         <DraftFiles files={draft.files} />
-        <Checkbox
+        <CheckboxField
           label="Remove services that are not in the file, and unused networks, secrets and configs"
           value={draft.shouldPrune}
           set={(prunes) => deployment.edit({ shouldPrune: prunes })}
         />
-        <Checkbox
+        <CheckboxField
           label="Pull newer images for unchanged tags"
           value={draft.shouldPull}
           set={(pulls) => deployment.edit({ shouldPull: pulls })}
@@ -63,15 +60,15 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
         <details>
           <summary>Registry credentials</summary>
           <div className="fields">
-            <Field
+            <TextField
               label="Registry"
               placeholder="docker.io"
               value={draft.registry}
               set={(registry) => deployment.edit({ registry: registry.replace(/^https?:\/\//, "").trim() })}
             />
-            <Field label="Username" value={draft.username} set={(username) => deployment.edit({ username })} />
+            <TextField label="Username" value={draft.username} set={(username) => deployment.edit({ username })} />
             {/* Prevents browsers from autofilling the access token saved for this origin. */}
-            <Field
+            <TextField
               label="Password"
               type="password"
               autoComplete="new-password"
@@ -81,7 +78,7 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
           </div>
         </details>
       </div>
-    </div>
+    </Form>
   );
 }
 

@@ -1,3 +1,4 @@
+import { delay } from "./delay.ts";
 import { getAuthHeaders } from "./session.ts";
 
 /** An error response from the API. */
@@ -23,12 +24,20 @@ export interface RequestOptions {
 
 const retryMs = 1_000;
 
+const signalsWithChanges = new WeakSet<AbortSignal>();
+
+/** Whether a write request with this signal has succeeded. */
+export function hasAppliedChanges(signal: AbortSignal): boolean {
+  return signalsWithChanges.has(signal);
+}
+
 /**
  * Sends an API request and returns its JSON, which is assumed to match the documented type. While managers are
- * unavailable, writes are retried with the same idempotency key so that they are applied only once.
+ * unavailable, writes are retried with the same idempotency key so that they are applied only once. The signal aborts
+ * the request in flight and all retries.
  */
 export async function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
-  const { method = "GET", retryTimeoutMs = 30_000 } = options;
+  const { method = "GET", retryTimeoutMs = 30_000, signal } = options;
   // Container and exec requests are forwarded to a Docker Engine, which does not support idempotency keys.
   const usesIdempotencyKey = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
   const headers = { ...options.headers, ...(usesIdempotencyKey && { "idempotency-key": crypto.randomUUID() }) };
@@ -36,10 +45,11 @@ export async function callApi<ResponseBody>(path: string, options: RequestOption
   for (;;) {
     try {
       const text = await send(path, { ...options, headers });
+      if (method !== "GET" && signal !== undefined) signalsWithChanges.add(signal);
       return (text === "" ? undefined : JSON.parse(text)) as ResponseBody;
     } catch (error) {
       if (!(error instanceof UnreachableError) || performance.now() >= deadline) throw error;
-      await new Promise((resolve) => setTimeout(resolve, retryMs));
+      await delay(retryMs, signal);
     }
   }
 }

@@ -1,4 +1,6 @@
 import type { LiveNode, LiveService, LiveTask } from "../../../../model/api/live.ts";
+import type { Tone } from "../components/common.tsx";
+import { pluralize } from "../components/format.ts";
 import type { Cluster } from "./live.ts";
 
 /** A service with its tasks, for tables. */
@@ -57,6 +59,20 @@ export function getSortedNodes(cluster: Cluster): readonly LiveNode[] {
   return [...cluster.tables.node.values()].sort(
     (left, right) => Number(right.isManager) - Number(left.isManager) || compare(left.name, right.name),
   );
+}
+
+/** Names an unnamed cluster after its first manager, which unlike the leader rarely changes. */
+export function getClusterName(cluster: Cluster): string {
+  return cluster.name || `${getSortedNodes(cluster)[0]?.name ?? "Unnamed"} cluster`;
+}
+
+export function getClusterHealth(cluster: Cluster): { readonly tone: Tone; readonly label: string } {
+  const { problems, leaderless, disconnectedSince } = cluster;
+  if (disconnectedSince !== undefined) return { tone: "bad", label: "Offline" };
+  if (leaderless !== undefined) return { tone: "bad", label: "No leader" };
+  if (problems.length === 0) return { tone: "good", label: "Healthy" };
+  const tone = problems.some(({ level }) => level === "error") ? "bad" : "busy";
+  return { tone, label: pluralize(problems.length, "problem") };
 }
 
 /** Compares names in natural order. */

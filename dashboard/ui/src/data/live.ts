@@ -13,6 +13,8 @@ export interface Cluster {
   readonly problems: readonly Problem[];
   readonly caller: Caller | undefined;
   readonly version: string;
+  /** Empty if no admin has named the cluster. */
+  readonly name: string;
   readonly managers: readonly LiveManager[];
   /** The reason why the cluster has no leader, and when that was first reported. Undefined while there is a leader. */
   readonly leaderless: { readonly reason: string; readonly since: number } | undefined;
@@ -48,6 +50,7 @@ class LiveStore {
     problems: [],
     caller: undefined,
     version: "",
+    name: "",
     managers: [],
     leaderless: undefined,
     isSignedOut: false,

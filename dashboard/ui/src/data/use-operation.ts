@@ -1,33 +1,57 @@
-import { useRef, useState } from "react";
-import { getErrorMessage } from "./api.ts";
+import { useEffect, useRef, useState } from "react";
+import { getErrorMessage, hasAppliedChanges } from "./api.ts";
+import { setNotice } from "./notice.ts";
 
 interface Operation {
   /** Runs the operation, and resolves to whether it succeeded. `run` must pass the signal to every request. */
   readonly start: (run: (signal: AbortSignal) => Promise<unknown>) => Promise<boolean>;
+  /** Aborts the request in flight, and prevents all retries and further requests. */
   readonly cancel: () => void;
   readonly isBusy: boolean;
   readonly error: string;
 }
 
-/** Tracks a cancellable change to the cluster. The name appears in the notice after a cancellation. */
-export function useOperation(_name: string): Operation {
-  const controller = useRef<AbortController>(undefined);
+/**
+ * Tracks a cancellable change to the cluster. Leaving the page also cancels it. The name appears in the notice after a
+ * cancellation.
+ */
+export function useOperation(name: string): Operation {
+  const running = useRef<{ readonly controller: AbortController; readonly path: string }>(undefined);
   const [error, setError] = useState("");
   const [isBusy, setBusy] = useState(false);
+  // An unmount alone does not cancel, because an operation's first change often removes the button that started it.
+  useEffect(
+    () => () => {
+      if (running.current?.path !== location.pathname) running.current?.controller.abort();
+    },
+    [],
+  );
   const start: Operation["start"] = async (run) => {
-    controller.current = new AbortController();
-    const { signal } = controller.current;
+    if (running.current !== undefined) return false;
+    running.current = { controller: new AbortController(), path: location.pathname };
+    const { signal } = running.current.controller;
     setBusy(true);
     setError("");
+    setNotice("");
     try {
       await run(signal);
       return true;
     } catch (reason) {
-      if (!signal.aborted) setError(getErrorMessage(reason));
+      if (signal.aborted) setNotice(describeCancellation(name, signal));
+      else setError(getErrorMessage(reason));
       return false;
     } finally {
+      running.current = undefined;
       setBusy(false);
     }
   };
-  return { start, cancel: () => controller.current?.abort(), isBusy, error };
+  return { start, cancel: () => running.current?.controller.abort(), isBusy, error };
+}
+
+/** The browser cannot determine whether a manager committed a request before the connection was closed. */
+function describeCancellation(name: string, signal: AbortSignal): string {
+  const outcome = hasAppliedChanges(signal)
+    ? "Some of its changes had already been applied and were not undone."
+    : "If a manager had already accepted the request, the change still takes effect.";
+  return `"${name}" was cancelled and will not be retried. ${outcome} The Activity page lists all applied changes.`;
 }

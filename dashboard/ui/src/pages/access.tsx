@@ -1,16 +1,24 @@
+import { Users } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { Grant, Whoami } from "../../../../model/api/responses.ts";
 import { Action } from "../components/action.tsx";
-import { Badge, CopyButton, Heading, LoadingOrError, RelativeTime } from "../components/common.tsx";
+import { Badge, CopyButton, DetailList, LoadingOrError, RelativeTime } from "../components/common.tsx";
 import { quoteShellArgument } from "../components/format.ts";
 import { GrantToken, type NewToken } from "../components/grant-token.tsx";
 import { Table } from "../components/table.tsx";
+import { Card, EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { callApi } from "../data/api.ts";
 import { useEvents } from "../data/events.ts";
 import { useRole } from "../data/navigation.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
 const columns = { Name: "2fr", Permissions: "3fr", Credential: "8rem", Expires: "15rem" };
+
+const roleDescriptions = {
+  view: "Reads services, nodes, logs and metrics, but not secrets, configs or environment values.",
+  deploy: "Also creates, updates and removes workloads, optionally only in certain stacks.",
+  admin: "Also manages nodes, access and cluster settings.",
+};
 
 /** Shows the user's own permissions. Admins also see all grants. */
 export function AccessPage(): ReactNode {
@@ -19,23 +27,9 @@ export function AccessPage(): ReactNode {
   const isAdmin = useRole("admin");
   return (
     <>
-      <div className="title">
-        <Heading>Access</Heading>
-        <div className="actions">
-          <GrantToken onGranted={setGranted} />
-        </div>
-      </div>
-      {currentUser !== undefined && (
-        <p>
-          Signed in as <b>{currentUser.Name}</b> (role: {formatPermissions(currentUser)}).
-          {currentUser.ExpiresAt !== undefined && (
-            <>
-              {" "}
-              Your access expires in <RelativeTime at={Date.parse(currentUser.ExpiresAt)} />.
-            </>
-          )}
-        </p>
-      )}
+      <PageHeader title="Access" description={currentUser !== undefined && <CurrentUser user={currentUser} />}>
+        <GrantToken onGranted={setGranted} />
+      </PageHeader>
       {granted !== undefined && (
         <div className="fine" role="status">
           The token for <b>{granted.name}</b> will not be shown again. {granted.warnings.join(" ")}
@@ -46,6 +40,23 @@ export function AccessPage(): ReactNode {
         </div>
       )}
       {isAdmin && <Grants granted={granted} />}
+      <Card title="Roles">
+        <DetailList details={roleDescriptions} />
+      </Card>
+    </>
+  );
+}
+
+function CurrentUser({ user }: { readonly user: Whoami }): ReactNode {
+  return (
+    <>
+      Signed in as <b>{user.Name}</b> (role: {formatPermissions(user)}).
+      {user.ExpiresAt !== undefined && (
+        <>
+          {" "}
+          Your access expires in <RelativeTime at={Date.parse(user.ExpiresAt)} />.
+        </>
+      )}
     </>
   );
 }
@@ -71,12 +82,19 @@ function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactN
           label="Revoke"
           description={`Revokes access for ${grant.Name} immediately and closes their open connections.`}
           command={`skein access revoke ${quoteShellArgument(grant.Name)}`}
-          run={() => callApi(`/skein/v1/access/${grant.ID}`, { method: "DELETE" }).then(() => setRevoked(grant.ID))}
+          run={(signal) =>
+            callApi(`/skein/v1/access/${grant.ID}`, { method: "DELETE", signal }).then(() => setRevoked(grant.ID))
+          }
         />
       </td>
     </tr>
   );
-  return <Table columns={columns} rows={data} renderRow={renderRow} empty="No remote access has been granted." />;
+  const empty = (
+    <EmptyState icon={Users} title="No remote access has been granted.">
+      Select <b>Grant access</b> to create a token for a teammate or a CI pipeline.
+    </EmptyState>
+  );
+  return <Table columns={columns} rows={data} renderRow={renderRow} empty={empty} />;
 }
 
 function Expiry({ grant: { Expired, ExpiresAt } }: { readonly grant: Grant }): ReactNode {

@@ -68,7 +68,7 @@ export function DeployPage(): ReactNode {
 function DeployButtons({ state: { step, stack, draft, isBusy } }: { readonly state: DeployState }): ReactNode {
   if (step === "running")
     return (
-      <button type="button" onClick={() => deployment.stop()}>
+      <button type="button" className="danger" onClick={() => deployment.stop()}>
         Stop deploy
       </button>
     );

@@ -1,24 +1,34 @@
+import { CalendarClock, Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { Heading, RelativeTime } from "../components/common.tsx";
+import { RelativeTime } from "../components/common.tsx";
 import { RecentRuns, RunNow } from "../components/service/runs.tsx";
 import { ServiceState } from "../components/service/service-table.tsx";
 import { Table } from "../components/table.tsx";
+import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { getServiceRows, isJob, type ServiceRow } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
+import { getServicePath } from "../data/navigation.ts";
+import { usePermission } from "../data/permission.ts";
 
 const columns = { Job: "3fr", State: "8rem", Schedule: "2fr", "Next run": "7rem", "Recent runs": "5fr" };
 
 export function JobsPage(): ReactNode {
   const rows = getServiceRows(useCluster()).filter(({ service }) => isJob(service));
+  const action = usePermission("deploy") && (
+    <Link href="/deploy" className="button primary">
+      <Rocket /> Deploy a stack
+    </Link>
+  );
   const empty = (
-    <>
-      No jobs yet. To create a job, run: <code>skein service create --mode replicated-job IMAGE</code>
-    </>
+    <EmptyState icon={CalendarClock} title="No jobs yet" action={action}>
+      To create a job, set <code>mode: replicated-job</code> in the <code>deploy</code> section of a compose file. Add
+      the <code>skein.schedule</code> label to run the job on a schedule.
+    </EmptyState>
   );
   return (
     <>
-      <Heading>Jobs</Heading>
+      <PageHeader title="Jobs" description="A job runs its tasks to completion, once or on a schedule." />
       <Table columns={columns} rows={rows} renderRow={renderJob} empty={empty} />
     </>
   );
@@ -29,7 +39,7 @@ function renderJob(row: ServiceRow): ReactNode {
   return (
     <tr key={id}>
       <th scope="row">
-        <Link href={`/services/${id}/${isScheduled ? "runs" : "tasks"}`}>{name}</Link>
+        <Link href={`${getServicePath(row.service)}/${isScheduled ? "runs" : "tasks"}`}>{name}</Link>
       </th>
       <td>
         <ServiceState row={row} />

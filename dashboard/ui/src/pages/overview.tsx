@@ -1,5 +1,8 @@
+import { ArrowRight } from "lucide-react";
 import type { ReactNode } from "react";
+import { Link } from "wouter";
 import { NodeCards } from "../components/node/node-cards.tsx";
+import { Tiles } from "../components/overview/tiles.tsx";
 import { Problems } from "../components/problem/problems.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { PageHeader } from "../components/ui/layout.tsx";
@@ -7,15 +10,28 @@ import { getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 
 export function OverviewPage(): ReactNode {
-  const rows = getServiceRows(useCluster());
+  const cluster = useCluster();
+  const rows = getServiceRows(cluster);
   return (
     <>
       <PageHeader title="Overview" />
+      <Tiles cluster={cluster} rows={rows} />
       <Problems />
-      <h2>Nodes</h2>
+      <SectionTitle title="Nodes" href="/nodes" />
       <NodeCards />
-      <h2>Services</h2>
+      <SectionTitle title="Services" href="/services" />
       <ServiceTable rows={rows} />
     </>
+  );
+}
+
+function SectionTitle({ title, href }: { readonly title: string; readonly href: string }): ReactNode {
+  return (
+    <div className="section-title">
+      <h2>{title}</h2>
+      <Link href={href}>
+        All {title.toLowerCase()} <ArrowRight />
+      </Link>
+    </div>
   );
 }

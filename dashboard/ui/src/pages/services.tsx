@@ -1,30 +1,75 @@
+import { Plus, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
-import { useSearchParams } from "wouter";
-import { Heading } from "../components/common.tsx";
-import { ServiceTable } from "../components/service/service-table.tsx";
+import { Link, useSearchParams } from "wouter";
+import { getServiceState, ServiceTable } from "../components/service/service-table.tsx";
+import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
+import { usePermission } from "../data/permission.ts";
+
+const states = {
+  "": { label: "All states", tones: ["good", "busy", "bad", "off"] },
+  healthy: { label: "Healthy", tones: ["good"] },
+  attention: { label: "Needs attention", tones: ["busy", "bad"] },
+  idle: { label: "Stopped or idle", tones: ["off"] },
+};
 
 export function ServicesPage(): ReactNode {
-  const rows = getServiceRows(useCluster());
+  const cluster = useCluster();
+  const rows = getServiceRows(cluster);
+  const mayCreate = usePermission("deploy");
   const [query, setQuery] = useSearchParams();
   const text = query.get("q") ?? "";
-  const filterText = text.toLowerCase();
-  const visibleRows = rows.filter(({ service }) =>
-    `${service.name} ${service.image}`.toLowerCase().includes(filterText),
+  const [state, { tones }] = Object.entries(states).find(([key]) => key === query.get("state")) ?? ["", states[""]];
+  const setFilter = (part: Readonly<Record<string, string>>): void =>
+    setQuery(
+      Object.entries({ q: text, state, ...part }).filter(([, value]) => value !== ""),
+      { replace: true },
+    );
+  const troubledIds = new Set(cluster.problems.map(({ about }) => about.id));
+  const visibleRows = rows.filter(
+    (row) =>
+      `${row.service.name} ${row.service.image}`.toLowerCase().includes(text.toLowerCase()) &&
+      tones.includes(getServiceState(row, troubledIds.has(row.service.id))[0]),
+  );
+  const clear = (
+    <button type="button" onClick={() => setFilter({ q: "", state: "" })}>
+      Clear filters
+    </button>
   );
   return (
     <>
-      <Heading>Services</Heading>
-      <input
-        type="search"
-        aria-label="Filter by name or image"
-        placeholder="Filter by name or image"
-        value={text}
-        onChange={(event) => setQuery({ q: event.target.value }, { replace: true })}
-      />
-      {visibleRows.length === 0 && text !== "" ? (
-        <p className="empty">No services match this filter.</p>
+      <PageHeader title="Services" description="A service runs replicas of a container image across the cluster.">
+        {mayCreate && (
+          <Link href="/services/new" className="button primary">
+            <Plus /> Create service
+          </Link>
+        )}
+      </PageHeader>
+      {rows.length > 0 && (
+        <div className="tools">
+          <input
+            type="search"
+            aria-label="Filter by name or image"
+            placeholder="Filter by name or image"
+            value={text}
+            onChange={({ target }) => setFilter({ q: target.value })}
+          />
+          <select
+            aria-label="Filter by state"
+            value={state}
+            onChange={({ target }) => setFilter({ state: target.value })}
+          >
+            {Object.entries(states).map(([key, { label }]) => (
+              <option key={key} value={key}>
+                {label}
+              </option>
+            ))}
+          </select>
+        </div>
+      )}
+      {visibleRows.length === 0 && rows.length > 0 ? (
+        <EmptyState icon={SearchX} title="No services match this filter." action={clear} />
       ) : (
         <ServiceTable rows={visibleRows} />
       )}

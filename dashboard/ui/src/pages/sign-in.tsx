@@ -17,17 +17,20 @@ export function SignInPage(): ReactNode {
     );
   };
   return (
-    <main id="main" className="sign-in">
-      <h1>Skein</h1>
+    <main id="main" className="card sign-in">
+      <title>Sign in · Skein</title>
+      <h1>
+        <img src="/icon.svg" alt="" width="32" height="32" /> Skein
+      </h1>
       {isLocal ? (
         <p>
           A dashboard link works only in the first browser that opens it. Run <code>skein dashboard</code> to get a new
           link.
         </p>
       ) : (
-        <form onSubmit={(event) => void submit(event)}>
-          <label>
-            Access token
+        <form className="fields" onSubmit={(event) => void submit(event)}>
+          <label className="field">
+            <span>Access token</span>
             <input name="token" type="password" autoComplete="current-password" required />
           </label>
           <button type="submit" className="primary">

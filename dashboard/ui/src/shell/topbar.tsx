@@ -2,6 +2,7 @@ import { Monitor, Moon, Rocket, Sun } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
 import { useRole } from "../data/navigation.ts";
+import { ClusterName } from "./cluster-name.tsx";
 import { Search } from "./search.tsx";
 import { Drawer } from "./sidebar.tsx";
 
@@ -10,7 +11,7 @@ export function Topbar(): ReactNode {
   return (
     <header className="topbar">
       <Drawer />
-      <div className="cluster-name" />
+      <ClusterName />
       <Search />
       {mayDeploy && (
         <Link href="/deploy" className="button">

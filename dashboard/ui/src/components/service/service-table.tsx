@@ -1,10 +1,14 @@
+import { Boxes, Layers, Plus, Rocket } from "lucide-react";
 import { memo, type ReactNode } from "react";
 import { Link } from "wouter";
 import { compare, isJob, type ServiceRow } from "../../data/derive.ts";
 import { useClusterSelector } from "../../data/live.ts";
+import { getServicePath } from "../../data/navigation.ts";
+import { usePermission } from "../../data/permission.ts";
 import { Badge, getTaskTone, RelativeTime, StackLink, TaskSquares, type Tone } from "../common.tsx";
 import { stripStackPrefix } from "../format.ts";
 import { splitIntoSections, TableSection } from "../table-section.tsx";
+import { EmptyState } from "../ui/layout.tsx";
 
 interface ServiceTableProps {
   readonly rows: readonly ServiceRow[];
@@ -21,13 +25,7 @@ export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): R
     rowCount += stackRows.length;
     return sections.map((part, at) => ({ ...part, stack, at }));
   });
-  if (rows.length === 0) {
-    return (
-      <p className="empty">
-        No services yet. To deploy a stack, run: <code>skein stack deploy -c compose.yml NAME</code>
-      </p>
-    );
-  }
+  if (rows.length === 0) return <NoServices />;
   return (
     <table className="services">
       <thead>
@@ -53,11 +51,32 @@ export function ServiceTable({ rows, isOneStack = false }: ServiceTableProps): R
   );
 }
 
+function NoServices(): ReactNode {
+  const mayDeploy = usePermission("deploy");
+  const action = mayDeploy && (
+    <>
+      <Link href="/deploy" className="button primary">
+        <Rocket /> Deploy a stack
+      </Link>
+      <Link href="/services/new" className="button">
+        <Plus /> Create a service
+      </Link>
+    </>
+  );
+  return (
+    <EmptyState icon={Boxes} title="No services yet" action={action}>
+      {mayDeploy
+        ? "Deploy a stack from a compose file, or create a single service from an image."
+        : "Services appear here after a user with the deploy role creates them."}
+    </EmptyState>
+  );
+}
+
 function StackRow({ stack }: { readonly stack: string }): ReactNode {
   return (
     <tr className="group">
       <th colSpan={6} scope="rowgroup">
-        Stack <StackLink name={stack} />
+        <Layers /> <span className="hidden">Stack</span> <StackLink name={stack} />
       </th>
     </tr>
   );
@@ -73,7 +92,7 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
   return (
     <tr>
       <th scope="row">
-        <Link href={`/services/${service.id}`}>{displayName}</Link>
+        <Link href={getServicePath(service)}>{displayName}</Link>
       </th>
       <td>
         <ServiceState row={row} />
@@ -81,7 +100,7 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
       <td className="count">
         {isJob(service) ? "job" : `${running}/${desired}`} <TaskSquares tasks={tasks} />
       </td>
-      <td className="image">{service.image}</td>
+      <td className="image soft">{service.image}</td>
       <td>{service.ports.join(" ")}</td>
       <td className="soft">
         <RelativeTime at={service.updatedAt} />
@@ -94,9 +113,14 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
 export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service } = row;
   const hasProblem = useClusterSelector(({ problems }) => problems.some(({ about }) => about.id === service.id));
-  const [tone, label] =
-    isJob(service) && !service.isStopped ? getJobStatus(row, hasProblem) : getServiceStatus(row, hasProblem);
+  const [tone, label] = getServiceState(row, hasProblem);
   return <Badge tone={tone}>{label}</Badge>;
+}
+
+export function getServiceState(row: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
+  return isJob(row.service) && !row.service.isStopped
+    ? getJobStatus(row, hasProblem)
+    : getServiceStatus(row, hasProblem);
 }
 
 function getServiceStatus(

@@ -2,7 +2,7 @@ import { type ReactNode, useEffect, useRef, useState, useSyncExternalStore } fro
 import Plot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import type { Usage, UsageChart } from "../../../../../model/usage/usage.ts";
-import { formatBytes, formatPercent } from "../format.ts";
+import { formatBytes, formatPercent, pluralize } from "../format.ts";
 
 export interface ChartKind {
   readonly title: string;
@@ -10,6 +10,14 @@ export interface ChartKind {
   /** One or two series, each with its label. */
   readonly lines: readonly (readonly [keyof Usage, string])[];
 }
+
+/** A horizontal reference line. */
+export interface Threshold {
+  readonly name: "Capacity" | "Limit" | "Reservation";
+  readonly value: number;
+}
+
+const thresholdColors = { Capacity: "soft", Limit: "bad", Reservation: "second" } as const;
 
 const powersOfTwo = Array.from({ length: 56 }, (_, power) => 2 ** power);
 const fractionTicks = [0.001, 0.01, 0.1, 1, 10, 100, 1_000].flatMap((item) => [item, item * 2, item * 5]);
@@ -36,8 +44,15 @@ function subscribeToTheme(listener: () => void): () => void {
   };
 }
 
+interface ChartProps {
+  readonly kind: ChartKind;
+  readonly chart: UsageChart;
+  /** Must keep its identity between renders, because a new array redraws the chart. */
+  readonly thresholds: readonly Threshold[] | undefined;
+}
+
 /** A time series chart. The caption shows the values under the pointer, or the latest values. */
-export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly chart: UsageChart }): ReactNode {
+export function Chart({ kind, chart, thresholds }: ChartProps): ReactNode {
   const box = useRef<HTMLDivElement>(null);
   const [hoveredIndex, setHoveredIndex] = useState<number>();
   const textColor = useSyncExternalStore(subscribeToTheme, () => getComputedStyle(document.documentElement).color);
@@ -46,15 +61,20 @@ export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly char
     if (element === null) return undefined;
     const times = chart.steps.map((_, step) => getStepEnd(chart, step));
     const values = kind.lines.map(([measure]) => chart.steps.map((step) => step?.[measure] ?? null));
+    const levels = (thresholds ?? []).map(({ value }) => times.map(() => value));
     const hooks = { setCursor: [({ cursor }: Plot) => setHoveredIndex(cursor.idx ?? undefined)] };
-    const plot = new Plot({ ...buildPlotOptions(kind, element, textColor), hooks }, [times, ...values], element);
+    const plot = new Plot(
+      { ...buildPlotOptions(kind, thresholds ?? [], element, textColor), hooks },
+      [times, ...values, ...levels],
+      element,
+    );
     const resizeObserver = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }));
     resizeObserver.observe(element);
     return () => {
       resizeObserver.disconnect();
       plot.destroy();
     };
-  }, [kind, chart, textColor]);
+  }, [kind, chart, thresholds, textColor]);
   const { text } = units[kind.unit];
   const at = hoveredIndex ?? chart.steps.findLastIndex((step) => step !== null);
   const displayedStep = chart.steps[at];
@@ -72,6 +92,11 @@ export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly char
               {displayedStep ? text(displayedStep[measure]) : "–"} <small>{name}</small>
             </span>
           ))}
+          {thresholds?.map(({ name, value }) => (
+            <small key={name} className="threshold" style={{ color: `var(--${thresholdColors[name]})` }}>
+              {name} {kind.unit === "cores" ? pluralize(Number(value.toFixed(2)), "core") : text(value)}
+            </small>
+          ))}
         </p>
       </figcaption>
       <div ref={box} role="img" aria-label={peaks.join(", ")} style={{ height }} />
@@ -79,14 +104,23 @@ export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly char
   );
 }
 
-function buildPlotOptions({ unit, lines }: ChartKind, element: HTMLElement, textColor: string): Plot.Options {
+function buildPlotOptions(
+  { unit, lines }: ChartKind,
+  thresholds: readonly Threshold[],
+  element: HTMLElement,
+  textColor: string,
+): Plot.Options {
   const { text, least, ticks } = units[unit];
   // A canvas cannot use CSS variables, so resolve them through the element's computed style.
   const resolveColor = (name: string): string => {
     element.style.color = `var(--${name})`;
     return getComputedStyle(element).color;
   };
-  const axis = { stroke: withOpacity(textColor, 0.7), font: "11px system-ui, sans-serif", ticks: { show: false } };
+  const axis = {
+    stroke: withOpacity(textColor, 0.7),
+    font: "11px Inter, system-ui, sans-serif",
+    ticks: { show: false },
+  };
   const strokes = [
     { stroke: resolveColor("accent"), fill: withOpacity(resolveColor("accent"), 0.1) },
     { stroke: resolveColor("second"), dash: [5, 3] },
@@ -116,6 +150,12 @@ function buildPlotOptions({ unit, lines }: ChartKind, element: HTMLElement, text
         ...strokes[line],
         width: 1.5,
         points: { show: false, filter: findIsolatedPoints },
+      })),
+      ...thresholds.map(({ name }) => ({
+        stroke: resolveColor(thresholdColors[name]),
+        width: 1,
+        dash: [4, 4],
+        points: { show: false },
       })),
     ],
   };

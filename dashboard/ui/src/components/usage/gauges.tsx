@@ -14,26 +14,27 @@ export function Gauges({
 }): ReactNode {
   return (
     <dl className="gauges">
-      <Gauge name="CPU" used={usage?.cpu} total={node.cpus} text={(cores) => cores.toFixed(1)} />
-      <Gauge name="Memory" used={usage?.memory} total={node.memory} text={formatBytes} />
-      <Gauge name="Disk" used={usage?.disk} total={usage?.diskSize ?? 0} text={formatBytes} />
+      <Meter label="CPU" used={usage?.cpu} total={node.cpus} text={(cores) => cores.toFixed(1)} />
+      <Meter label="Memory" used={usage?.memory} total={node.memory} text={formatBytes} />
+      <Meter label="Disk" used={usage?.disk} total={usage?.diskSize ?? 0} text={formatBytes} />
     </dl>
   );
 }
 
-interface GaugeProps {
-  readonly name: string;
+interface MeterProps {
+  readonly label: string;
   readonly used: number | undefined;
   readonly total: number;
   readonly text: (amount: number) => string;
 }
 
-function Gauge({ name, used, total, text }: GaugeProps): ReactNode {
+/** A labeled usage bar. Its parent must be a `dl` with the class "gauges". */
+export function Meter({ label, used, total, text }: MeterProps): ReactNode {
   const isKnown = used !== undefined && total > 0;
   const share = isKnown ? Math.min(1, used / total) : 0;
   return (
     <div title={isKnown ? `${text(used)} of ${text(total)}` : "no data"}>
-      <dt>{name}</dt>
+      <dt>{label}</dt>
       <dd className={share >= 0.9 ? "high" : undefined}>
         {isKnown ? formatPercent(share) : "–"}
         <i style={{ backgroundSize: `${share * 100}% 100%` }} />

@@ -1,0 +1,149 @@
+import { Boxes, Cpu, HardDrive, HeartPulse, type LucideIcon, MemoryStick, Server } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { NodeUsageSummary } from "../../../../../model/usage/usage.ts";
+import { getClusterHealth, isJob, type ServiceRow } from "../../data/derive.ts";
+import type { Cluster } from "../../data/live.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import type { Tone } from "../common.tsx";
+import { formatBytes, formatPercent, pluralize } from "../format.ts";
+import { getServiceState } from "../service/service-table.tsx";
+import "./tiles.css";
+
+/** Summarizes the cluster's health, capacity and usage. */
+export function Tiles({
+  cluster,
+  rows,
+}: {
+  readonly cluster: Cluster;
+  readonly rows: readonly ServiceRow[];
+}): ReactNode {
+  const health = getClusterHealth(cluster);
+  const nodes = [...cluster.tables.node.values()];
+  const ready = nodes.filter(({ state }) => state === "ready");
+  const managers = nodes.filter(({ isManager }) => isManager).length;
+  const troubledIds = new Set(cluster.problems.map(({ about }) => about.id));
+  const services = rows.filter(({ service }) => !isJob(service));
+  const tones = services.map((row) => getServiceState(row, troubledIds.has(row.service.id))[0]);
+  return (
+    <ul className="tiles" aria-label="Cluster summary">
+      <Tile
+        icon={HeartPulse}
+        title="Health"
+        value={<span className={health.tone}>{health.label}</span>}
+        parts={[[health.tone, 1]]}
+      >
+        {health.tone === "good"
+          ? "No problems detected"
+          : troubledIds.size > 0
+            ? "See the list below"
+            : "Data may be stale"}
+      </Tile>
+      <Tile
+        icon={Server}
+        title="Nodes"
+        href="/nodes"
+        value={ready.length}
+        suffix={`of ${nodes.length} ready`}
+        parts={[
+          ["good", ready.length],
+          ["bad", nodes.length - ready.length],
+        ]}
+      >
+        {pluralize(managers, "manager")}, {pluralize(nodes.length - managers, "worker")}
+      </Tile>
+      <Tile
+        icon={Boxes}
+        title="Services"
+        href="/services"
+        value={tones.filter((tone) => tone === "good").length}
+        suffix={`of ${services.length} healthy`}
+        parts={(["good", "busy", "bad", "off"] as const).map((tone) => [
+          tone,
+          tones.filter((other) => other === tone).length,
+        ])}
+      >
+        {pluralize(
+          rows.reduce((sum, row) => sum + row.running, 0),
+          "task",
+        )}{" "}
+        running
+      </Tile>
+      <UsageTiles cluster={cluster} />
+    </ul>
+  );
+}
+
+const resources = [
+  {
+    title: "CPU",
+    icon: Cpu,
+    used: "cpu",
+    total: "cpus",
+    text: (cores: number) => `${Number(cores.toFixed(1))}`,
+    unit: " cores",
+  },
+  { title: "Memory", icon: MemoryStick, used: "memory", total: "memorySize", text: formatBytes, unit: "" },
+  { title: "Disk", icon: HardDrive, used: "disk", total: "diskSize", text: formatBytes, unit: "" },
+] as const;
+
+function UsageTiles({ cluster }: { readonly cluster: Cluster }): ReactNode {
+  const { data = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
+  // Only nodes with a measurement count, because the capacity of other nodes would appear to be free.
+  const samples = (error === "" ? data : []).flatMap((usage) => {
+    const node = cluster.tables.node.get(usage.id);
+    return node?.state === "ready" ? [{ ...usage, cpus: node.cpus, memorySize: node.memory }] : [];
+  });
+  return resources.map(({ title, icon, text, unit, ...keys }) => {
+    const used = samples.reduce((sum, sample) => sum + sample[keys.used], 0);
+    const total = samples.reduce((sum, sample) => sum + sample[keys.total], 0);
+    const share = total === 0 ? 0 : Math.min(1, used / total);
+    const parts = [
+      [share >= 0.9 ? "bad" : "used", share],
+      ["free", 1 - share],
+    ] as const;
+    return (
+      <Tile key={title} icon={icon} title={title} value={total === 0 ? "–" : formatPercent(share)} parts={parts}>
+        {total === 0 ? "No usage data yet" : `${text(used)} of ${text(total)}${unit}`}
+      </Tile>
+    );
+  });
+}
+
+interface TileProps {
+  readonly icon: LucideIcon;
+  readonly title: string;
+  readonly href?: string;
+  readonly value: ReactNode;
+  readonly suffix?: string;
+  /** The bar's segments, each with its relative size. */
+  readonly parts: readonly (readonly [Tone | "used" | "free", number])[];
+  readonly children: ReactNode;
+}
+
+function Tile({ icon: Icon, title, href, value, suffix, parts, children }: TileProps): ReactNode {
+  const total = parts.reduce((sum, [, size]) => sum + size, 0);
+  return (
+    <li className="card">
+      <div className="tile-title">
+        {href === undefined ? (
+          title
+        ) : (
+          <Link href={href} aria-label={`${title}: ${value} ${suffix}`}>
+            {title}
+          </Link>
+        )}{" "}
+        <Icon />
+      </div>
+      <div>
+        <b>{value}</b> <small>{suffix}</small>
+      </div>
+      <div className="bar" aria-hidden="true">
+        {parts.map(
+          ([tone, size]) => size > 0 && <i key={tone} className={tone} style={{ width: `${(size / total) * 100}%` }} />,
+        )}
+      </div>
+      <small>{children}</small>
+    </li>
+  );
+}

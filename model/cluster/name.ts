@@ -1,0 +1,18 @@
+import type { Labels } from "./meta.ts";
+
+/** The swarm label with the cluster's display name. Docker requires the name in the swarm spec to be "default". */
+export const clusterNameLabel = "skein.name";
+
+const maxNameLength = 63;
+
+/** Returns the reason why the name is invalid, or undefined if it is valid. */
+export function findClusterNameError(name: string): string | undefined {
+  if (name.length > maxNameLength) return `the name must be at most ${maxNameLength} characters long`;
+  return /\p{Cc}/u.test(name) ? "the name must not contain control characters" : undefined;
+}
+
+/** Sets the name in the swarm's labels. An empty name removes the label. */
+export function withClusterName(labels: Labels | null, name: string): Labels {
+  const { [clusterNameLabel]: _previous, ...others } = labels ?? {};
+  return name === "" ? others : { ...others, [clusterNameLabel]: name };
+}
