@@ -1,0 +1,107 @@
+import { DatabaseBackup, History, Settings } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import type { BackupStatus, BackupSummary } from "../../../../../model/backup/api.ts";
+import { usePermission } from "../../data/permission.ts";
+import type { FetchState } from "../../data/use-fetch.ts";
+import { DetailList, LoadingOrError } from "../common.tsx";
+import { Table } from "../table.tsx";
+import { Card, EmptyState } from "../ui/layout.tsx";
+import { DialogButton, formatDateTime, RequestErrors, Timestamp } from "../volume/shared.tsx";
+import { RestoreDialog, type RestoreKind } from "./restore-dialog.tsx";
+import { getBackupSlot, VerifyBackup } from "./run-actions.tsx";
+import { BackupSettingsDialog } from "./settings-dialog.tsx";
+
+function SettingsButton({ service, label }: { readonly service: LiveService; readonly label: string }): ReactNode {
+  return <DialogButton label={label} icon={Settings} stack={service.stack} renderDialog={(onClose) => <BackupSettingsDialog service={service} onClose={onClose} />} />;
+}
+
+/** The card of a volume that the service does not back up. `isExcluded` is true if it backs up its other volumes. */
+export function BackupSetupCard({ service, isExcluded }: { readonly service: LiveService; readonly isExcluded: boolean }): ReactNode {
+  return (
+    <Card title="Backups">
+      <EmptyState icon={DatabaseBackup} title="This volume is not backed up" action={<SettingsButton service={service} label="Set up backups" />}>
+        {isExcluded
+          ? `${service.name} backs up only its other volumes. Add this volume to the list under “More settings”.`
+          : "Its data is lost if the node's disk fails. Choose a backup target and a schedule."}
+      </EmptyState>
+    </Card>
+  );
+}
+
+interface BackupListProps {
+  readonly service: LiveService;
+  readonly status: BackupStatus;
+  readonly backups: FetchState<readonly BackupSummary[]>;
+  /** Returns whether the replica of this backup needs a restore or a recovery. */
+  readonly getKind: (backup: BackupSummary) => RestoreKind;
+}
+
+const initialCount = 10;
+
+/** Shows a service's backup settings and the backups in its repository. */
+export function BackupListCard({ service, status, backups: { data, error }, getKind }: BackupListProps): ReactNode {
+  const [showsAll, setShowsAll] = useState(false);
+  const mayRestore = usePermission("deploy", service.stack);
+  const { Target, Schedule = "On request", Keep = "All backups", Mode, NextRunAt, LastVerifiedAt } = status;
+  const renderRow = (backup: BackupSummary): ReactNode => {
+    const [kind, slot] = [getKind(backup), getBackupSlot(service, backup)];
+    return (
+      <tr key={backup.ID}>
+        <th scope="row">{formatDateTime(backup.CreatedAt)}</th>
+        <td>
+          <Timestamp at={backup.CreatedAt} />
+        </td>
+        <td>
+          <code title={backup.ID}>{backup.ID.slice(0, 12)}</code>
+        </td>
+        <td>
+          {backup.Snapshots.map(({ Volume = "dump" }) => Volume).join(", ")}
+          {slot !== undefined && <span className="cell-note">replica {slot}</span>}
+        </td>
+        {mayRestore && (
+          <td className="cell-actions">
+            {kind === "restore" && <VerifyBackup service={service} backup={backup} />}
+            <DialogButton
+              label={kind === "restore" ? "Restore" : "Recover"}
+              icon={History}
+              className="danger"
+              stack={service.stack}
+              renderDialog={(onClose) => (
+                <RestoreDialog kind={kind} service={service} backups={data?.filter((other) => getKind(other) === kind) ?? []} initialId={backup.ID} onClose={onClose} />
+              )}
+            />
+          </td>
+        )}
+      </tr>
+    );
+  };
+  const columns = { Created: "3fr", Age: "7rem", ID: "8.5rem", Contents: "2fr", ...(mayRestore && { Actions: "14.5rem" }) };
+  return (
+    <Card title="Backups" actions={<SettingsButton service={service} label="Backup settings" />}>
+      <DetailList
+        details={{
+          Target,
+          Schedule,
+          "Next backup": NextRunAt && <Timestamp at={NextRunAt} />,
+          Retention: Keep,
+          "Consistency mode": Mode,
+          "Last verification": LastVerifiedAt === undefined ? "Never" : <Timestamp at={LastVerifiedAt} />,
+        }}
+      />
+      {data === undefined ? (
+        <LoadingOrError error={error} />
+      ) : (
+        <>
+          <RequestErrors errors={[error]} />
+          <Table columns={columns} rows={showsAll ? data : data.slice(0, initialCount)} renderRow={renderRow} empty="The target has no backup of this service yet." />
+          {!showsAll && data.length > initialCount && (
+            <button type="button" className="show-all" onClick={() => setShowsAll(true)}>
+              Show all {data.length} backups
+            </button>
+          )}
+        </>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,141 @@
+import { type ReactNode, useEffect, useState } from "react";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import type { BackupSummary, RunRequest, RunResponse } from "../../../../../model/backup/api.ts";
+import { callApi, getErrorMessage } from "../../data/api.ts";
+import { getSortedNodes } from "../../data/derive.ts";
+import { useCluster } from "../../data/live.ts";
+import { sendChange } from "../../data/refresh.ts";
+import type { FetchState } from "../../data/use-fetch.ts";
+import { ActionDialog } from "../action.tsx";
+import { LoadingOrError } from "../common.tsx";
+import { formatTimeSpan } from "../format.ts";
+import { CheckboxField, SelectField } from "../ui/form.tsx";
+import { formatCommand, formatDateTime } from "../volume/shared.tsx";
+import { getBackupSlot } from "./run-actions.tsx";
+
+export type RestoreKind = "restore" | "recover";
+
+interface RestoreDialogProps {
+  /** A recovery restores onto another node, because the node with the data is down or was removed. */
+  readonly kind: RestoreKind;
+  readonly service: LiveService;
+  /** The backups to choose from, newest first. */
+  readonly backups: readonly BackupSummary[];
+  readonly initialId: string;
+  readonly onClose: () => void;
+}
+
+export function RestoreDialog({ kind, service, backups, initialId, onClose }: RestoreDialogProps): ReactNode {
+  const [backupId, setBackupId] = useState(initialId);
+  const [nodeId, setNodeId] = useState("");
+  const [isNodeOff, setNodeOff] = useState(false);
+  const nodes = getSortedNodes(useCluster()).filter(({ state, availability }) => state === "ready" && availability === "active");
+  const backup = backups.find(({ ID }) => ID === backupId);
+  const slot = backup && getBackupSlot(service, backup);
+  const path = `/skein/v1/services/${service.id}/${kind}`;
+  const request: RunRequest = { Backup: backupId, ...(slot !== undefined && { Slot: slot }), ...(nodeId !== "" && { Node: nodeId }) };
+  const { data, error } = useDryRun(path, request);
+  const plan = data?.Plan;
+  const isRecovery = kind === "recover";
+  // The request names the planned node, so that the plan cannot change after the user has seen it.
+  const body: RunRequest = { ...request, ...(isRecovery && plan && { Node: plan.NodeID }) };
+  return (
+    <ActionDialog
+      isIrreversible
+      label={isRecovery ? "Recover" : "Restore"}
+      title={isRecovery ? `Recover ${service.name} from a backup` : `Restore ${service.name}`}
+      description={
+        isRecovery
+          ? "Restores a backup on another node, and starts the service there."
+          : "Replaces the current data with a backup. The service stops while its data is replaced."
+      }
+      command={formatCommand(
+        isRecovery ? "service recover --from-backup --backup" : "backup restore --backup",
+        backupId,
+        slot !== undefined && `--slot=${slot}`,
+        isRecovery && plan && `--node=${plan.Hostname}`,
+        service.name,
+      )}
+      isSubmitDisabled={plan === undefined}
+      run={(signal) => sendChange(path, { body, signal })}
+      onClose={onClose}
+    >
+      <SelectField
+        label="Backup"
+        value={backupId}
+        set={setBackupId}
+        options={backups.map((item) => ({ value: item.ID, label: describeBackup(service, item) }))}
+      />
+      {isRecovery && (
+        <SelectField
+          label="Node"
+          value={nodeId}
+          set={setNodeId}
+          options={[{ value: "", label: "The eligible node with the fewest tasks" }, ...nodes.map(({ id, name }) => ({ value: id, label: name }))]}
+        />
+      )}
+      {plan === undefined ? <LoadingOrError error={error} /> : <Effects kind={kind} name={service.name} plan={plan} />}
+      {data?.Warnings.map((warning) => (
+        <p key={warning} className="error warning">
+          Warning: {warning}
+        </p>
+      ))}
+      {isRecovery && (
+        <CheckboxField
+          required
+          label="The failed node is powered off"
+          hint="A node that is only disconnected still runs the old task."
+          value={isNodeOff}
+          set={setNodeOff}
+        />
+      )}
+    </ActionDialog>
+  );
+}
+
+function describeBackup(service: LiveService, backup: BackupSummary): string {
+  const slot = getBackupSlot(service, backup);
+  return `${formatDateTime(backup.CreatedAt)} (${slot === undefined ? "" : `replica ${slot}, `}${backup.ID.slice(0, 12)})`;
+}
+
+interface EffectsProps {
+  readonly kind: RestoreKind;
+  readonly name: string;
+  readonly plan: NonNullable<RunResponse["Plan"]>;
+}
+
+function Effects({ kind, name, plan: { Volumes, Hostname, AgeSeconds, Abandons } }: EffectsProps): ReactNode {
+  const volumes = <b>{Volumes.join(", ")}</b>;
+  return (
+    <ul className="effects" aria-label="Effects">
+      <li>
+        {kind === "restore" ? <>All data in {volumes} on {Hostname} is replaced.</> : <>The backup is restored into {volumes} on {Hostname}.</>}
+      </li>
+      <li>
+        The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The service loses all changes that were made since then.
+      </li>
+      {kind === "restore" && (
+        <>
+          <li>{name} keeps running while the backup is downloaded. Its task then stops, and starts again with the restored data.</li>
+          <li>The replaced data stays on {Hostname} in a separate volume until you remove it, so the node needs disk space for both.</li>
+        </>
+      )}
+      {Abandons.length > 0 && <li>The data on {Abandons.join(", ")} is abandoned, and is not used again if the node returns.</li>}
+    </ul>
+  );
+}
+
+/** Requests the plan of a restore. The plan of a previous request is never returned. */
+function useDryRun(path: string, request: RunRequest): FetchState<RunResponse> {
+  const key = JSON.stringify({ ...request, DryRun: true });
+  const [result, setResult] = useState<FetchState<RunResponse> & { readonly key: string }>();
+  useEffect(() => {
+    const controller = new AbortController();
+    callApi<RunResponse>(path, { method: "POST", body: JSON.parse(key), signal: controller.signal }).then(
+      (data) => controller.signal.aborted || setResult({ key, data, error: "" }),
+      (error: unknown) => controller.signal.aborted || setResult({ key, data: undefined, error: getErrorMessage(error) }),
+    );
+    return () => controller.abort();
+  }, [path, key]);
+  return result?.key === key ? result : { data: undefined, error: "" };
+}

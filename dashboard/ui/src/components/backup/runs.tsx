@@ -1,0 +1,133 @@
+import { CircleCheck, CircleX, LoaderCircle } from "lucide-react";
+import type { ReactNode } from "react";
+import type { RunKind, RunState, RunSummary } from "../../../../../model/backup/api.ts";
+import { useService } from "../../data/lookup.ts";
+import { sendChange, useRefreshed } from "../../data/refresh.ts";
+import type { FetchState } from "../../data/use-fetch.ts";
+import { Action } from "../action.tsx";
+import { Badge, type Tone } from "../common.tsx";
+import { formatBytes } from "../format.ts";
+import { Table } from "../table.tsx";
+import { Banner, formatCommand, formatSeconds, ServiceLinks, Timestamp, useIsRecent } from "../volume/shared.tsx";
+import { backupsPath } from "./status.tsx";
+
+const nouns: Readonly<Record<RunKind, string>> = {
+  backup: "Backup",
+  restore: "Restore",
+  recover: "Recovery",
+  verify: "Verification",
+  prune: "Cleanup",
+};
+const tones: Readonly<Record<RunState, Tone>> = { queued: "busy", running: "busy", complete: "good", failed: "bad" };
+
+function isUnfinished({ State }: RunSummary): boolean {
+  return State === "queued" || State === "running";
+}
+
+/** Polls the recent runs of one service, or of the whole cluster, newest first. */
+export function useRuns(serviceId?: string): FetchState<readonly RunSummary[]> {
+  const query = serviceId === undefined ? "" : `?service=${serviceId}`;
+  return useRefreshed<readonly RunSummary[]>(`${backupsPath}/runs${query}`, {
+    isActive: (runs) => runs.some(isUnfinished),
+  });
+}
+
+/** Returns a string that changes whenever a run ends. */
+export function getRunsVersion(runs: readonly RunSummary[] = []): string {
+  return runs.reduce((latest, { EndedAt = "" }) => (EndedAt > latest ? EndedAt : latest), "");
+}
+
+export function RunTable({ runs, empty }: { readonly runs: readonly RunSummary[]; readonly empty: ReactNode }): ReactNode {
+  const columns = { Run: "8.5rem", Service: "2fr", State: "7.5rem", Started: "7rem", Details: "4fr", Actions: "7.5rem" };
+  return <Table columns={columns} rows={runs} renderRow={(run) => <RunRow key={run.ID} run={run} />} empty={empty} />;
+}
+
+function RunRow({ run }: { readonly run: RunSummary }): ReactNode {
+  return (
+    <tr>
+      <th scope="row" title={run.ID}>
+        {nouns[run.Kind]}
+        <span className="cell-note">{run.Scheduled ? "scheduled" : run.ID.slice(0, 12)}</span>
+      </th>
+      <td>
+        {run.Service === undefined ? "Cluster state" : <ServiceLinks names={[run.Service]} />}
+        <span className="cell-note">
+          {[run.Slot > 1 && `replica ${run.Slot}`, run.Hostname, run.Target].filter(Boolean).join(" · ")}
+        </span>
+      </td>
+      <td>
+        <Badge tone={tones[run.State]}>{run.State}</Badge>
+      </td>
+      <td>
+        <Timestamp at={run.CreatedAt} />
+      </td>
+      <td className="said">{describeRun(run)}</td>
+      <td className="cell-actions">{isUnfinished(run) && <CancelRun run={run} />}</td>
+    </tr>
+  );
+}
+
+function describeRun(run: RunSummary): string {
+  const { Message = "waiting to start", Bytes, TotalBytes, AddedBytes, DowntimeMs } = run;
+  if (run.State === "failed") return run.Error ?? "";
+  if (isUnfinished(run)) {
+    const total = TotalBytes ? ` of ${formatBytes(TotalBytes)}` : "";
+    return Bytes ? `${Message} (${formatBytes(Bytes)}${total})` : Message;
+  }
+  const details = [
+    run.Kind !== "backup" && run.Backup !== undefined && `backup ${run.Backup.slice(0, 12)}`,
+    Bytes !== undefined && formatBytes(Bytes),
+    AddedBytes !== undefined && `${formatBytes(AddedBytes)} new`,
+    DowntimeMs !== undefined && `downtime ${formatSeconds(DowntimeMs)}`,
+  ];
+  return details.filter(Boolean).join(" · ");
+}
+
+function CancelRun({ run }: { readonly run: RunSummary }): ReactNode {
+  const service = useService(run.Service ?? "");
+  return (
+    <Action
+      label="Cancel run"
+      stack={service?.stack}
+      requiresAdmin={run.Service === undefined}
+      description={`Cancels this ${nouns[run.Kind].toLowerCase()} of ${run.Service ?? "the cluster state"}. The current data and the existing backups are kept.`}
+      command={formatCommand("backup cancel", run.ID)}
+      run={(signal) => sendChange(`${backupsPath}/runs/${run.ID}/cancel`, { signal })}
+    />
+  );
+}
+
+/** Shows the progress of a service's unfinished runs, or else the result of the last run that a user has started. */
+export function RunBanners({ runs, problems }: { readonly runs: readonly RunSummary[]; readonly problems: readonly string[] }): ReactNode {
+  const active = runs.filter((run) => isUnfinished(run) && run.Kind !== "prune");
+  const last = runs.find(({ Kind, Scheduled }) => Kind !== "prune" && !Scheduled);
+  const isRecent = useIsRecent(last?.EndedAt);
+  // The page already shows the error of a failed backup or verification as a problem.
+  const isReported = problems.some((problem) => last?.Error !== undefined && problem.endsWith(last.Error));
+  if (active.length === 0) return last !== undefined && isRecent && !isReported && <RunResult run={last} />;
+  return active.slice(0, 3).map((run) => (
+    <Banner key={run.ID} tone="busy" icon={LoaderCircle} title={`${nouns[run.Kind]} in progress`} actions={<CancelRun run={run} />}>
+      <p>{describeRun(run)}</p>
+      <progress aria-label="Progress" max={run.TotalBytes || 1} value={run.TotalBytes ? (run.Bytes ?? 0) : undefined} />
+    </Banner>
+  ));
+}
+
+function RunResult({ run }: { readonly run: RunSummary }): ReactNode {
+  const { Kind, State, PreviousVolumes = [] } = run;
+  const hasFailed = State === "failed";
+  return (
+    <Banner
+      tone={hasFailed ? "bad" : "good"}
+      icon={hasFailed ? CircleX : CircleCheck}
+      title={`${nouns[Kind]} ${hasFailed ? "failed" : "completed"}`}
+    >
+      <p>{describeRun(run)}</p>
+      {PreviousVolumes.length > 0 && (
+        <p className="soft">
+          The previous data is kept on {run.Hostname} in {PreviousVolumes.join(", ")}.
+        </p>
+      )}
+    </Banner>
+  );
+}

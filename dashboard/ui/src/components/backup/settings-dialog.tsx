@@ -1,0 +1,117 @@
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import type { Service } from "../../../../../model/api/responses.ts";
+import type { BackupMode, TargetSummary } from "../../../../../model/backup/api.ts";
+import { callApi } from "../../data/api.ts";
+import { sendChange } from "../../data/refresh.ts";
+import { useFetch } from "../../data/use-fetch.ts";
+import { ActionDialog } from "../action.tsx";
+import { LoadingOrError } from "../common.tsx";
+import { SelectField, TextField } from "../ui/form.tsx";
+import { formatCommand } from "../volume/shared.tsx";
+import { applyLabelChanges, type BackupSettings, getLabelChanges, readSettings } from "./labels.ts";
+import { modeEffects } from "./run-actions.tsx";
+import { backupsPath } from "./status.tsx";
+
+const modeOptions: readonly { readonly value: BackupMode; readonly label: string }[] = [
+  { value: "pause", label: "Pause the task" },
+  { value: "stop", label: "Stop the task" },
+  { value: "command", label: "Run a dump command" },
+  { value: "live", label: "Copy while the task runs" },
+];
+
+/** Edits the `skein.backup.*` labels of a service. */
+export function BackupSettingsDialog({ service, onClose }: { readonly service: LiveService; readonly onClose: () => void }): ReactNode {
+  const path = `/services/${service.id}`;
+  const { data: inspected, error } = useFetch<Service>(path);
+  const targets = useFetch<readonly TargetSummary[]>(`${backupsPath}/targets`);
+  const [edits, setEdits] = useState<Partial<BackupSettings>>({});
+  const labels = inspected?.Spec.Labels ?? {};
+  const names = targets.data?.map(({ Name }) => Name) ?? [];
+  const settings = { ...readSettings(labels, names[0] ?? ""), ...edits };
+  const isLoaded = inspected !== undefined && targets.data !== undefined;
+  const changes = isLoaded ? getLabelChanges(labels, settings) : [];
+  const flags = changes.flatMap(([label, value]) => (value === undefined ? ["--label-rm", label] : ["--label-add", `${label}=${value}`]));
+  const run = async (signal: AbortSignal): Promise<void> => {
+    const { Spec, Version } = await callApi<Service>(path, { signal });
+    const body = { ...Spec, Labels: applyLabelChanges(Spec.Labels, changes) };
+    await sendChange(`${path}/update?version=${Version.Index}`, { body, signal });
+  };
+  return (
+    <ActionDialog
+      label="Save"
+      title={`Backup settings of ${service.name}`}
+      description="Saves the settings as service labels. The tasks are not restarted."
+      command={formatCommand("service update", ...flags, service.name)}
+      isSubmitDisabled={changes.length === 0}
+      run={run}
+      onClose={onClose}
+    >
+      {!isLoaded && <LoadingOrError error={error || targets.error} />}
+      {isLoaded && names.length === 0 && settings.to === "" && (
+        <p className="error warning">
+          The cluster has no backup target yet. An admin can add a target on the <Link href="/backups">Backups page</Link>.
+        </p>
+      )}
+      {isLoaded && (names.length > 0 || settings.to !== "") && (
+        <>
+          <SettingFields settings={settings} targets={names} update={(part) => setEdits({ ...edits, ...part })} />
+          {service.stack !== "" && (
+            <p className="error warning">
+              The next deploy of the stack {service.stack} overwrites these settings, unless you also add them to its compose file under <code>x-skein.backup</code>.
+            </p>
+          )}
+        </>
+      )}
+    </ActionDialog>
+  );
+}
+
+interface SettingFieldsProps {
+  readonly settings: BackupSettings;
+  readonly targets: readonly string[];
+  readonly update: (part: Partial<BackupSettings>) => void;
+}
+
+function SettingFields({ settings, targets, update }: SettingFieldsProps): ReactNode {
+  const { to, mode } = settings;
+  const bind = (key: Exclude<keyof BackupSettings, "mode">) => ({ value: settings[key], set: (value: string) => update({ [key]: value }) });
+  const options = [...new Set([...targets, to])].filter((name) => name !== "");
+  const target = <SelectField label="Target" {...bind("to")} options={[...options, { value: "", label: "None (turn backups off)" }]} />;
+  if (to === "")
+    return (
+      <>
+        {target}
+        <p className="soft">No more backups are made. The existing backups stay in the target.</p>
+      </>
+    );
+  return (
+    <>
+      {target}
+      <div className="columns">
+        <TextField label="Schedule" {...bind("schedule")} hint="A cron expression, such as @daily or 0 3 * * *. Leave it empty to back up only on request." />
+        <TextField label="Retention" {...bind("keep")} hint="7d/4w/6m keeps 7 daily, 4 weekly and 6 monthly backups. Leave it empty to keep all backups." />
+      </div>
+      <SelectField label="Consistency mode" value={mode} set={(value) => update({ mode: value })} options={modeOptions} hint={modeEffects[mode]} />
+      {mode === "command" && (
+        <>
+          <TextField required label="Dump command" placeholder="pg_dump -U postgres postgres" {...bind("command")} hint="Runs in the task's container, and writes the dump to standard output." />
+          <TextField label="Restore command" placeholder="psql -U postgres postgres" {...bind("restoreCommand")} hint="Reads the dump from standard input. A dump cannot be restored without this command." />
+        </>
+      )}
+      <details className="more-settings">
+        <summary>More settings</summary>
+        <div className="fields">
+          <TextField label="Volumes" placeholder="All volumes of the service" {...bind("volumes")} hint="Volume names, separated by commas." />
+          <TextField label="Time zone" placeholder="UTC" {...bind("timezone")} />
+          <TextField label="Verification schedule" {...bind("verify")} hint="A cron expression for test restores of the newest backup, such as @weekly." />
+          <TextField label="Verification command" {...bind("verifyCommand")} hint="Checks the restored data in a scratch container." />
+          {(mode === "pause" || mode === "stop") && <TextField label="Maximum downtime" placeholder="5m" {...bind("maxDowntime")} />}
+          <TextField label="Maximum age" {...bind("maxAge")} hint="An alert fires if the last good backup is older, such as 36h." />
+          <TextField label="Timeout" placeholder="12h" {...bind("timeout")} />
+        </div>
+      </details>
+    </>
+  );
+}

@@ -1,0 +1,37 @@
+import type { ReactNode } from "react";
+import type { BackupCondition, BackupStatus } from "../../../../../model/backup/api.ts";
+import { Badge, type Tone } from "../common.tsx";
+import { Timestamp } from "../volume/shared.tsx";
+
+export const backupsPath = "/skein/v1/backups";
+
+const conditions: Readonly<Record<BackupCondition, readonly [Tone, string]>> = {
+  misconfigured: ["bad", "misconfigured"],
+  "backup-failed": ["bad", "failed"],
+  overdue: ["bad", "overdue"],
+  "verify-failed": ["bad", "verify failed"],
+  "prune-failed": ["busy", "prune failed"],
+};
+
+function getBackupState({ Condition, Problems, Suspended, LastGoodAt }: BackupStatus): readonly [Tone, string] {
+  if (Condition !== undefined) return conditions[Condition];
+  // An older manager reports the problems without a condition.
+  if (Problems.length > 0) return ["bad", "failed"];
+  if (Suspended) return ["busy", "suspended"];
+  return LastGoodAt === undefined ? ["busy", "no backup yet"] : ["good", "backed up"];
+}
+
+export function BackupBadge({ status }: { readonly status: BackupStatus }): ReactNode {
+  const [tone, label] = getBackupState(status);
+  return <Badge tone={tone}>{label}</Badge>;
+}
+
+/** Shows the state of a volume's backups, and the age of the last good backup. */
+export function LastBackup({ status }: { readonly status: BackupStatus | undefined }): ReactNode {
+  if (status === undefined) return <span className="soft">not set up</span>;
+  return (
+    <span className="link-list">
+      <BackupBadge status={status} /> {status.LastGoodAt !== undefined && <Timestamp at={status.LastGoodAt} />}
+    </span>
+  );
+}

@@ -1,0 +1,117 @@
+import { LifeBuoy, TriangleAlert } from "lucide-react";
+import type { ReactNode } from "react";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import type { BackupStatus, BackupSummary, RunSummary } from "../../../../../model/backup/api.ts";
+import { useCluster } from "../../data/live.ts";
+import { getVolumePath } from "../../data/navigation.ts";
+import { useRefreshed } from "../../data/refresh.ts";
+import { useFetch } from "../../data/use-fetch.ts";
+import { BackupListCard, BackupSetupCard } from "../backup/backup-list.tsx";
+import { RestoreDialog, type RestoreKind } from "../backup/restore-dialog.tsx";
+import { BackUpNow } from "../backup/run-actions.tsx";
+import { getRunsVersion, RunBanners, RunTable, useRuns } from "../backup/runs.tsx";
+import { backupsPath, LastBackup } from "../backup/status.tsx";
+import { LoadingOrError } from "../common.tsx";
+import { Tabs } from "../tabs.tsx";
+import { isMoving, MoveAction, MoveBanner, useMove } from "./move.tsx";
+import { Banner, DialogButton, RequestErrors } from "./shared.tsx";
+import { type Copies, UnavailableBanner, VolumeHeader, VolumeSummary } from "./volume-layout.tsx";
+import { findBackupStatus, isCurrentCopy, isUnavailableCopy } from "./volumes.ts";
+
+interface ServiceVolumeProps {
+  readonly copies: Copies;
+  /** The service to which moves, backups and restores apply. */
+  readonly service: LiveService;
+  readonly initialStatuses: readonly BackupStatus[];
+  readonly tab: string;
+  /** Shown above the tabs. */
+  readonly children: ReactNode;
+}
+
+/** The page of a local volume that a replicated service mounts. */
+export function ServiceVolume({ copies, service, initialStatuses, tab, children }: ServiceVolumeProps): ReactNode {
+  const [{ Name }] = copies;
+  const runs = useRuns(service.id);
+  const move = useMove(service);
+  const version = getRunsVersion(runs.data);
+  const polled = useRefreshed<readonly BackupStatus[]>(backupsPath, { version });
+  const statuses = polled.data ?? initialStatuses;
+  const status = findBackupStatus({ Name, Services: [service.name] }, statuses);
+  const sources = copies.filter(isCurrentCopy);
+  const isAvailable = sources.some(({ Availability }) => Availability === "available");
+  const hasProblems = status !== undefined && status.Problems.length > 0;
+  return (
+    <>
+      <VolumeHeader copies={copies}>
+        {isAvailable && !isMoving(move) && <MoveAction service={service} sources={sources} />}
+        {isAvailable && status !== undefined && <BackUpNow service={service} target={status.Target} mode={status.Mode} variant="primary" />}
+      </VolumeHeader>
+      <Tabs base={getVolumePath(Name)} current={tab} names={{ summary: "Summary", runs: "Backup runs" }} />
+      <div className="storage-page">
+        {children}
+        <RequestErrors errors={[runs.error, polled.error]} />
+        {move?.Volumes.includes(Name) === true && <MoveBanner service={service} move={move} />}
+        <RunBanners runs={runs.data ?? []} problems={status?.Problems ?? []} />
+        {hasProblems && (
+          <Banner tone={status.Condition === "prune-failed" ? "busy" : "bad"} icon={TriangleAlert} title="The backups need attention">
+            <p>{status.Problems.join("\n")}</p>
+          </Banner>
+        )}
+        {runs.data === undefined && runs.error === "" && <LoadingOrError />}
+        {runs.data !== undefined && tab === "runs" && <RunTable runs={runs.data} empty={`${service.name} has no recent backup runs.`} />}
+        {runs.data !== undefined && tab !== "runs" && status !== undefined && <BackedUpSummary copies={copies} service={service} status={status} runs={runs.data} />}
+        {runs.data !== undefined && tab !== "runs" && status === undefined && (
+          <>
+            <UnavailableBanner copies={copies} />
+            <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={undefined} />}>
+              <BackupSetupCard service={service} isExcluded={statuses.some(({ Service }) => Service === service.name)} />
+            </VolumeSummary>
+          </>
+        )}
+      </div>
+    </>
+  );
+}
+
+interface BackedUpSummaryProps extends Pick<ServiceVolumeProps, "copies" | "service"> {
+  readonly status: BackupStatus;
+  readonly runs: readonly RunSummary[];
+}
+
+function BackedUpSummary({ copies, service, status, runs }: BackedUpSummaryProps): ReactNode {
+  const { tables } = useCluster();
+  const version = getRunsVersion(runs);
+  // Listing the backups starts restic on a node, so the list is fetched again only when a run has ended.
+  const query = new URLSearchParams({ service: service.id, target: status.Target });
+  const backups = useFetch<readonly BackupSummary[]>(`${backupsPath}/snapshots?${query.toString()}`, version);
+  const getKind = ({ Slot }: BackupSummary): RestoreKind => {
+    if (!copies.some(isUnavailableCopy)) return "restore";
+    // With several replicas, only the replicas without a task on an available copy need a recovery.
+    const tasks = copies.flatMap(({ Availability, Tasks }) => (Availability === "available" ? Tasks : []));
+    return tasks.some(({ ID }) => tables.task.get(ID)?.slot === Slot) ? "restore" : "recover";
+  };
+  const recoverable = backups.data?.filter((backup) => getKind(backup) === "recover") ?? [];
+  const recover = recoverable[0] && (
+    <RecoverButton service={service} backups={recoverable} initialId={recoverable[0].ID} />
+  );
+  return (
+    <>
+      <UnavailableBanner copies={copies} recover={recover} />
+      <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={status} />}>
+        <BackupListCard service={service} status={status} backups={backups} getKind={getKind} />
+      </VolumeSummary>
+    </>
+  );
+}
+
+function RecoverButton(props: { readonly service: LiveService; readonly backups: readonly BackupSummary[]; readonly initialId: string }): ReactNode {
+  return (
+    <DialogButton
+      label="Recover from backup"
+      icon={LifeBuoy}
+      className="danger"
+      stack={props.service.stack}
+      renderDialog={(onClose) => <RestoreDialog kind="recover" {...props} onClose={onClose} />}
+    />
+  );
+}

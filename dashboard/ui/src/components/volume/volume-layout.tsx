@@ -1,0 +1,104 @@
+import { TriangleAlert } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { VolumeCopy, VolumeDetails } from "../../../../../model/api/volume-responses.ts";
+import { getVolumePath } from "../../data/navigation.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import { CommandLine, DetailList, StackLink } from "../common.tsx";
+import { quoteShellArgument } from "../format.ts";
+import { Card, PageHeader } from "../ui/layout.tsx";
+import { CopyTable } from "./copy-table.tsx";
+import { Banner, HostLink, ServiceLinks } from "./shared.tsx";
+import { CopyState, sizeIntervalMs, VolumeSize } from "./volume-table.tsx";
+import { getCopyKey, getRestoredVolume, isCurrentCopy, isUnavailableCopy, volumesPath } from "./volumes.ts";
+
+/** The copies of one volume, with the current copies first. */
+export type Copies = readonly [VolumeCopy, ...VolumeCopy[]];
+
+export function VolumeHeader({ copies, children }: { readonly copies: Copies; readonly children?: ReactNode }): ReactNode {
+  const copy = copies.find(isUnavailableCopy) ?? copies.find(({ Tasks }) => Tasks.length > 0) ?? copies[0];
+  return (
+    <PageHeader title={copy.Name} parents={[["Volumes", "/volumes"]]} status={<CopyState copy={copy} />}>
+      {children}
+    </PageHeader>
+  );
+}
+
+interface VolumeSummaryProps {
+  readonly copies: Copies;
+  /** The sizes are measured again when this value changes. */
+  readonly version?: string;
+  readonly lastBackup?: ReactNode;
+  /** Shown between the summary and the copies. */
+  readonly children?: ReactNode;
+}
+
+export function VolumeSummary({ copies: listed, version = "", lastBackup, children }: VolumeSummaryProps): ReactNode {
+  const [{ Name, Stack = "", Hostname }] = listed;
+  const key = `${version} ${listed.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${copy.Reserved}`).join()}`;
+  const { data, error } = usePolling<VolumeDetails>(`${volumesPath}/${encodeURIComponent(Name)}`, key, sizeIntervalMs);
+  const isMeasuring = data === undefined && error === "";
+  const copies = listed.map((copy): VolumeCopy => {
+    const { Size, Containers } = data?.Copies.find(({ NodeID }) => NodeID === copy.NodeID) ?? {};
+    return { ...copy, ...(Size !== undefined && { Size }), ...(Containers && { Containers }) };
+  });
+  const current = copies.filter(isCurrentCopy);
+  const sizes = current.flatMap(({ Size }) => Size ?? []);
+  const isMeasured = sizes.length > 0 && sizes.length === current.length;
+  const restored = getRestoredVolume(Name);
+  const nodes = current.map((copy) => <HostLink key={copy.NodeID} id={copy.NodeID} hostname={copy.Hostname} />);
+  return (
+    <>
+      <Card>
+        <DetailList
+          details={{
+            [nodes.length > 1 ? "Nodes" : "Node"]: nodes.length === 0 ? "No current copy" : <span className="link-list">{nodes}</span>,
+            Size: <VolumeSize bytes={isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined} isMeasuring={isMeasuring} />,
+            Services: <ServiceLinks names={[...new Set(copies.flatMap(({ Services }) => Services))]} />,
+            Stack: Stack && <StackLink name={Stack} />,
+            "Last backup": lastBackup,
+          }}
+        />
+      </Card>
+      {restored !== undefined && (
+        <Card title="Data from before a restore">
+          <p>
+            This volume holds the data that <Link href={getVolumePath(restored)}>{restored}</Link> had before a restore. When you no longer need the data, run this command on {Hostname}:
+          </p>
+          <CommandLine text={`docker volume rm ${quoteShellArgument(Name)}`} />
+        </Card>
+      )}
+      {children}
+      <Card title="Copies" description="Each node has its own copy of a volume. The copies are not synchronized.">
+        <CopyTable copies={copies} isMeasuring={isMeasuring} />
+      </Card>
+    </>
+  );
+}
+
+const causes = {
+  unreachable: ["is unreachable", "Bring the node back online to continue without losing data."],
+  removed: ["was removed from the cluster", "Join the host again to continue without losing data."],
+  missing: ["now uses a different disk", "Mount the original disk and restart Docker to continue without losing data."],
+} as const;
+
+/** Explains the ways to recover from the failure of the volume's node. */
+export function UnavailableBanner({ copies, recover }: { readonly copies: Copies; readonly recover?: ReactNode }): ReactNode {
+  const copy = copies.find(isUnavailableCopy);
+  if (copy === undefined || copy.Availability === "available") return undefined;
+  const [cause, fix] = causes[copy.Availability];
+  const hasOtherCopy = copies.some(({ Availability, Content }) => Availability === "available" && Content === "data");
+  const options = [
+    recover && "recover the service from a backup",
+    hasOtherCopy && "use the copy of another node",
+    "abandon the copy and start with an empty volume",
+  ].filter((option) => typeof option === "string");
+  return (
+    <Banner tone="bad" icon={TriangleAlert} title={`The data is on ${copy.Hostname}, which ${cause}`} actions={recover}>
+      <p>Tasks that need this data cannot start on another node. {fix}</p>
+      <p className="soft">
+        If the data is lost for good, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin can choose or abandon a copy under “Copies”.
+      </p>
+    </Banner>
+  );
+}

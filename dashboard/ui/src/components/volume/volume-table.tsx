@@ -1,0 +1,82 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
+import type { BackupStatus } from "../../../../../model/backup/api.ts";
+import { compare } from "../../data/derive.ts";
+import { getVolumePath } from "../../data/navigation.ts";
+import { useRefreshed } from "../../data/refresh.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import { backupsPath, LastBackup } from "../backup/status.tsx";
+import { Badge, LoadingOrError } from "../common.tsx";
+import { formatBytes } from "../format.ts";
+import { Table } from "../table.tsx";
+import { HostLink, RequestErrors, ServiceLinks } from "./shared.tsx";
+import { findBackupStatus, getCopyKey, getCopyState, isCurrentCopy, volumesPath } from "./volumes.ts";
+
+/** Measuring sizes takes the nodes up to eight seconds, so the sizes are requested separately and rarely. */
+export const sizeIntervalMs = 120_000;
+const columns = { Volume: "3fr", Status: "10rem", Node: "1.5fr", Size: "6rem", Services: "2fr", "Last backup": "14rem" };
+
+/** Lists the volume copies that match the filter. */
+export function VolumeTable({ filter, empty }: { readonly filter: (copy: VolumeCopy) => boolean; readonly empty: ReactNode }): ReactNode {
+  const copies = useRefreshed<readonly VolumeCopy[]>(volumesPath);
+  const statuses = useRefreshed<readonly BackupStatus[]>(backupsPath);
+  if (copies.data === undefined) return <LoadingOrError error={copies.error} />;
+  return (
+    <>
+      <RequestErrors errors={[copies.error, statuses.error]} />
+      <MeasuredTable copies={copies.data} statuses={statuses.data} filter={filter} empty={empty} />
+    </>
+  );
+}
+
+interface MeasuredTableProps {
+  readonly copies: readonly VolumeCopy[];
+  readonly statuses: readonly BackupStatus[] | undefined;
+  readonly filter: (copy: VolumeCopy) => boolean;
+  readonly empty: ReactNode;
+}
+
+function MeasuredTable({ copies, statuses, filter, empty }: MeasuredTableProps): ReactNode {
+  const measured = usePolling<readonly VolumeCopy[]>(`${volumesPath}?size=true`, `${copies.length}`, sizeIntervalMs);
+  const sizes = new Map(measured.data?.map((copy) => [getCopyKey(copy), copy.Size]));
+  const isMeasuring = measured.data === undefined && measured.error === "";
+  const renderRow = (copy: VolumeCopy): ReactNode => (
+    <tr key={getCopyKey(copy)}>
+      <th scope="row">
+        <Link href={getVolumePath(copy.Name)}>{copy.Name}</Link>
+      </th>
+      <td>
+        <CopyState copy={copy} />
+      </td>
+      <td data-label="Node">
+        <HostLink id={copy.NodeID} hostname={copy.Hostname} />
+      </td>
+      <td data-label="Size">
+        <VolumeSize bytes={sizes.get(getCopyKey(copy))} isMeasuring={isMeasuring} />
+      </td>
+      <td data-label="Services">
+        <ServiceLinks names={copy.Services} />
+      </td>
+      <td data-label="Backup">
+        {statuses !== undefined && isCurrentCopy(copy) && copy.Services.length > 0 && <LastBackup status={findBackupStatus(copy, statuses)} />}
+      </td>
+    </tr>
+  );
+  return <Table columns={columns} rows={copies.filter(filter).sort(compareCopies)} renderRow={renderRow} empty={empty} />;
+}
+
+/** Sorts by name, with the current copies of each volume first. */
+export function compareCopies(left: VolumeCopy, right: VolumeCopy): number {
+  return compare(left.Name, right.Name) || Number(isCurrentCopy(right)) - Number(isCurrentCopy(left)) || compare(left.Hostname, right.Hostname);
+}
+
+export function CopyState({ copy }: { readonly copy: VolumeCopy }): ReactNode {
+  const [tone, label] = getCopyState(copy);
+  return <Badge tone={tone}>{label}</Badge>;
+}
+
+export function VolumeSize({ bytes, isMeasuring }: { readonly bytes: number | undefined; readonly isMeasuring: boolean }): ReactNode {
+  if (bytes !== undefined) return formatBytes(bytes);
+  return <span className="soft">{isMeasuring ? "…" : "unknown"}</span>;
+}

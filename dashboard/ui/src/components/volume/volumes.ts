@@ -1,0 +1,58 @@
+import { formatCopyStatus } from "../../../../../cli/volume/status.ts";
+import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
+import type { BackupStatus } from "../../../../../model/backup/api.ts";
+
+/** Whether tasks can still mount the copy, or are waiting for it. */
+export function isCurrentCopy({ Stale, Superseded, Reserved }: VolumeCopy): boolean {
+  return !Stale && Superseded !== true && Reserved !== true;
+}
+
+/** Whether the copy holds current data that its node cannot provide. */
+export function isUnavailableCopy(copy: VolumeCopy): boolean {
+  return isCurrentCopy(copy) && copy.Availability !== "available" && copy.Content !== "remote";
+}
+
+export function getCopyState(copy: VolumeCopy): readonly ["good" | "busy" | "bad" | "off", string] {
+  const label = formatCopyStatus(copy);
+  if (isUnavailableCopy(copy)) return ["bad", label];
+  if (label === "reserved" || label === "chosen") return ["busy", label];
+  return [label === "in use" ? "good" : "off", label];
+}
+
+/** Returns the backup status of the service that backs up this volume. A status with problems takes precedence. */
+export function findBackupStatus(
+  { Name, Services }: Pick<VolumeCopy, "Name" | "Services">,
+  statuses: readonly BackupStatus[],
+): BackupStatus | undefined {
+  const matches = statuses.filter(
+    ({ Service = "", Volumes }) =>
+      Services.includes(Service) && (Volumes?.some((source) => matchesSource(source, Name)) ?? true),
+  );
+  return matches.find(({ Problems }) => Problems.length > 0) ?? matches[0];
+}
+
+/** Whether a mount source can expand to this volume name. Each template action matches any text. */
+export function matchesSource(source: string, name: string): boolean {
+  const [first = "", ...rest] = source.split(/\{\{.*?\}\}/);
+  const last = rest.pop();
+  if (last === undefined) return source === name;
+  if (!name.startsWith(first)) return false;
+  let position = first.length;
+  for (const literal of rest) {
+    const index = name.indexOf(literal, position);
+    if (index < 0) return false;
+    position = index + literal.length;
+  }
+  return name.slice(position).endsWith(last);
+}
+
+/** Returns the volume whose data a restore has left in this volume, which is named VOLUME.before-RUN. */
+export function getRestoredVolume(name: string): string | undefined {
+  return /^(.+)\.before-[a-z0-9]+$/.exec(name)?.[1];
+}
+
+export function getCopyKey({ NodeID, Name }: VolumeCopy): string {
+  return `${NodeID}/${Name}`;
+}
+
+export const volumesPath = "/skein/v1/volumes";
