@@ -1,5 +1,6 @@
 import { useState, useSyncExternalStore } from "react";
 import { callApi, type RequestOptions } from "./api.ts";
+import { setNotice } from "./notice.ts";
 import type { FetchState } from "./use-fetch.ts";
 import { usePolling } from "./use-polling.ts";
 
@@ -13,10 +14,21 @@ function subscribe(listener: () => void): () => void {
   return () => listeners.delete(listener);
 }
 
-/** Sends a change, and then refetches the data of every `useRefreshed` hook. The default method is POST. */
-export async function sendChange(path: string, options: RequestOptions & { readonly signal: AbortSignal }): Promise<void> {
+interface ChangeOptions extends RequestOptions {
+  readonly signal: AbortSignal;
+  /** Warnings that the user has already seen, and that are not shown again. */
+  readonly knownWarnings?: readonly string[] | undefined;
+}
+
+/** Sends a change, shows its warnings, and refetches the data of every `useRefreshed` hook. The default method is POST. */
+export async function sendChange(path: string, { knownWarnings = [], ...options }: ChangeOptions): Promise<void> {
   try {
-    await callApi<{ readonly Warnings?: readonly string[] | null } | undefined>(path, { method: "POST", ...options });
+    const response = await callApi<{ readonly Warnings?: readonly string[] | null } | undefined>(path, {
+      method: "POST",
+      ...options,
+    });
+    const warnings = response?.Warnings?.filter((warning) => !knownWarnings.includes(warning)) ?? [];
+    if (warnings.length > 0) setNotice(`Warning: ${warnings.join("; ")}`);
   } finally {
     // A request that failed or was cancelled may still have been applied.
     changeCount += 1;
@@ -33,7 +45,10 @@ interface RefreshOptions<Data> {
 
 const [activeIntervalMs, idleIntervalMs] = [1_000, 5_000];
 
-export function useRefreshed<Data>(path: string, { version = "", isActive }: RefreshOptions<Data> = {}): FetchState<Data> {
+export function useRefreshed<Data>(
+  path: string,
+  { version = "", isActive }: RefreshOptions<Data> = {},
+): FetchState<Data> {
   const changes = useSyncExternalStore(subscribe, () => changeCount);
   const [intervalMs, setIntervalMs] = useState(idleIntervalMs);
   const state = usePolling<Data>(path, `${changes} ${version}`, intervalMs);

@@ -1,6 +1,7 @@
 import type { LiveService } from "../../../../model/api/live.ts";
 import type { ServiceRow } from "./derive.ts";
 import type { Cluster } from "./live.ts";
+import { getResourcePath, getVolumePath } from "./navigation.ts";
 
 /** A resource that a stack's services use. */
 export interface StackResource {
@@ -36,7 +37,7 @@ export function buildStackGraph(
         externalUsers.length === 0
           ? noun
           : `${noun}, shared with ${externalUsers.length > 2 ? `${externalUsers.length} other services` : externalUsers.join(", ")}`;
-      return [{ key: row.id, name: row.name, note, href: `/${kind}s/${row.id}`, users }];
+      return [{ key: row.id, name: row.name, note, href: getResourcePath(kind, row), users }];
     });
   const ports = services.flatMap(({ id, ports: published }, index) =>
     published.length === 0
@@ -47,6 +48,8 @@ export function buildStackGraph(
     key: `volume ${name}`,
     name,
     note: "volume",
+    // A template expands to a different volume for each task.
+    ...(!name.includes("{{") && { href: getVolumePath(name) }),
     users: findUsers("volumes", name),
   }));
   const getAveragePosition = ({ users }: StackResource): number =>

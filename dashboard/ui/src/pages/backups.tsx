@@ -17,7 +17,10 @@ import { useFetch } from "../data/use-fetch.ts";
 export function BackupsPage(): ReactNode {
   return (
     <>
-      <PageHeader title="Backups" description="Encrypted backups of volumes and of the cluster state. To restore a backup, open its volume.">
+      <PageHeader
+        title="Backups"
+        description="Encrypted backups of volumes and of the cluster state. To restore a backup, open its volume."
+      >
         <AddTarget />
       </PageHeader>
       <Backups />
@@ -38,7 +41,8 @@ function Backups(): ReactNode {
   if (targets.data.length === 0 && statuses.data.length === 0)
     return (
       <EmptyState icon={DatabaseBackup} title="No backup target yet">
-        {isAdmin ? "Add" : "Ask an admin to add"} an S3 bucket, an SFTP server or a shared directory as a target. Then open a volume and select “Set up backups”.
+        {isAdmin ? "Add" : "Ask an admin to add"} an S3 bucket, an SFTP server or a shared directory as a target. Then
+        open a volume and select “Set up backups”.
       </EmptyState>
     );
   return (
@@ -46,7 +50,8 @@ function Backups(): ReactNode {
       <RequestErrors errors={errors} />
       {statuses.data.some(({ Suspended }) => Suspended) && (
         <p className="error warning">
-          Scheduled backups are suspended, because the cluster state was restored. To resume them, run <code>skein swarm resume</code>.
+          Scheduled backups are suspended, because the cluster state was restored. To resume them, run{" "}
+          <code>skein swarm resume</code>.
         </p>
       )}
       <Card title="Schedules">

@@ -1,6 +1,47 @@
-import type { ReactNode } from "react";
-import { PageHeader } from "../components/ui/layout.tsx";
+import { type ReactNode, useMemo } from "react";
+import type { Service } from "../../../../model/api/responses.ts";
+import type { ImageSummary } from "../../../../model/image/api.ts";
+import { LoadingOrError } from "../components/common.tsx";
+import { PruneImages } from "../components/image/image-actions.tsx";
+import { ServiceImageTable, StoredImageTable } from "../components/image/image-tables.tsx";
+import { imagesPath, listServiceImages } from "../components/image/images.ts";
+import { Card, PageHeader } from "../components/ui/layout.tsx";
+import { RequestErrors } from "../components/volume/shared.tsx";
+import { useClusterSelector } from "../data/live.ts";
+import { useRefreshed } from "../data/refresh.ts";
+import { useFetch } from "../data/use-fetch.ts";
 
 export function ImagesPage(): ReactNode {
-  return <PageHeader title="Images" />;
+  const version = useClusterSelector(({ tables }) =>
+    [...tables.service.values()].map(({ id, revision, image }) => id + revision + image).join(),
+  );
+  const stored = useRefreshed<readonly ImageSummary[]>(imagesPath, { version });
+  // The live stream omits the digests.
+  const services = useFetch<readonly Service[]>("/services", version);
+  const used = useMemo(() => services.data && listServiceImages(services.data), [services.data]);
+  return (
+    <>
+      <PageHeader title="Images" />
+      {stored.data === undefined || used === undefined ? (
+        <LoadingOrError error={stored.error || services.error} />
+      ) : (
+        <div className="storage-page">
+          <RequestErrors errors={[stored.error, services.error]} />
+          <Card
+            title="Image store"
+            description="Images that were pushed to the cluster, or cached from a registry. Sizes are compressed sizes."
+            actions={<PruneImages images={stored.data} />}
+          >
+            <StoredImageTable stored={stored.data} used={used} />
+          </Card>
+          <Card
+            title="Images of services"
+            description="The image in each service's current spec. The size is known only for images in the store."
+          >
+            <ServiceImageTable stored={stored.data} used={used} />
+          </Card>
+        </div>
+      )}
+    </>
+  );
 }

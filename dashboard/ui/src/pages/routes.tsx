@@ -1,23 +1,50 @@
+import { Globe } from "lucide-react";
 import type { ReactNode } from "react";
-import { Heading } from "../components/common.tsx";
-import { RouteTable } from "../components/route/lazy.ts";
-import { useCluster } from "../data/live.ts";
+import type { RouteSummary } from "../../../../model/api/route-responses.ts";
+import { LoadingOrError } from "../components/common.tsx";
+import { CertificateCard } from "../components/route/certificates.tsx";
+import { IngressCard } from "../components/route/ingress-settings.tsx";
+import { RouteList } from "../components/route/route-table.tsx";
+import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
+import { useClusterSelector } from "../data/live.ts";
+import { usePermission } from "../data/permission.ts";
+import { useRefreshed } from "../data/refresh.ts";
 
 export function RoutesPage(): ReactNode {
-  const hasRoutes = [...useCluster().tables.service.values()].some((service) => service.hasRoutes);
+  const hasRoutes = useClusterSelector(({ tables }) =>
+    [...tables.service.values()].some((service) => service.hasRoutes),
+  );
+  const isAdmin = usePermission("admin");
   return (
     <>
-      <Heading>Routes</Heading>
-      {hasRoutes ? (
-        <RouteTable />
-      ) : (
-        <p className="empty">
-          No routes yet. To serve a service over HTTPS, point a DNS name at your nodes, and add this line to the service
-          in its compose file:
-          <br />
-          <code>{"x-skein: { http: { host: shop.example.com, port: 3000 } }"}</code>
-        </p>
-      )}
+      <PageHeader
+        title="Routes"
+        description="The host names that the cluster serves over HTTP and HTTPS, with their traffic and certificates."
+      />
+      <div className="storage-page routes">
+        {hasRoutes ? (
+          <RoutesAndCertificates />
+        ) : (
+          <EmptyState icon={Globe} title="No routes yet">
+            To serve a service over HTTPS, point a DNS name at your nodes. Then edit the service and add a route, or add
+            this line to the service in its compose file:
+            <br />
+            <code>{"x-skein: { http: { host: shop.example.com, port: 3000 } }"}</code>
+          </EmptyState>
+        )}
+        {isAdmin && <IngressCard />}
+      </div>
+    </>
+  );
+}
+
+function RoutesAndCertificates(): ReactNode {
+  const { data, error } = useRefreshed<readonly RouteSummary[]>("/skein/v1/routes");
+  if (data === undefined) return <LoadingOrError error={error} />;
+  return (
+    <>
+      <RouteList routes={data} error={error} />
+      <CertificateCard routes={data} />
     </>
   );
 }

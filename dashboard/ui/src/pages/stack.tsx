@@ -1,53 +1,100 @@
-import type { ReactNode } from "react";
+import { Pencil, Trash2 } from "lucide-react";
+import { type ReactNode, useEffect, useEffectEvent } from "react";
 import { useLocation } from "wouter";
 import { Action } from "../components/action.tsx";
 import { LazyBoundary } from "../components/boundary.tsx";
-import { Heading, NotFound } from "../components/common.tsx";
-import { pluralize, quoteShellArgument } from "../components/format.ts";
+import { DetailList, NotFound } from "../components/common.tsx";
+import { pluralize } from "../components/format.ts";
+import { Problems } from "../components/problem/problems.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { StackMap } from "../components/service/stack-map.tsx";
+import { StackResources } from "../components/stack/resources.tsx";
+import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
+import { useRoutes } from "../components/stack/use-routes.ts";
 import { Tabs } from "../components/tabs.tsx";
+import { Card, PageHeader } from "../components/ui/layout.tsx";
+import { formatCommand, RequestErrors } from "../components/volume/shared.tsx";
 import { ComposeText } from "../compose/lazy.ts";
-import { getServiceRows, getStackNames } from "../data/derive.ts";
+import { getServiceRows, getStackNames, type ServiceRow } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { getStackPath } from "../data/navigation.ts";
+import { usePermission } from "../data/permission.ts";
 import { sortFromPublishedPorts } from "../data/stack-graph.ts";
+import { useOperation } from "../data/use-operation.ts";
+
+/** The first tab has the path "map", so that existing links keep working. */
+const tabNames = { map: "Services", resources: "Resources", compose: "Compose" };
 
 export function StackPage({ name, tab }: { readonly name: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
   const [, navigate] = useLocation();
+  const mayDeploy = usePermission("deploy", name);
+  const editing = useOperation(`Edit ${name}`);
+  const cancelEditing = useEffectEvent(editing.cancel);
+  useEffect(() => () => cancelEditing(), []);
   if (!getStackNames(cluster).includes(name)) return <NotFound kind="stack" />;
   const rows = getServiceRows(cluster).filter(({ service }) => service.stack === name);
-  const remove = async (): Promise<void> => {
-    await (await import("../compose/remove-stack.ts")).remove(name);
-    navigate("/services");
+  const edit = async (signal: AbortSignal): Promise<void> => {
+    await (await import("../components/stack/edit-stack.ts")).loadIntoEditor(name, signal);
+    navigate("/deploy");
+  };
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    await (await import("../compose/remove-stack.ts")).remove(name, signal);
+    navigate("/stacks");
   };
   return (
     <>
-      <div className="title">
-        <Heading>{name}</Heading>
-        <span className="soft">stack</span>
-        <div className="actions">
-          <Action
-            isIrreversible
-            label="Remove"
-            description={`Removes ${name}, including ${pluralize(rows.length, "service")} and its networks, secrets and configs. Volumes are not removed.`}
-            command={`skein stack rm ${quoteShellArgument(name)}`}
-            run={remove}
-          />
-        </div>
+      <PageHeader title={name} parents={[["Stacks", "/stacks"]]} status={<StackHealth rows={rows} />}>
+        {/* The compose tab has its own button. */}
+        {mayDeploy && rows.length > 0 && tab !== "compose" && (
+          <button type="button" className="primary" aria-busy={editing.isBusy} onClick={() => void editing.start(edit)}>
+            <Pencil /> Edit and deploy
+          </button>
+        )}
+        <Action
+          isIrreversible
+          label="Remove"
+          icon={Trash2}
+          stack={name}
+          description={`Removes ${name}, including ${pluralize(rows.length, "service")} and its networks, secrets and configs. Volumes are not removed.`}
+          command={formatCommand("stack rm", name)}
+          run={remove}
+        />
+      </PageHeader>
+      <Tabs base={getStackPath(name)} current={tab} names={tabNames} />
+      <div className="storage-page">
+        <RequestErrors errors={[editing.error]} />
+        {tab === "compose" && (
+          <LazyBoundary>
+            <ComposeText stack={name} version={rows.map(({ service }) => service.updatedAt).join()} />
+          </LazyBoundary>
+        )}
+        {tab === "resources" && <StackResources stack={name} rows={rows} />}
+        {tab !== "compose" && tab !== "resources" && <StackServices name={name} rows={rows} />}
       </div>
-      <Tabs base={getStackPath(name)} current={tab} names={{ map: "Map", compose: "Compose" }} />
-      {tab === "compose" ? (
-        <LazyBoundary>
-          <ComposeText stack={name} version={rows.map(({ service }) => service.updatedAt).join()} />
-        </LazyBoundary>
-      ) : (
-        <>
-          <StackMap stack={name} rows={sortFromPublishedPorts(rows)} />
-          <ServiceTable rows={rows} isOneStack />
-        </>
-      )}
+    </>
+  );
+}
+
+function StackServices({ name, rows }: { readonly name: string; readonly rows: readonly ServiceRow[] }): ReactNode {
+  const troubledIds = new Set(useCluster().problems.map(({ about }) => about.id));
+  const routes = useRoutes(rows);
+  return (
+    <>
+      {rows.map(({ service: { id } }) => troubledIds.has(id) && <Problems key={id} about={id} />)}
+      <RequestErrors errors={[routes.error]} />
+      <Card>
+        <DetailList
+          details={{
+            "URLs and ports": <StackEndpoints rows={rows} routes={routes.data ?? []} max={20} />,
+            Services: rows.length,
+            "Running tasks": formatTaskCount(rows),
+            "Last change": rows.length === 0 ? "" : <LastChange rows={rows} />,
+          }}
+        />
+      </Card>
+      <ServiceTable rows={rows} isOneStack />
+      <StackMap stack={name} rows={sortFromPublishedPorts(rows)} />
     </>
   );
 }

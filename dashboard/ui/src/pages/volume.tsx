@@ -14,22 +14,34 @@ import { useCluster } from "../data/live.ts";
 import { useRefreshed } from "../data/refresh.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
-export function VolumePage({ name, tab = "summary" }: { readonly name: string; readonly tab: string | undefined }): ReactNode {
+export function VolumePage({
+  name,
+  tab = "summary",
+}: {
+  readonly name: string;
+  readonly tab: string | undefined;
+}): ReactNode {
   const { tables } = useCluster();
   const [selectedId, setSelectedId] = useState("");
   // A move, a restore and a node failure all change the tasks, which the live stream reports sooner than the next poll.
-  const version = getTasksVersion([...tables.task.values()].filter(({ service }) => tables.service.get(service)?.volumes.includes(name)));
+  const version = getTasksVersion(
+    [...tables.task.values()].filter(({ service }) => tables.service.get(service)?.volumes.includes(name)),
+  );
   // The route for a single volume is not polled, because it makes the nodes measure the volume.
   const all = useRefreshed<readonly VolumeCopy[]>(volumesPath, { version });
   const statuses = useFetch<readonly BackupStatus[]>(backupsPath, name);
-  if (all.data === undefined || statuses.data === undefined) return <LoadingOrError error={all.error || statuses.error} />;
+  if (all.data === undefined || statuses.data === undefined)
+    return <LoadingOrError error={all.error || statuses.error} />;
   const [first, ...rest] = all.data.filter(({ Name }) => Name === name).sort(compareCopies);
   if (first === undefined) return <NotFound kind="volume" />;
   const copies: Copies = [first, ...rest];
   const names = copies.flatMap(({ Services, Content }) => (Content === "remote" ? [] : Services));
-  const services = [...tables.service.values()].filter((service) => names.includes(service.name) && service.mode === "replicated");
+  const services = [...tables.service.values()].filter(
+    (service) => names.includes(service.name) && service.mode === "replicated",
+  );
   const backedUp = findBackupStatus({ Name: name, Services: names }, statuses.data)?.Service;
-  const service = services.find(({ id }) => id === selectedId) ?? services.find((each) => each.name === backedUp) ?? services[0];
+  const service =
+    services.find(({ id }) => id === selectedId) ?? services.find((each) => each.name === backedUp) ?? services[0];
   const errors = <RequestErrors errors={[all.error, statuses.error]} />;
   if (service === undefined)
     return (
@@ -44,7 +56,13 @@ export function VolumePage({ name, tab = "summary" }: { readonly name: string; r
       </>
     );
   return (
-    <ServiceVolume key={`${name} ${service.id}`} copies={copies} service={service} initialStatuses={statuses.data} tab={tab}>
+    <ServiceVolume
+      key={`${name} ${service.id}`}
+      copies={copies}
+      service={service}
+      initialStatuses={statuses.data}
+      tab={tab}
+    >
       {errors}
       {services.length > 1 && (
         <Form>

@@ -11,15 +11,25 @@ export function VolumesPage(): ReactNode {
     [Name, Hostname, ...Services].some((name) => name.toLowerCase().includes(text));
   const empty = (
     <EmptyState icon={HardDrive} title="No volumes yet">
-      Mount a named volume in a service. The node that runs the first task creates the volume, and later tasks run on the same node.
+      Mount a named volume in a service. The node that runs the first task creates the volume, and later tasks run on
+      the same node.
     </EmptyState>
   );
   return (
     <>
-      <PageHeader title="Volumes" description="The named volumes of all nodes. Each node has its own copy of a volume." />
+      <PageHeader
+        title="Volumes"
+        description="The named volumes of all nodes. Each node has its own copy of a volume."
+      />
       <div className="storage-page">
         <div className="tools">
-          <input type="search" aria-label="Filter volumes" placeholder="Filter by name, node or service" value={query} onChange={({ target }) => setQuery(target.value)} />
+          <input
+            type="search"
+            aria-label="Filter volumes"
+            placeholder="Filter by name, node or service"
+            value={query}
+            onChange={({ target }) => setQuery(target.value)}
+          />
         </div>
         <VolumeTable filter={matches} empty={text === "" ? empty : "No volume matches the filter."} />
       </div>

@@ -13,14 +13,31 @@ import { getBackupSlot, VerifyBackup } from "./run-actions.tsx";
 import { BackupSettingsDialog } from "./settings-dialog.tsx";
 
 function SettingsButton({ service, label }: { readonly service: LiveService; readonly label: string }): ReactNode {
-  return <DialogButton label={label} icon={Settings} stack={service.stack} renderDialog={(onClose) => <BackupSettingsDialog service={service} onClose={onClose} />} />;
+  return (
+    <DialogButton
+      label={label}
+      icon={Settings}
+      stack={service.stack}
+      renderDialog={(onClose) => <BackupSettingsDialog service={service} onClose={onClose} />}
+    />
+  );
 }
 
 /** The card of a volume that the service does not back up. `isExcluded` is true if it backs up its other volumes. */
-export function BackupSetupCard({ service, isExcluded }: { readonly service: LiveService; readonly isExcluded: boolean }): ReactNode {
+export function BackupSetupCard({
+  service,
+  isExcluded,
+}: {
+  readonly service: LiveService;
+  readonly isExcluded: boolean;
+}): ReactNode {
   return (
     <Card title="Backups">
-      <EmptyState icon={DatabaseBackup} title="This volume is not backed up" action={<SettingsButton service={service} label="Set up backups" />}>
+      <EmptyState
+        icon={DatabaseBackup}
+        title="This volume is not backed up"
+        action={<SettingsButton service={service} label="Set up backups" />}
+      >
         {isExcluded
           ? `${service.name} backs up only its other volumes. Add this volume to the list under “More settings”.`
           : "Its data is lost if the node's disk fails. Choose a backup target and a schedule."}
@@ -60,7 +77,7 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
           {slot !== undefined && <span className="cell-note">replica {slot}</span>}
         </td>
         {mayRestore && (
-          <td className="cell-actions">
+          <td className="actions">
             {kind === "restore" && <VerifyBackup service={service} backup={backup} />}
             <DialogButton
               label={kind === "restore" ? "Restore" : "Recover"}
@@ -68,7 +85,13 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
               className="danger"
               stack={service.stack}
               renderDialog={(onClose) => (
-                <RestoreDialog kind={kind} service={service} backups={data?.filter((other) => getKind(other) === kind) ?? []} initialId={backup.ID} onClose={onClose} />
+                <RestoreDialog
+                  kind={kind}
+                  service={service}
+                  backups={data?.filter((other) => getKind(other) === kind) ?? []}
+                  initialId={backup.ID}
+                  onClose={onClose}
+                />
               )}
             />
           </td>
@@ -76,7 +99,13 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
       </tr>
     );
   };
-  const columns = { Created: "3fr", Age: "7rem", ID: "8.5rem", Contents: "2fr", ...(mayRestore && { Actions: "14.5rem" }) };
+  const columns = {
+    Created: "3fr",
+    Age: "7rem",
+    ID: "8.5rem",
+    Contents: "2fr",
+    ...(mayRestore && { Actions: "14.5rem" }),
+  };
   return (
     <Card title="Backups" actions={<SettingsButton service={service} label="Backup settings" />}>
       <DetailList
@@ -94,7 +123,12 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
       ) : (
         <>
           <RequestErrors errors={[error]} />
-          <Table columns={columns} rows={showsAll ? data : data.slice(0, initialCount)} renderRow={renderRow} empty="The target has no backup of this service yet." />
+          <Table
+            columns={columns}
+            rows={showsAll ? data : data.slice(0, initialCount)}
+            renderRow={renderRow}
+            empty="The target has no backup of this service yet."
+          />
           {!showsAll && data.length > initialCount && (
             <button type="button" className="show-all" onClick={() => setShowsAll(true)}>
               Show all {data.length} backups

@@ -24,7 +24,8 @@ function getDefaultMode(command = ""): BackupMode {
   return command === "" ? "pause" : "command";
 }
 
-/** Compares the settings with the labels. Settings that do not apply to the selected mode are removed. */
+/** Compares the settings with the labels. Settings that the selected mode rejects are removed. The restore command
+ * is kept, because earlier dumps cannot be restored without it. */
 export function getLabelChanges(labels: Labels, settings: BackupSettings): LabelChanges {
   const { mode } = settings;
   const isDump = mode === "command";
@@ -32,8 +33,6 @@ export function getLabelChanges(labels: Labels, settings: BackupSettings): Label
   const wanted: Readonly<Record<Key, string>> = {
     ...settings,
     command,
-    // Dumps from before a change of the mode can be restored only with this command, so it is kept.
-    restoreCommand: settings.restoreCommand,
     mode: mode === getDefaultMode(command) && !(backupLabel.mode in labels) ? "" : mode,
     maxDowntime: isDump || mode === "live" ? "" : settings.maxDowntime,
   };

@@ -29,11 +29,17 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
   const [backupId, setBackupId] = useState(initialId);
   const [nodeId, setNodeId] = useState("");
   const [isNodeOff, setNodeOff] = useState(false);
-  const nodes = getSortedNodes(useCluster()).filter(({ state, availability }) => state === "ready" && availability === "active");
+  const nodes = getSortedNodes(useCluster()).filter(
+    ({ state, availability }) => state === "ready" && availability === "active",
+  );
   const backup = backups.find(({ ID }) => ID === backupId);
   const slot = backup && getBackupSlot(service, backup);
   const path = `/skein/v1/services/${service.id}/${kind}`;
-  const request: RunRequest = { Backup: backupId, ...(slot !== undefined && { Slot: slot }), ...(nodeId !== "" && { Node: nodeId }) };
+  const request: RunRequest = {
+    Backup: backupId,
+    ...(slot !== undefined && { Slot: slot }),
+    ...(nodeId !== "" && { Node: nodeId }),
+  };
   const { data, error } = useDryRun(path, request);
   const plan = data?.Plan;
   const isRecovery = kind === "recover";
@@ -57,7 +63,7 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
         service.name,
       )}
       isSubmitDisabled={plan === undefined}
-      run={(signal) => sendChange(path, { body, signal })}
+      run={(signal) => sendChange(path, { body, signal, knownWarnings: data?.Warnings })}
       onClose={onClose}
     >
       <SelectField
@@ -71,7 +77,10 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
           label="Node"
           value={nodeId}
           set={setNodeId}
-          options={[{ value: "", label: "The eligible node with the fewest tasks" }, ...nodes.map(({ id, name }) => ({ value: id, label: name }))]}
+          options={[
+            { value: "", label: "The eligible node with the fewest tasks" },
+            ...nodes.map(({ id, name }) => ({ value: id, label: name })),
+          ]}
         />
       )}
       {plan === undefined ? <LoadingOrError error={error} /> : <Effects kind={kind} name={service.name} plan={plan} />}
@@ -109,18 +118,35 @@ function Effects({ kind, name, plan: { Volumes, Hostname, AgeSeconds, Abandons }
   return (
     <ul className="effects" aria-label="Effects">
       <li>
-        {kind === "restore" ? <>All data in {volumes} on {Hostname} is replaced.</> : <>The backup is restored into {volumes} on {Hostname}.</>}
+        {kind === "restore" ? (
+          <>
+            All data in {volumes} on {Hostname} is replaced.
+          </>
+        ) : (
+          <>
+            The backup is restored into {volumes} on {Hostname}.
+          </>
+        )}
       </li>
       <li>
-        The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The service loses all changes that were made since then.
+        The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The service loses all changes that were made
+        since then.
       </li>
       {kind === "restore" && (
         <>
-          <li>{name} keeps running while the backup is downloaded. Its task then stops, and starts again with the restored data.</li>
-          <li>The replaced data stays on {Hostname} in a separate volume until you remove it, so the node needs disk space for both.</li>
+          <li>
+            {name} keeps running while the backup is downloaded. Its task then stops, and starts again with the restored
+            data.
+          </li>
+          <li>
+            The replaced data stays on {Hostname} in a separate volume until you remove it, so the node needs disk space
+            for both.
+          </li>
         </>
       )}
-      {Abandons.length > 0 && <li>The data on {Abandons.join(", ")} is abandoned, and is not used again if the node returns.</li>}
+      {Abandons.length > 0 && (
+        <li>The data on {Abandons.join(", ")} is abandoned, and is not used again if the node returns.</li>
+      )}
     </ul>
   );
 }
@@ -133,7 +159,8 @@ function useDryRun(path: string, request: RunRequest): FetchState<RunResponse> {
     const controller = new AbortController();
     callApi<RunResponse>(path, { method: "POST", body: JSON.parse(key), signal: controller.signal }).then(
       (data) => controller.signal.aborted || setResult({ key, data, error: "" }),
-      (error: unknown) => controller.signal.aborted || setResult({ key, data: undefined, error: getErrorMessage(error) }),
+      (error: unknown) =>
+        controller.signal.aborted || setResult({ key, data: undefined, error: getErrorMessage(error) }),
     );
     return () => controller.abort();
   }, [path, key]);

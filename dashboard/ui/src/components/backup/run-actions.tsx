@@ -53,7 +53,13 @@ export function getBackupSlot({ replicas = 1 }: LiveService, { Slot }: BackupSum
   return replicas > 1 ? Slot : undefined;
 }
 
-export function VerifyBackup({ service, backup }: { readonly service: LiveService; readonly backup: BackupSummary }): ReactNode {
+export function VerifyBackup({
+  service,
+  backup,
+}: {
+  readonly service: LiveService;
+  readonly backup: BackupSummary;
+}): ReactNode {
   const slot = getBackupSlot(service, backup);
   const body: RunRequest = { Backup: backup.ID, ...(slot !== undefined && { Slot: slot }) };
   return (

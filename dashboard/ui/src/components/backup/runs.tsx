@@ -37,8 +37,21 @@ export function getRunsVersion(runs: readonly RunSummary[] = []): string {
   return runs.reduce((latest, { EndedAt = "" }) => (EndedAt > latest ? EndedAt : latest), "");
 }
 
-export function RunTable({ runs, empty }: { readonly runs: readonly RunSummary[]; readonly empty: ReactNode }): ReactNode {
-  const columns = { Run: "8.5rem", Service: "2fr", State: "7.5rem", Started: "7rem", Details: "4fr", Actions: "7.5rem" };
+export function RunTable({
+  runs,
+  empty,
+}: {
+  readonly runs: readonly RunSummary[];
+  readonly empty: ReactNode;
+}): ReactNode {
+  const columns = {
+    Run: "8.5rem",
+    Service: "2fr",
+    State: "7.5rem",
+    Started: "7rem",
+    Details: "4fr",
+    Actions: "7.5rem",
+  };
   return <Table columns={columns} rows={runs} renderRow={(run) => <RunRow key={run.ID} run={run} />} empty={empty} />;
 }
 
@@ -62,7 +75,7 @@ function RunRow({ run }: { readonly run: RunSummary }): ReactNode {
         <Timestamp at={run.CreatedAt} />
       </td>
       <td className="said">{describeRun(run)}</td>
-      <td className="cell-actions">{isUnfinished(run) && <CancelRun run={run} />}</td>
+      <td className="actions">{isUnfinished(run) && <CancelRun run={run} />}</td>
     </tr>
   );
 }
@@ -98,7 +111,13 @@ function CancelRun({ run }: { readonly run: RunSummary }): ReactNode {
 }
 
 /** Shows the progress of a service's unfinished runs, or else the result of the last run that a user has started. */
-export function RunBanners({ runs, problems }: { readonly runs: readonly RunSummary[]; readonly problems: readonly string[] }): ReactNode {
+export function RunBanners({
+  runs,
+  problems,
+}: {
+  readonly runs: readonly RunSummary[];
+  readonly problems: readonly string[];
+}): ReactNode {
   const active = runs.filter((run) => isUnfinished(run) && run.Kind !== "prune");
   const last = runs.find(({ Kind, Scheduled }) => Kind !== "prune" && !Scheduled);
   const isRecent = useIsRecent(last?.EndedAt);
@@ -106,7 +125,13 @@ export function RunBanners({ runs, problems }: { readonly runs: readonly RunSumm
   const isReported = problems.some((problem) => last?.Error !== undefined && problem.endsWith(last.Error));
   if (active.length === 0) return last !== undefined && isRecent && !isReported && <RunResult run={last} />;
   return active.slice(0, 3).map((run) => (
-    <Banner key={run.ID} tone="busy" icon={LoaderCircle} title={`${nouns[run.Kind]} in progress`} actions={<CancelRun run={run} />}>
+    <Banner
+      key={run.ID}
+      tone="busy"
+      icon={LoaderCircle}
+      title={`${nouns[run.Kind]} in progress`}
+      actions={<CancelRun run={run} />}
+    >
       <p>{describeRun(run)}</p>
       <progress aria-label="Progress" max={run.TotalBytes || 1} value={run.TotalBytes ? (run.Bytes ?? 0) : undefined} />
     </Banner>

@@ -13,17 +13,38 @@ import { findBackupStatus } from "../volume/volumes.ts";
 import { BackUpClusterState, BackUpNow } from "./run-actions.tsx";
 import { LastBackup } from "./status.tsx";
 
-const columns = { Service: "2fr", Volumes: "2fr", "Last backup": "14rem", Schedule: "2fr", Target: "1.5fr", Actions: "5rem" };
+const columns = {
+  Service: "2fr",
+  Volumes: "2fr",
+  "Last backup": "14rem",
+  Schedule: "2fr",
+  Target: "1.5fr",
+  Actions: "5rem",
+};
 
 /** Lists the services that have backup settings, and the scheduled backups of the cluster state. */
-export function ScheduleTable({ statuses, copies }: { readonly statuses: readonly BackupStatus[]; readonly copies: readonly VolumeCopy[] }): ReactNode {
+export function ScheduleTable({
+  statuses,
+  copies,
+}: {
+  readonly statuses: readonly BackupStatus[];
+  readonly copies: readonly VolumeCopy[];
+}): ReactNode {
   return (
     <Table
       columns={columns}
       rows={statuses}
       renderRow={(status) => <ScheduleRow key={`${status.Service}/${status.Target}`} status={status} copies={copies} />}
       empty={
-        <EmptyState icon={Database} title="No service is backed up yet" action={<Link href="/volumes" className="button">Choose a volume</Link>}>
+        <EmptyState
+          icon={Database}
+          title="No service is backed up yet"
+          action={
+            <Link href="/volumes" className="button">
+              Choose a volume
+            </Link>
+          }
+        >
           Open a volume and select “Set up backups”.
         </EmptyState>
       }
@@ -31,7 +52,13 @@ export function ScheduleTable({ statuses, copies }: { readonly statuses: readonl
   );
 }
 
-function ScheduleRow({ status, copies }: { readonly status: BackupStatus; readonly copies: readonly VolumeCopy[] }): ReactNode {
+function ScheduleRow({
+  status,
+  copies,
+}: {
+  readonly status: BackupStatus;
+  readonly copies: readonly VolumeCopy[];
+}): ReactNode {
   const { Service, Target, Schedule, NextRunAt, Keep, Problems } = status;
   const service = useService(Service ?? "");
   const volumes = new Set(copies.filter((copy) => findBackupStatus(copy, [status])).map(({ Name }) => Name));
@@ -64,9 +91,13 @@ function ScheduleRow({ status, copies }: { readonly status: BackupStatus; readon
         {Target}
         <span className="cell-note">keeps {Keep ?? "all backups"}</span>
       </td>
-      <td className="cell-actions">
+      <td className="actions">
         <ActionMenu label={`Actions for ${Service ?? `the cluster state in ${Target}`}`}>
-          {Service === undefined ? <BackUpClusterState target={Target} /> : service && <BackUpNow service={service} target={Target} mode={status.Mode} />}
+          {Service === undefined ? (
+            <BackUpClusterState target={Target} />
+          ) : (
+            service && <BackUpNow service={service} target={Target} mode={status.Mode} />
+          )}
         </ActionMenu>
       </td>
       {Problems.length > 0 && (

@@ -22,7 +22,13 @@ const modeOptions: readonly { readonly value: BackupMode; readonly label: string
 ];
 
 /** Edits the `skein.backup.*` labels of a service. */
-export function BackupSettingsDialog({ service, onClose }: { readonly service: LiveService; readonly onClose: () => void }): ReactNode {
+export function BackupSettingsDialog({
+  service,
+  onClose,
+}: {
+  readonly service: LiveService;
+  readonly onClose: () => void;
+}): ReactNode {
   const path = `/services/${service.id}`;
   const { data: inspected, error } = useFetch<Service>(path);
   const targets = useFetch<readonly TargetSummary[]>(`${backupsPath}/targets`);
@@ -32,7 +38,9 @@ export function BackupSettingsDialog({ service, onClose }: { readonly service: L
   const settings = { ...readSettings(labels, names[0] ?? ""), ...edits };
   const isLoaded = inspected !== undefined && targets.data !== undefined;
   const changes = isLoaded ? getLabelChanges(labels, settings) : [];
-  const flags = changes.flatMap(([label, value]) => (value === undefined ? ["--label-rm", label] : ["--label-add", `${label}=${value}`]));
+  const flags = changes.flatMap(([label, value]) =>
+    value === undefined ? ["--label-rm", label] : ["--label-add", `${label}=${value}`],
+  );
   const run = async (signal: AbortSignal): Promise<void> => {
     const { Spec, Version } = await callApi<Service>(path, { signal });
     const body = { ...Spec, Labels: applyLabelChanges(Spec.Labels, changes) };
@@ -51,7 +59,8 @@ export function BackupSettingsDialog({ service, onClose }: { readonly service: L
       {!isLoaded && <LoadingOrError error={error || targets.error} />}
       {isLoaded && names.length === 0 && settings.to === "" && (
         <p className="error warning">
-          The cluster has no backup target yet. An admin can add a target on the <Link href="/backups">Backups page</Link>.
+          The cluster has no backup target yet. An admin can add a target on the{" "}
+          <Link href="/backups">Backups page</Link>.
         </p>
       )}
       {isLoaded && (names.length > 0 || settings.to !== "") && (
@@ -59,7 +68,8 @@ export function BackupSettingsDialog({ service, onClose }: { readonly service: L
           <SettingFields settings={settings} targets={names} update={(part) => setEdits({ ...edits, ...part })} />
           {service.stack !== "" && (
             <p className="error warning">
-              The next deploy of the stack {service.stack} overwrites these settings, unless you also add them to its compose file under <code>x-skein.backup</code>.
+              The next deploy of the stack {service.stack} overwrites these settings, unless you also add them to its
+              compose file under <code>x-skein.backup</code>.
             </p>
           )}
         </>
@@ -76,9 +86,18 @@ interface SettingFieldsProps {
 
 function SettingFields({ settings, targets, update }: SettingFieldsProps): ReactNode {
   const { to, mode } = settings;
-  const bind = (key: Exclude<keyof BackupSettings, "mode">) => ({ value: settings[key], set: (value: string) => update({ [key]: value }) });
+  const bind = (key: Exclude<keyof BackupSettings, "mode">) => ({
+    value: settings[key],
+    set: (value: string) => update({ [key]: value }),
+  });
   const options = [...new Set([...targets, to])].filter((name) => name !== "");
-  const target = <SelectField label="Target" {...bind("to")} options={[...options, { value: "", label: "None (turn backups off)" }]} />;
+  const target = (
+    <SelectField
+      label="Target"
+      {...bind("to")}
+      options={[...options, { value: "", label: "None (turn backups off)" }]}
+    />
+  );
   if (to === "")
     return (
       <>
@@ -90,25 +109,69 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
     <>
       {target}
       <div className="columns">
-        <TextField label="Schedule" {...bind("schedule")} hint="A cron expression, such as @daily or 0 3 * * *. Leave it empty to back up only on request." />
-        <TextField label="Retention" {...bind("keep")} hint="7d/4w/6m keeps 7 daily, 4 weekly and 6 monthly backups. Leave it empty to keep all backups." />
+        <TextField
+          label="Schedule"
+          {...bind("schedule")}
+          hint="A cron expression, such as @daily or 0 3 * * *. Leave it empty to back up only on request."
+        />
+        <TextField
+          label="Retention"
+          {...bind("keep")}
+          hint="7d/4w/6m keeps 7 daily, 4 weekly and 6 monthly backups. Leave it empty to keep all backups."
+        />
       </div>
-      <SelectField label="Consistency mode" value={mode} set={(value) => update({ mode: value })} options={modeOptions} hint={modeEffects[mode]} />
+      <SelectField
+        label="Consistency mode"
+        value={mode}
+        set={(value) => update({ mode: value })}
+        options={modeOptions}
+        hint={modeEffects[mode]}
+      />
       {mode === "command" && (
         <>
-          <TextField required label="Dump command" placeholder="pg_dump -U postgres postgres" {...bind("command")} hint="Runs in the task's container, and writes the dump to standard output." />
-          <TextField label="Restore command" placeholder="psql -U postgres postgres" {...bind("restoreCommand")} hint="Reads the dump from standard input. A dump cannot be restored without this command." />
+          <TextField
+            required
+            label="Dump command"
+            placeholder="pg_dump -U postgres postgres"
+            {...bind("command")}
+            hint="Runs in the task's container, and writes the dump to standard output."
+          />
+          <TextField
+            label="Restore command"
+            placeholder="psql -U postgres postgres"
+            {...bind("restoreCommand")}
+            hint="Reads the dump from standard input. A dump cannot be restored without this command."
+          />
         </>
       )}
       <details className="more-settings">
         <summary>More settings</summary>
         <div className="fields">
-          <TextField label="Volumes" placeholder="All volumes of the service" {...bind("volumes")} hint="Volume names, separated by commas." />
+          <TextField
+            label="Volumes"
+            placeholder="All volumes of the service"
+            {...bind("volumes")}
+            hint="Volume names, separated by commas."
+          />
           <TextField label="Time zone" placeholder="UTC" {...bind("timezone")} />
-          <TextField label="Verification schedule" {...bind("verify")} hint="A cron expression for test restores of the newest backup, such as @weekly." />
-          <TextField label="Verification command" {...bind("verifyCommand")} hint="Checks the restored data in a scratch container." />
-          {(mode === "pause" || mode === "stop") && <TextField label="Maximum downtime" placeholder="5m" {...bind("maxDowntime")} />}
-          <TextField label="Maximum age" {...bind("maxAge")} hint="An alert fires if the last good backup is older, such as 36h." />
+          <TextField
+            label="Verification schedule"
+            {...bind("verify")}
+            hint="A cron expression for test restores of the newest backup, such as @weekly."
+          />
+          <TextField
+            label="Verification command"
+            {...bind("verifyCommand")}
+            hint="Checks the restored data in a scratch container."
+          />
+          {(mode === "pause" || mode === "stop") && (
+            <TextField label="Maximum downtime" placeholder="5m" {...bind("maxDowntime")} />
+          )}
+          <TextField
+            label="Maximum age"
+            {...bind("maxAge")}
+            hint="An alert fires if the last good backup is older, such as 36h."
+          />
           <TextField label="Timeout" placeholder="12h" {...bind("timeout")} />
         </div>
       </details>

@@ -7,12 +7,22 @@ import { sendChange } from "../../data/refresh.ts";
 import { ActionDialog } from "../action.tsx";
 import { CopyButton, LoadingOrError } from "../common.tsx";
 import { CheckboxField, SelectField, TextAreaField, TextField } from "../ui/form.tsx";
-import { formatCommand } from "../volume/shared.tsx";
+import { downloadText, formatCommand } from "../volume/shared.tsx";
 import { backupsPath } from "./status.tsx";
 
-export const targetKinds: Readonly<Record<TargetKind, { readonly label: string; readonly example: string; readonly hint: string }>> = {
-  s3: { label: "S3 bucket", example: "s3:https://s3.example.com/backups", hint: "The format is s3:https://HOST/BUCKET[/PREFIX]." },
-  sftp: { label: "SFTP server", example: "sftp:backup@nas:skein", hint: "The format is sftp:USER@HOST:PATH or sftp://USER@HOST:PORT//PATH." },
+export const targetKinds: Readonly<
+  Record<TargetKind, { readonly label: string; readonly example: string; readonly hint: string }>
+> = {
+  s3: {
+    label: "S3 bucket",
+    example: "s3:https://s3.example.com/backups",
+    hint: "The format is s3:https://HOST/BUCKET[/PREFIX].",
+  },
+  sftp: {
+    label: "SFTP server",
+    example: "sftp:backup@nas:skein",
+    hint: "The format is sftp:USER@HOST:PATH or sftp://USER@HOST:PORT//PATH.",
+  },
   directory: {
     label: "Directory",
     example: "/mnt/backups",
@@ -23,16 +33,53 @@ export const targetKinds: Readonly<Record<TargetKind, { readonly label: string; 
 /** A credential with a `file` is read from that file by the CLI, so its value never appears in the command. */
 const credentialFields = [
   { name: "AccessKeyId", kind: "s3", label: "Access key ID", flag: "--access-key-id", isRequired: true },
-  { name: "SecretAccessKey", kind: "s3", label: "Secret access key", flag: "--secret-key-file", file: "secret.txt", isRequired: true },
+  {
+    name: "SecretAccessKey",
+    kind: "s3",
+    label: "Secret access key",
+    flag: "--secret-key-file",
+    file: "secret.txt",
+    isRequired: true,
+  },
   { name: "Region", kind: "s3", label: "Region (optional)", flag: "--region", isRequired: false },
-  { name: "CaCertificate", kind: "s3", label: "Certificate of a private CA (optional)", flag: "--ca-cert", file: "ca.pem", isRequired: false, isMultiline: true },
-  { name: "SshKey", kind: "sftp", label: "SSH private key without a passphrase", flag: "--ssh-key", file: "id_ed25519", isRequired: true, isMultiline: true },
-  { name: "KnownHosts", kind: "sftp", label: "Host key, as printed by ssh-keyscan", flag: "--known-hosts", file: "known_hosts", isRequired: true, isMultiline: true },
+  {
+    name: "CaCertificate",
+    kind: "s3",
+    label: "Certificate of a private CA (optional)",
+    flag: "--ca-cert",
+    file: "ca.pem",
+    isRequired: false,
+    isMultiline: true,
+  },
+  {
+    name: "SshKey",
+    kind: "sftp",
+    label: "SSH private key without a passphrase",
+    flag: "--ssh-key",
+    file: "id_ed25519",
+    isRequired: true,
+    isMultiline: true,
+  },
+  {
+    name: "KnownHosts",
+    kind: "sftp",
+    label: "Host key, as printed by ssh-keyscan",
+    flag: "--known-hosts",
+    file: "known_hosts",
+    isRequired: true,
+    isMultiline: true,
+  },
 ] as const;
 type CredentialField = (typeof credentialFields)[number];
 
 /** Adds a backup target, or edits the given target. */
-export function TargetDialog({ target, onClose }: { readonly target?: TargetSummary; readonly onClose: () => void }): ReactNode {
+export function TargetDialog({
+  target,
+  onClose,
+}: {
+  readonly target?: TargetSummary;
+  readonly onClose: () => void;
+}): ReactNode {
   const isNew = target === undefined;
   const [name, setName] = useState(target?.Name ?? "");
   const [kind, setKind] = useState<TargetKind>(target?.Kind ?? "s3");
@@ -48,7 +95,9 @@ export function TargetDialog({ target, onClose }: { readonly target?: TargetSumm
   const body: TargetRequest = {
     ...(isNew && { Name: name, Key: key }),
     ...(url !== target?.URL && { URL: url }),
-    ...(filled.length > 0 && { Credentials: Object.fromEntries(filled.map((field) => [field.name, credentials[field.name]])) }),
+    ...(filled.length > 0 && {
+      Credentials: Object.fromEntries(filled.map((field) => [field.name, credentials[field.name]])),
+    }),
     ...(schedule !== (target?.ClusterSchedule ?? "") && { ClusterSchedule: schedule }),
     ...(schedule !== "" && keep !== (target?.ClusterKeep ?? "") && { ClusterKeep: keep }),
   };
@@ -91,7 +140,11 @@ export function TargetDialog({ target, onClose }: { readonly target?: TargetSumm
         label="URL"
         placeholder={targetKinds[kind].example}
         hint={targetKinds[kind].hint}
-        error={url !== "" && getTargetKind(url) !== kind ? `The URL does not match the type. Use a URL such as ${targetKinds[kind].example}.` : undefined}
+        error={
+          url !== "" && getTargetKind(url) !== kind
+            ? `The URL does not match the type. Use a URL such as ${targetKinds[kind].example}.`
+            : undefined
+        }
         value={url}
         set={setUrl}
       />
@@ -105,8 +158,19 @@ export function TargetDialog({ target, onClose }: { readonly target?: TargetSumm
         />
       ))}
       <div className="columns">
-        <TextField label="Cluster state schedule (optional)" hint="Also backs up the cluster state, such as @daily." value={schedule} set={setSchedule} />
-        <TextField label="Cluster state retention" disabled={schedule === ""} hint="Such as 7d/4w. The default keeps all backups." value={keep} set={setKeep} />
+        <TextField
+          label="Cluster state schedule (optional)"
+          hint="Also backs up the cluster state, such as @daily."
+          value={schedule}
+          set={setSchedule}
+        />
+        <TextField
+          label="Cluster state retention"
+          disabled={schedule === ""}
+          hint="Such as 7d/4w. The default keeps all backups."
+          value={keep}
+          set={setKeep}
+        />
       </div>
       {isNew && <EncryptionKey value={key} set={setKey} />}
       <CheckboxField label="Skip the connection check" value={skipsCheck} set={setSkipsCheck} />
@@ -119,7 +183,11 @@ interface ValueProps {
   readonly set: (value: string) => void;
 }
 
-function Credential({ field, isRequired, ...binding }: ValueProps & { readonly field: CredentialField; readonly isRequired: boolean }): ReactNode {
+function Credential({
+  field,
+  isRequired,
+  ...binding
+}: ValueProps & { readonly field: CredentialField; readonly isRequired: boolean }): ReactNode {
   const props = { label: field.label, required: isRequired, ...binding };
   if ("isMultiline" in field) return <TextAreaField rows={2} {...props} />;
   return <TextField {...props} {...("file" in field && { type: "password", autoComplete: "new-password" })} />;
@@ -151,14 +219,22 @@ function EncryptionKey({ value, set }: ValueProps): ReactNode {
         ]}
       />
       {source === "existing" && (
-        <TextField required type="password" autoComplete="new-password" label="Existing key" error={value === "" ? "A key starts with AGE-SECRET-KEY-1." : undefined} value={pasted} set={setPasted} />
+        <TextField
+          required
+          type="password"
+          autoComplete="new-password"
+          label="Existing key"
+          error={value === "" ? "A key starts with AGE-SECRET-KEY-1." : undefined}
+          value={pasted}
+          set={setPasted}
+        />
       )}
       {source === "new" && generated === "" && <LoadingOrError error={error} />}
       {source === "new" && generated !== "" && (
         <>
           <code className="backup-key">{generated}</code>
           <div className="tools">
-            <button type="button" onClick={() => downloadKey(generated)}>
+            <button type="button" onClick={() => downloadText("backup.key", `${generated}\n`)}>
               <Download /> Download key
             </button>
             <CopyButton text={generated} label="Copy key" />
@@ -174,10 +250,4 @@ function EncryptionKey({ value, set }: ValueProps): ReactNode {
       )}
     </>
   );
-}
-
-function downloadKey(key: string): void {
-  const href = URL.createObjectURL(new Blob([`${key}\n`], { type: "application/octet-stream" }));
-  Object.assign(document.createElement("a"), { href, download: "backup.key" }).click();
-  URL.revokeObjectURL(href);
 }

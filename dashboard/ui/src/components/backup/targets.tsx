@@ -12,10 +12,24 @@ import { backupsPath } from "./status.tsx";
 import { TargetDialog, targetKinds } from "./target-dialog.tsx";
 
 export function AddTarget(): ReactNode {
-  return <DialogButton requiresAdmin label="Add target" icon={Plus} className="primary" renderDialog={(onClose) => <TargetDialog onClose={onClose} />} />;
+  return (
+    <DialogButton
+      requiresAdmin
+      label="Add target"
+      icon={Plus}
+      className="primary"
+      renderDialog={(onClose) => <TargetDialog onClose={onClose} />}
+    />
+  );
 }
 
-export function TargetTable({ targets, runs }: { readonly targets: readonly TargetSummary[]; readonly runs: readonly RunSummary[] }): ReactNode {
+export function TargetTable({
+  targets,
+  runs,
+}: {
+  readonly targets: readonly TargetSummary[];
+  readonly runs: readonly RunSummary[];
+}): ReactNode {
   const findLastRun = ({ Name }: TargetSummary): RunSummary | undefined =>
     runs.find(({ Target, Kind, EndedAt }) => Target === Name && Kind === "backup" && EndedAt !== undefined);
   return (
@@ -28,7 +42,13 @@ export function TargetTable({ targets, runs }: { readonly targets: readonly Targ
   );
 }
 
-function TargetRow({ target, lastRun }: { readonly target: TargetSummary; readonly lastRun: RunSummary | undefined }): ReactNode {
+function TargetRow({
+  target,
+  lastRun,
+}: {
+  readonly target: TargetSummary;
+  readonly lastRun: RunSummary | undefined;
+}): ReactNode {
   const { Name, Kind, URL, Services, ClusterSchedule } = target;
   return (
     <tr>
@@ -53,8 +73,12 @@ function TargetRow({ target, lastRun }: { readonly target: TargetSummary; readon
         {(Services.length > 0 || ClusterSchedule === undefined) && <ServiceLinks names={Services} />}
         {ClusterSchedule !== undefined && <div>Cluster state</div>}
       </td>
-      <td className="cell-actions">
-        <DialogButton requiresAdmin label="Edit" renderDialog={(onClose) => <TargetDialog target={target} onClose={onClose} />} />
+      <td className="actions">
+        <DialogButton
+          requiresAdmin
+          label="Edit"
+          renderDialog={(onClose) => <TargetDialog target={target} onClose={onClose} />}
+        />
         <ActionMenu label={`Actions for ${Name}`}>
           <BackUpClusterState target={Name} />
           <Action
@@ -66,9 +90,15 @@ function TargetRow({ target, lastRun }: { readonly target: TargetSummary; readon
             description="Removes the target, its credentials and its encryption key from the cluster. The backups are not deleted, but you need your own copy of the key to restore them."
             command={formatCommand("backup target rm", Name)}
             isSubmitDisabled={Services.length > 0}
-            run={(signal) => sendChange(`${backupsPath}/targets/${encodeURIComponent(Name)}`, { method: "DELETE", signal })}
+            run={(signal) =>
+              sendChange(`${backupsPath}/targets/${encodeURIComponent(Name)}`, { method: "DELETE", signal })
+            }
           >
-            {Services.length > 0 && <p className="error warning">The target is in use. First change the backup settings of {Services.join(", ")}.</p>}
+            {Services.length > 0 && (
+              <p className="error warning">
+                The target is in use. First change the backup settings of {Services.join(", ")}.
+              </p>
+            )}
           </Action>
         </ActionMenu>
       </td>

@@ -6,10 +6,12 @@ import type {
   RouteTraffic,
   TrafficResponse,
 } from "../../../../../model/api/route-responses.ts";
+import { getServicePath } from "../../data/navigation.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Badge, LoadingOrError, type Tone } from "../common.tsx";
 import { formatPercent } from "../format.ts";
 import { Table } from "../table.tsx";
+import { RouteUrl } from "./route-url.tsx";
 import "./route.css";
 
 const pollIntervalMs = 5_000;
@@ -22,34 +24,49 @@ const tones: Readonly<Record<RouteStatus, Tone>> = {
   failed: "bad",
 };
 const columns = {
-  URL: "4fr",
+  URL: "5fr",
   Service: "2fr",
   Status: "8.5rem",
-  Backends: "6rem",
-  Certificate: "3fr",
-  Requests: "6rem",
-  Latency: "5.5rem",
-  "5xx": "5.25rem",
+  Backends: "5.5rem",
+  Certificate: "8.5rem",
+  Requests: "5.5rem",
+  Latency: "5rem",
+  "5xx": "4.5rem",
 };
 
 /** Shows the routes of one service, or of all services. */
 export function RouteTable({ serviceId }: { readonly serviceId?: string }): ReactNode {
   const filters = serviceId === undefined ? "" : `?filters=${encodeURIComponent(`{"service":["${serviceId}"]}`)}`;
   const routes = usePolling<readonly RouteSummary[]>(`/skein/v1/routes${filters}`, "", pollIntervalMs);
-  const traffic = usePolling<TrafficResponse>("/skein/v1/routes/traffic", "", pollIntervalMs);
   if (routes.data === undefined) return <LoadingOrError error={routes.error} />;
-  const trafficById = new Map(traffic.error === "" ? traffic.data?.Routes.map((item) => [item.ID, item]) : []);
-  const warnings = new Set([routes.error, traffic.error, ...(traffic.data?.Warnings ?? [])].filter(Boolean));
   return (
     <div className="routes">
+      <RouteList routes={routes.data} error={routes.error} />
+    </div>
+  );
+}
+
+/** Shows routes with their traffic. `error` is the error of the last attempt to refresh the routes. */
+export function RouteList({
+  routes,
+  error,
+}: {
+  readonly routes: readonly RouteSummary[];
+  readonly error: string;
+}): ReactNode {
+  const traffic = usePolling<TrafficResponse>("/skein/v1/routes/traffic", "", pollIntervalMs);
+  const trafficById = new Map(traffic.error === "" ? traffic.data?.Routes.map((item) => [item.ID, item]) : []);
+  const warnings = new Set([error, traffic.error, ...(traffic.data?.Warnings ?? [])].filter(Boolean));
+  return (
+    <>
       <Table
         columns={columns}
-        rows={routes.data.toSorted((left, right) => getAddress(left).localeCompare(getAddress(right)))}
+        rows={routes.toSorted((left, right) => getAddress(left).localeCompare(getAddress(right)))}
         renderRow={(route) => <RouteRow key={route.ID} route={route} traffic={trafficById.get(route.ID)} />}
         empty="No routes."
       />
       {warnings.size > 0 && <p className="said error warning">{[...warnings].join("\n")}</p>}
-    </div>
+    </>
   );
 }
 
@@ -69,18 +86,14 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
       <th scope="row">
         {route.URLs.map((url) => (
           <div key={url}>
-            {url.includes("*") ? (
-              url
-            ) : (
-              <a href={url} target="_blank" rel="noreferrer">
-                {url}
-              </a>
-            )}
+            <RouteUrl url={url} />
           </div>
         ))}
       </th>
       <td>
-        <Link href={`/services/${route.ServiceID}/requests`}>{route.ServiceName}</Link>
+        <Link href={`${getServicePath({ id: route.ServiceID, name: route.ServiceName })}/requests`}>
+          {route.ServiceName}
+        </Link>
       </td>
       <td>
         <Badge tone={tones[route.Status]}>{route.Status.replace("-", " ")}</Badge>
@@ -93,7 +106,7 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
       <td>{latency !== undefined && `${Math.round(latency)} ms`}</td>
       <td data-unit="5xx">{rate !== undefined && rate > 0 && formatPercent(Math.min(1, errors / rate))}</td>
       {route.Problems.length > 0 && (
-        <td className="route-problems said" colSpan={Object.keys(columns).length}>
+        <td className={`route-problems said is-${tones[route.Status]}`} colSpan={Object.keys(columns).length}>
           {route.Problems.join("\n")}
         </td>
       )}
@@ -104,10 +117,5 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
 function describeCertificates({ TLS, Certificates }: RouteSummary): ReactNode {
   if (TLS === "off") return <span className="soft">no TLS</span>;
   const expiries = Certificates.flatMap(({ NotAfter }) => NotAfter ?? []).sort();
-  const state = expiries.length < Certificates.length ? "not issued" : `until ${expiries[0]?.slice(0, 10)}`;
-  return (
-    <>
-      {state} <span className="soft">({TLS})</span>
-    </>
-  );
+  return expiries.length < Certificates.length ? "not issued" : `until ${expiries[0]?.slice(0, 10)}`;
 }

@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { ServiceRow } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
+import { getServicePath } from "../../data/navigation.ts";
 import { buildStackGraph, type StackResource } from "../../data/stack-graph.ts";
 import { stripStackPrefix } from "../format.ts";
 import { ServiceState } from "./service-table.tsx";
@@ -62,7 +63,7 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
       <ul aria-label="Services" className="middle">
         {rows.map((row, at) => (
           <li key={row.service.id} title={row.service.name} {...hoverProps(at)}>
-            <Link href={`/services/${row.service.id}`}>{stripStackPrefix(row.service.name, stack)}</Link>
+            <Link href={getServicePath(row.service)}>{stripStackPrefix(row.service.name, stack)}</Link>
             <ServiceState row={row} />
           </li>
         ))}

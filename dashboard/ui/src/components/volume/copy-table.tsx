@@ -11,7 +11,13 @@ import { CopyState, VolumeSize } from "./volume-table.tsx";
 import { getCopyKey, isCurrentCopy, volumesPath } from "./volumes.ts";
 
 /** Lists each node's copy of one volume. */
-export function CopyTable({ copies, isMeasuring }: { readonly copies: readonly VolumeCopy[]; readonly isMeasuring: boolean }): ReactNode {
+export function CopyTable({
+  copies,
+  isMeasuring,
+}: {
+  readonly copies: readonly VolumeCopy[];
+  readonly isMeasuring: boolean;
+}): ReactNode {
   const renderRow = (copy: VolumeCopy): ReactNode => (
     <tr key={getCopyKey(copy)}>
       <th scope="row">
@@ -31,7 +37,7 @@ export function CopyTable({ copies, isMeasuring }: { readonly copies: readonly V
       <td data-label="Mounted by">
         <Mounts copy={copy} />
       </td>
-      <td className="cell-actions">
+      <td className="actions">
         <ActionMenu label={`Actions for the copy on ${copy.Hostname}`}>
           <CopyActions copy={copy} others={copies.filter((other) => other !== copy && isCurrentCopy(other))} />
         </ActionMenu>
@@ -43,7 +49,12 @@ export function CopyTable({ copies, isMeasuring }: { readonly copies: readonly V
 }
 
 function Mounts({ copy: { Tasks, Containers = [] } }: { readonly copy: VolumeCopy }): ReactNode {
-  if (Tasks.length === 0) return <span className="soft">{Containers.length === 0 ? "no task" : `no task (containers: ${Containers.join(", ")})`}</span>;
+  if (Tasks.length === 0)
+    return (
+      <span className="soft">
+        {Containers.length === 0 ? "no task" : `no task (containers: ${Containers.join(", ")})`}
+      </span>
+    );
   return (
     <span className="link-list">
       {Tasks.map(({ ID, Name }) => (
@@ -56,14 +67,21 @@ function Mounts({ copy: { Tasks, Containers = [] } }: { readonly copy: VolumeCop
 }
 
 /** `others` are the volume's other current copies. */
-function CopyActions({ copy, others }: { readonly copy: VolumeCopy; readonly others: readonly VolumeCopy[] }): ReactNode {
+function CopyActions({
+  copy,
+  others,
+}: {
+  readonly copy: VolumeCopy;
+  readonly others: readonly VolumeCopy[];
+}): ReactNode {
   const { Name, NodeID, Hostname, Availability, Content } = copy;
   if (copy.Reserved === true || Content === "remote") return undefined;
   const path = `${volumesPath}/${encodeURIComponent(Name)}`;
   // The hostname of an unavailable node may now belong to another node.
   const node = Availability === "available" ? Hostname : NodeID;
   const isEmpty = Content !== "data";
-  const abandoned = others.length === 0 ? "" : ` The data on ${others.map((other) => other.Hostname).join(", ")} is abandoned.`;
+  const abandoned =
+    others.length === 0 ? "" : ` The data on ${others.map((other) => other.Hostname).join(", ")} is abandoned.`;
   const isInUse = copy.Tasks.length > 0 && Availability === "available";
   return (
     <>

@@ -24,18 +24,29 @@ export function useMove(service: LiveService): ServiceMove | undefined {
 }
 
 /** `sources` are the volume's current copies. */
-export function MoveAction({ service, sources }: { readonly service: LiveService; readonly sources: readonly VolumeCopy[] }): ReactNode {
+export function MoveAction({
+  service,
+  sources,
+}: {
+  readonly service: LiveService;
+  readonly sources: readonly VolumeCopy[];
+}): ReactNode {
   const cluster = useCluster();
   const [nodeId, setNodeId] = useState("");
   const [slot, setSlot] = useState("");
   const targets = getSortedNodes(cluster).filter(
-    ({ id, state, availability }) => state === "ready" && availability === "active" && !sources.some(({ NodeID }) => NodeID === id),
+    ({ id, state, availability }) =>
+      state === "ready" && availability === "active" && !sources.some(({ NodeID }) => NodeID === id),
   );
   const target = targets.find(({ id }) => id === nodeId) ?? targets[0];
   const hasReplicas = (service.replicas ?? 1) > 1;
   const taskIds = sources.flatMap(({ Tasks }) => Tasks.map(({ ID }) => ID));
-  const tasks = taskIds.flatMap((id) => cluster.tables.task.get(id) ?? []).filter((task) => task.service === service.id);
-  const locations = tasks.map((task) => `Replica ${task.slot} is on ${cluster.tables.node.get(task.node ?? "")?.name}.`);
+  const tasks = taskIds
+    .flatMap((id) => cluster.tables.task.get(id) ?? [])
+    .filter((task) => task.service === service.id);
+  const locations = tasks.map(
+    (task) => `Replica ${task.slot} is on ${cluster.tables.node.get(task.node ?? "")?.name}.`,
+  );
   const query = new URLSearchParams({ node: target?.id ?? "", ...(hasReplicas && { slot }) });
   return (
     <Action
@@ -44,28 +55,50 @@ export function MoveAction({ service, sources }: { readonly service: LiveService
       icon={ArrowRightLeft}
       stack={service.stack}
       description="Moves the task together with all of its local volumes."
-      command={formatCommand("service move", service.name, "--to", target?.name ?? "NODE", hasReplicas && `--slot=${slot}`)}
+      command={formatCommand(
+        "service move",
+        service.name,
+        "--to",
+        target?.name ?? "NODE",
+        hasReplicas && `--slot=${slot}`,
+      )}
       isSubmitDisabled={target === undefined}
       onOpen={() => setSlot(`${tasks[0]?.slot ?? ""}`)}
       run={(signal) => sendChange(`${getMovePath(service)}?${query.toString()}`, { signal })}
     >
-      {hasReplicas && <NumberField required min={1} label="Replica" hint={locations.join(" ")} value={slot} set={setSlot} />}
+      {hasReplicas && (
+        <NumberField required min={1} label="Replica" hint={locations.join(" ")} value={slot} set={setSlot} />
+      )}
       {target === undefined ? (
         <p className="error warning">No other node is ready and active. Add a node, or activate one.</p>
       ) : (
-        <SelectField label="Target node" value={target.id} set={setNodeId} options={targets.map(({ id, name }) => ({ value: id, label: name }))} />
+        <SelectField
+          label="Target node"
+          value={target.id}
+          set={setNodeId}
+          options={targets.map(({ id, name }) => ({ value: id, label: name }))}
+        />
       )}
       <ul className="effects">
         <li>The task keeps running while most of the data is copied.</li>
         <li>The task then stops for the last changes, and starts on the target node.</li>
-        <li>If the move fails, the task continues on its current node. After a successful move, the old copy is kept for seven days by default.</li>
+        <li>
+          If the move fails, the task continues on its current node. After a successful move, the old copy is kept for
+          seven days by default.
+        </li>
       </ul>
     </Action>
   );
 }
 
 /** Shows the progress of a move, or its result for a few minutes. */
-export function MoveBanner({ service, move }: { readonly service: LiveService; readonly move: ServiceMove }): ReactNode {
+export function MoveBanner({
+  service,
+  move,
+}: {
+  readonly service: LiveService;
+  readonly move: ServiceMove;
+}): ReactNode {
   const { From, To = "another node", State, Progress } = move;
   const isRecent = useIsRecent(move.EndedAt);
   if (State === "failed")
@@ -77,7 +110,8 @@ export function MoveBanner({ service, move }: { readonly service: LiveService; r
         </Banner>
       )
     );
-  if (State === "completed") return isRecent && <Banner tone="good" icon={CircleCheck} title={`Moved from ${From} to ${To}`} />;
+  if (State === "completed")
+    return isRecent && <Banner tone="good" icon={CircleCheck} title={`Moved from ${From} to ${To}`} />;
   const cancel = (
     <Action
       label="Cancel move"
@@ -91,7 +125,11 @@ export function MoveBanner({ service, move }: { readonly service: LiveService; r
   return (
     <Banner tone="busy" icon={LoaderCircle} title={`Moving from ${From} to ${To}`} actions={cancel}>
       <p>{describeProgress(move)}</p>
-      <progress aria-label="Progress" max={Progress?.PassSize || 1} value={isMeasurable ? Progress.PassDone : undefined} />
+      <progress
+        aria-label="Progress"
+        max={Progress?.PassSize || 1}
+        value={isMeasurable ? Progress.PassDone : undefined}
+      />
     </Banner>
   );
 }
@@ -101,6 +139,7 @@ function describeProgress({ State, To, Progress }: ServiceMove): string {
   if (Progress === undefined) return "Checking the volumes and the target node.";
   const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
   if (Pass === 0) return `Preparing ${To} for ${formatBytes(Size)} and pulling the image.`;
-  const estimate = ExpectedCopyMs === undefined ? "" : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus a restart.`;
+  const estimate =
+    ExpectedCopyMs === undefined ? "" : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus a restart.`;
   return `Pass ${Pass}: ${formatBytes(Math.min(PassDone, PassSize))} of ${formatBytes(PassSize)} copied.${estimate}`;
 }

@@ -44,7 +44,9 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
     <>
       <VolumeHeader copies={copies}>
         {isAvailable && !isMoving(move) && <MoveAction service={service} sources={sources} />}
-        {isAvailable && status !== undefined && <BackUpNow service={service} target={status.Target} mode={status.Mode} variant="primary" />}
+        {isAvailable && status !== undefined && (
+          <BackUpNow service={service} target={status.Target} mode={status.Mode} variant="primary" />
+        )}
       </VolumeHeader>
       <Tabs base={getVolumePath(Name)} current={tab} names={{ summary: "Summary", runs: "Backup runs" }} />
       <div className="storage-page">
@@ -53,18 +55,29 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
         {move?.Volumes.includes(Name) === true && <MoveBanner service={service} move={move} />}
         <RunBanners runs={runs.data ?? []} problems={status?.Problems ?? []} />
         {hasProblems && (
-          <Banner tone={status.Condition === "prune-failed" ? "busy" : "bad"} icon={TriangleAlert} title="The backups need attention">
+          <Banner
+            tone={status.Condition === "prune-failed" ? "busy" : "bad"}
+            icon={TriangleAlert}
+            title="The backups need attention"
+          >
             <p>{status.Problems.join("\n")}</p>
           </Banner>
         )}
         {runs.data === undefined && runs.error === "" && <LoadingOrError />}
-        {runs.data !== undefined && tab === "runs" && <RunTable runs={runs.data} empty={`${service.name} has no recent backup runs.`} />}
-        {runs.data !== undefined && tab !== "runs" && status !== undefined && <BackedUpSummary copies={copies} service={service} status={status} runs={runs.data} />}
+        {runs.data !== undefined && tab === "runs" && (
+          <RunTable runs={runs.data} empty={`${service.name} has no recent backup runs.`} />
+        )}
+        {runs.data !== undefined && tab !== "runs" && status !== undefined && (
+          <BackedUpSummary copies={copies} service={service} status={status} runs={runs.data} />
+        )}
         {runs.data !== undefined && tab !== "runs" && status === undefined && (
           <>
             <UnavailableBanner copies={copies} />
             <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={undefined} />}>
-              <BackupSetupCard service={service} isExcluded={statuses.some(({ Service }) => Service === service.name)} />
+              <BackupSetupCard
+                service={service}
+                isExcluded={statuses.some(({ Service }) => Service === service.name)}
+              />
             </VolumeSummary>
           </>
         )}
@@ -104,7 +117,11 @@ function BackedUpSummary({ copies, service, status, runs }: BackedUpSummaryProps
   );
 }
 
-function RecoverButton(props: { readonly service: LiveService; readonly backups: readonly BackupSummary[]; readonly initialId: string }): ReactNode {
+function RecoverButton(props: {
+  readonly service: LiveService;
+  readonly backups: readonly BackupSummary[];
+  readonly initialId: string;
+}): ReactNode {
   return (
     <DialogButton
       label="Recover from backup"

@@ -125,3 +125,9 @@ export function useIsRecent(endedAt: string | undefined): boolean {
   const endMs = Date.parse(endedAt ?? "");
   return useClusterSelector(({ clockOffset }) => Date.now() + clockOffset - endMs < 10 * 60_000);
 }
+
+export function downloadText(fileName: string, text: string): void {
+  const href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: fileName }).click();
+  URL.revokeObjectURL(href);
+}

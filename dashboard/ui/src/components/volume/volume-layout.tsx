@@ -15,7 +15,13 @@ import { getCopyKey, getRestoredVolume, isCurrentCopy, isUnavailableCopy, volume
 /** The copies of one volume, with the current copies first. */
 export type Copies = readonly [VolumeCopy, ...VolumeCopy[]];
 
-export function VolumeHeader({ copies, children }: { readonly copies: Copies; readonly children?: ReactNode }): ReactNode {
+export function VolumeHeader({
+  copies,
+  children,
+}: {
+  readonly copies: Copies;
+  readonly children?: ReactNode;
+}): ReactNode {
   const copy = copies.find(isUnavailableCopy) ?? copies.find(({ Tasks }) => Tasks.length > 0) ?? copies[0];
   return (
     <PageHeader title={copy.Name} parents={[["Volumes", "/volumes"]]} status={<CopyState copy={copy} />}>
@@ -52,8 +58,14 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
       <Card>
         <DetailList
           details={{
-            [nodes.length > 1 ? "Nodes" : "Node"]: nodes.length === 0 ? "No current copy" : <span className="link-list">{nodes}</span>,
-            Size: <VolumeSize bytes={isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined} isMeasuring={isMeasuring} />,
+            [nodes.length > 1 ? "Nodes" : "Node"]:
+              nodes.length === 0 ? "No current copy" : <span className="link-list">{nodes}</span>,
+            Size: (
+              <VolumeSize
+                bytes={isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined}
+                isMeasuring={isMeasuring}
+              />
+            ),
             Services: <ServiceLinks names={[...new Set(copies.flatMap(({ Services }) => Services))]} />,
             Stack: Stack && <StackLink name={Stack} />,
             "Last backup": lastBackup,
@@ -63,7 +75,8 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
       {restored !== undefined && (
         <Card title="Data from before a restore">
           <p>
-            This volume holds the data that <Link href={getVolumePath(restored)}>{restored}</Link> had before a restore. When you no longer need the data, run this command on {Hostname}:
+            This volume holds the data that <Link href={getVolumePath(restored)}>{restored}</Link> had before a restore.
+            When you no longer need the data, run this command on {Hostname}:
           </p>
           <CommandLine text={`docker volume rm ${quoteShellArgument(Name)}`} />
         </Card>
@@ -83,7 +96,13 @@ const causes = {
 } as const;
 
 /** Explains the ways to recover from the failure of the volume's node. */
-export function UnavailableBanner({ copies, recover }: { readonly copies: Copies; readonly recover?: ReactNode }): ReactNode {
+export function UnavailableBanner({
+  copies,
+  recover,
+}: {
+  readonly copies: Copies;
+  readonly recover?: ReactNode;
+}): ReactNode {
   const copy = copies.find(isUnavailableCopy);
   if (copy === undefined || copy.Availability === "available") return undefined;
   const [cause, fix] = causes[copy.Availability];
@@ -97,7 +116,8 @@ export function UnavailableBanner({ copies, recover }: { readonly copies: Copies
     <Banner tone="bad" icon={TriangleAlert} title={`The data is on ${copy.Hostname}, which ${cause}`} actions={recover}>
       <p>Tasks that need this data cannot start on another node. {fix}</p>
       <p className="soft">
-        If the data is lost for good, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin can choose or abandon a copy under “Copies”.
+        If the data is lost for good, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin can
+        choose or abandon a copy under “Copies”.
       </p>
     </Banner>
   );

@@ -15,10 +15,23 @@ import { findBackupStatus, getCopyKey, getCopyState, isCurrentCopy, volumesPath 
 
 /** Measuring sizes takes the nodes up to eight seconds, so the sizes are requested separately and rarely. */
 export const sizeIntervalMs = 120_000;
-const columns = { Volume: "3fr", Status: "10rem", Node: "1.5fr", Size: "6rem", Services: "2fr", "Last backup": "14rem" };
+const columns = {
+  Volume: "3fr",
+  Status: "10rem",
+  Node: "1.5fr",
+  Size: "6rem",
+  Services: "2fr",
+  "Last backup": "14rem",
+};
 
 /** Lists the volume copies that match the filter. */
-export function VolumeTable({ filter, empty }: { readonly filter: (copy: VolumeCopy) => boolean; readonly empty: ReactNode }): ReactNode {
+export function VolumeTable({
+  filter,
+  empty,
+}: {
+  readonly filter: (copy: VolumeCopy) => boolean;
+  readonly empty: ReactNode;
+}): ReactNode {
   const copies = useRefreshed<readonly VolumeCopy[]>(volumesPath);
   const statuses = useRefreshed<readonly BackupStatus[]>(backupsPath);
   if (copies.data === undefined) return <LoadingOrError error={copies.error} />;
@@ -59,16 +72,24 @@ function MeasuredTable({ copies, statuses, filter, empty }: MeasuredTableProps):
         <ServiceLinks names={copy.Services} />
       </td>
       <td data-label="Backup">
-        {statuses !== undefined && isCurrentCopy(copy) && copy.Services.length > 0 && <LastBackup status={findBackupStatus(copy, statuses)} />}
+        {statuses !== undefined && isCurrentCopy(copy) && copy.Services.length > 0 && (
+          <LastBackup status={findBackupStatus(copy, statuses)} />
+        )}
       </td>
     </tr>
   );
-  return <Table columns={columns} rows={copies.filter(filter).sort(compareCopies)} renderRow={renderRow} empty={empty} />;
+  return (
+    <Table columns={columns} rows={copies.filter(filter).sort(compareCopies)} renderRow={renderRow} empty={empty} />
+  );
 }
 
 /** Sorts by name, with the current copies of each volume first. */
 export function compareCopies(left: VolumeCopy, right: VolumeCopy): number {
-  return compare(left.Name, right.Name) || Number(isCurrentCopy(right)) - Number(isCurrentCopy(left)) || compare(left.Hostname, right.Hostname);
+  return (
+    compare(left.Name, right.Name) ||
+    Number(isCurrentCopy(right)) - Number(isCurrentCopy(left)) ||
+    compare(left.Hostname, right.Hostname)
+  );
 }
 
 export function CopyState({ copy }: { readonly copy: VolumeCopy }): ReactNode {
@@ -76,7 +97,13 @@ export function CopyState({ copy }: { readonly copy: VolumeCopy }): ReactNode {
   return <Badge tone={tone}>{label}</Badge>;
 }
 
-export function VolumeSize({ bytes, isMeasuring }: { readonly bytes: number | undefined; readonly isMeasuring: boolean }): ReactNode {
+export function VolumeSize({
+  bytes,
+  isMeasuring,
+}: {
+  readonly bytes: number | undefined;
+  readonly isMeasuring: boolean;
+}): ReactNode {
   if (bytes !== undefined) return formatBytes(bytes);
   return <span className="soft">{isMeasuring ? "…" : "unknown"}</span>;
 }

@@ -1,0 +1,114 @@
+import { Trash2 } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import type { ImageSummary } from "../../../../../model/image/api.ts";
+import { ApiResponseError, getErrorMessage } from "../../data/api.ts";
+import { useClusterSelector } from "../../data/live.ts";
+import { hasPermission } from "../../data/permission.ts";
+import { sendChange } from "../../data/refresh.ts";
+import { Action } from "../action.tsx";
+import { formatBytes, pluralize } from "../format.ts";
+import { CheckboxField } from "../ui/form.tsx";
+import { formatCommand } from "../volume/shared.tsx";
+import { getImageKey, getImageName, imagesPath, shortenDigest } from "./images.ts";
+
+function removeImage({ Digest, Stack }: ImageSummary, isForced: boolean, signal: AbortSignal): Promise<void> {
+  const query = new URLSearchParams({ name: Digest, stack: Stack, force: String(isForced) });
+  return sendChange(`${imagesPath}?${query.toString()}`, { method: "DELETE", signal });
+}
+
+function formatRemoveCommand(stack: string, images: readonly ImageSummary[], isForced = false): string {
+  const digests = images.map(({ Digest }) => shortenDigest(Digest));
+  return formatCommand("image rm", isForced && "--force", stack !== "" && `--stack=${stack}`, ...digests);
+}
+
+/** `isRunning` is true if the image is in the current spec of a service. */
+export function RemoveImage({
+  image,
+  isRunning,
+}: {
+  readonly image: ImageSummary;
+  readonly isRunning: boolean;
+}): ReactNode {
+  const [isForced, setForced] = useState(false);
+  const { Tags, Services, Stack } = image;
+  // The cluster deletes an untagged image automatically once no service refers to it.
+  if (Tags.length === 0 && Services.length > 0) return undefined;
+  return (
+    <Action
+      isIrreversible
+      label="Remove"
+      title={`Remove ${getImageName(image)}`}
+      icon={Trash2}
+      stack={Stack}
+      description={
+        Services.length === 0
+          ? "Deletes the image and its tags from the cluster's image store. To use the image again, you must push it again."
+          : `Removes only the tags. The image stays in the store while the spec or history of ${Services.join(", ")} refers to it.`
+      }
+      command={formatRemoveCommand(Stack, [image], isRunning && isForced)}
+      onOpen={() => setForced(false)}
+      run={(signal) => removeImage(image, isRunning && isForced, signal)}
+    >
+      {isRunning && (
+        <CheckboxField
+          required
+          label="Remove the tags although a service runs the image"
+          hint="The service keeps running."
+          value={isForced}
+          set={setForced}
+        />
+      )}
+    </Action>
+  );
+}
+
+export function PruneImages({ images }: { readonly images: readonly ImageSummary[] }): ReactNode {
+  const caller = useClusterSelector((cluster) => cluster.caller);
+  const unused = images.filter(
+    ({ Services, Stack }) => Services.length === 0 && hasPermission(caller, "deploy", Stack),
+  );
+  // An image that is pushed while the dialog is open must not be removed without having been shown.
+  const [shownKeys, setShownKeys] = useState<readonly string[]>([]);
+  const selected = unused.filter((image) => shownKeys.includes(getImageKey(image)));
+  const commands = [...Map.groupBy(selected, ({ Stack }) => Stack)].map(([stack, group]) =>
+    formatRemoveCommand(stack, group),
+  );
+  const run = async (signal: AbortSignal): Promise<void> => {
+    const failures: string[] = [];
+    for (const image of selected) {
+      await removeImage(image, false, signal).catch((error: unknown) => {
+        if (!(error instanceof ApiResponseError)) throw error;
+        if (error.status !== 404) failures.push(getErrorMessage(error));
+      });
+    }
+    if (failures.length > 0) throw new Error(failures.join("\n"));
+  };
+  if (images.length === 0) return undefined;
+  return (
+    <Action
+      isIrreversible
+      label="Prune"
+      title="Prune unused images"
+      submitLabel={`Remove ${pluralize(selected.length, "image")}`}
+      icon={Trash2}
+      description="Deletes the images that no service refers to in its spec, its history or its tasks. This includes images that were pushed but not deployed yet."
+      command={commands.join(" && ") || "skein image rm IMAGE"}
+      isSubmitDisabled={selected.length === 0}
+      onOpen={() => setShownKeys(unused.map(getImageKey))}
+      run={run}
+    >
+      {selected.length === 0 ? (
+        <p>There are no unused images.</p>
+      ) : (
+        <ul className="effects">
+          {selected.map((image) => (
+            <li key={getImageKey(image)}>
+              {getImageName(image)}{" "}
+              <span className="soft">{[image.Stack, formatBytes(image.Size)].filter(Boolean).join(", ")}</span>
+            </li>
+          ))}
+        </ul>
+      )}
+    </Action>
+  );
+}

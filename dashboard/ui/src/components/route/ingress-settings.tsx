@@ -1,0 +1,177 @@
+import { Settings } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import {
+  challengeTypes,
+  defaultAcmeDirectory,
+  dnsProviderNames,
+  getFlagName,
+  type IngressResponse,
+  type IngressUpdateRequest,
+  stagingAcmeDirectory,
+  tsigAlgorithms,
+} from "../../../../../model/http/ingress.ts";
+import { compare } from "../../data/derive.ts";
+import { useCluster } from "../../data/live.ts";
+import { sendChange, useRefreshed } from "../../data/refresh.ts";
+import { Action } from "../action.tsx";
+import { DetailList, LoadingOrError } from "../common.tsx";
+import { SelectField, TextAreaField, TextField } from "../ui/form.tsx";
+import { Card } from "../ui/layout.tsx";
+import { formatCommand } from "../volume/shared.tsx";
+import { IngressNodeList, SelectIngressNodes } from "./ingress-nodes.tsx";
+
+const path = "/skein/v1/ingress";
+const directoryNames: ReadonlyMap<string, string> = new Map([
+  [defaultAcmeDirectory, "Let's Encrypt"],
+  [stagingAcmeDirectory, "Let's Encrypt (staging)"],
+]);
+
+type Setting = Exclude<keyof IngressResponse, "TrustedProxies">;
+type Edits = Readonly<Partial<Record<Setting, string>>>;
+
+/** Only admins can read these settings. */
+export function IngressCard(): ReactNode {
+  const { data, error } = useRefreshed<IngressResponse>(path);
+  const actions = (
+    <>
+      <SelectIngressNodes />
+      {data !== undefined && <EditSettings settings={data} />}
+    </>
+  );
+  return (
+    <Card
+      title="Ingress settings"
+      description="The ingress nodes listen on ports 80 and 443 while at least one route exists."
+      actions={actions}
+    >
+      {data === undefined ? (
+        <LoadingOrError error={error} />
+      ) : (
+        <DetailList
+          details={{
+            "Ingress nodes": <IngressNodeList />,
+            "Certificate authority": directoryNames.get(data.AcmeDirectory) ?? data.AcmeDirectory,
+            "ACME email": data.AcmeEmail || "Not set",
+            Challenge: data.AcmeChallenge,
+            "DNS provider": data.DnsProvider || "None",
+            "Trusted proxies": data.TrustedProxies.join(", ") || "None",
+          }}
+        />
+      )}
+    </Card>
+  );
+}
+
+function EditSettings({ settings }: { readonly settings: IngressResponse }): ReactNode {
+  const [edits, setEdits] = useState<Edits>({});
+  const [proxyText, setProxyText] = useState<string>();
+  const proxies = proxyText?.split(/[\s,]+/).filter(Boolean) ?? settings.TrustedProxies;
+  const added = proxies.filter((proxy) => !settings.TrustedProxies.includes(proxy));
+  const removed = settings.TrustedProxies.filter((proxy) => !proxies.includes(proxy));
+  // The cast is safe, because the keys of `edits` are settings.
+  const changes = Object.entries(edits).filter(([name, value]) => value !== settings[name as Setting]);
+  const body: IngressUpdateRequest = {
+    ...Object.fromEntries(changes),
+    TrustedProxiesAdd: added,
+    TrustedProxiesRemove: removed,
+  };
+  const flags = [
+    // `getFlagName` puts the second hyphen before the initial capital.
+    ...changes.flatMap(([name, value]) => [
+      `-${getFlagName(name)}`,
+      name === "AcmeCa" && value !== "" ? "ca.pem" : value,
+    ]),
+    ...added.flatMap((proxy) => ["--trusted-proxy-add", proxy]),
+    ...removed.flatMap((proxy) => ["--trusted-proxy-rm", proxy]),
+  ];
+  return (
+    <Action
+      requiresAdmin
+      label="Edit settings"
+      title="Ingress settings"
+      submitLabel="Save"
+      icon={Settings}
+      description="The settings apply to all routes. Failed certificate orders are retried after a change."
+      command={formatCommand("ingress update", ...flags)}
+      isSubmitDisabled={flags.length === 0}
+      onOpen={() => {
+        setEdits({});
+        setProxyText(undefined);
+      }}
+      run={(signal) => sendChange(path, { body, signal })}
+    >
+      <SettingFields values={{ ...settings, ...edits }} update={(part) => setEdits({ ...edits, ...part })} />
+      <TextAreaField
+        rows={2}
+        label="Trusted proxies"
+        hint="The addresses or subnets of a CDN or load balancer in front of the cluster, one per line."
+        value={proxyText ?? settings.TrustedProxies.join("\n")}
+        set={setProxyText}
+      />
+    </Action>
+  );
+}
+
+const noRfc2136: Edits = { DnsServer: "", DnsTsigKey: "", DnsTsigAlgorithm: "" };
+
+function SettingFields({
+  values,
+  update,
+}: {
+  readonly values: IngressResponse;
+  readonly update: (part: Edits) => void;
+}): ReactNode {
+  const secretNames = [...useCluster().tables.secret.values()].map(({ name }) => name).sort(compare);
+  const secrets = [{ value: "", label: "None" }, ...secretNames];
+  const bind = (name: Setting) => ({ value: values[name], set: (value: string) => update({ [name]: value }) });
+  const setProvider = (DnsProvider: string): void =>
+    update({
+      DnsProvider,
+      ...(DnsProvider === "rfc2136" ? { DnsTsigAlgorithm: tsigAlgorithms[0] } : noRfc2136),
+      ...(DnsProvider === "" && { DnsSecret: "", AcmeChallenge: "http-01" }),
+    });
+  return (
+    <>
+      <TextField
+        type="email"
+        label="ACME email"
+        hint="The contact address of the account at the certificate authority."
+        {...bind("AcmeEmail")}
+      />
+      <TextField
+        label="ACME directory"
+        hint="Leave it empty for Let's Encrypt, or enter “staging” for its test environment. A change orders all certificates again, and accepts the terms of service of the new authority."
+        {...bind("AcmeDirectory")}
+      />
+      <SelectField
+        label="DNS provider"
+        hint="Wildcard certificates need a DNS provider."
+        value={values.DnsProvider}
+        set={setProvider}
+        options={[{ value: "", label: "None" }, ...dnsProviderNames]}
+      />
+      {values.DnsProvider !== "" && (
+        <div className="columns">
+          <SelectField required label="Secret with the DNS credential" options={secrets} {...bind("DnsSecret")} />
+          <SelectField label="Challenge for other hosts" options={challengeTypes} {...bind("AcmeChallenge")} />
+        </div>
+      )}
+      {values.DnsProvider === "rfc2136" && (
+        <div className="columns">
+          <TextField required label="Primary nameserver" {...bind("DnsServer")} />
+          <TextField required label="TSIG key name" {...bind("DnsTsigKey")} />
+          <SelectField label="TSIG algorithm" options={tsigAlgorithms} {...bind("DnsTsigAlgorithm")} />
+        </div>
+      )}
+      <details className="more-settings">
+        <summary>More settings</summary>
+        <div className="fields">
+          <TextField label="External account key ID" {...bind("AcmeEabKeyId")} />
+          <SelectField label="Secret with the external account key" options={secrets} {...bind("AcmeEabSecret")} />
+          <TextAreaField rows={2} label="CA certificates of a private ACME server" {...bind("AcmeCa")} />
+          <TextField label="DNS resolver for checks" placeholder="The leader's resolver" {...bind("DnsResolver")} />
+        </div>
+      </details>
+    </>
+  );
+}
