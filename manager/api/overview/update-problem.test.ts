@@ -102,3 +102,9 @@ test("suggests activating a drained node only if the task has no other node", ()
   expect(play("availability m1 drain", "create web cpus=100")).toMatchObject([{ action: activate }]);
   expect(play("nodes w1")).toMatchObject([{ action: { kind: "explain" } }]);
 });
+
+test("points to the log of the failed task while its replacement waits to start", () => {
+  const problems = play("create web", "work", "report web.1a=failed:7", "wait 60000", "report web.1b=failed:7");
+  const failed = [...script.world.state.tasks()].filter(({ status }) => status.state === "failed");
+  expect(problems).toMatchObject([{ title: "web is not running", task: failed[1]?.id, action: { kind: "logs" } }]);
+});

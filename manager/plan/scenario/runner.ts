@@ -247,7 +247,8 @@ export class ScenarioRunner {
       const [alias = "", state = "", exitCode] = pair.split(/[=:]/);
       const task = assertPresent(this.print.task(alias), `task ${alias}`);
       const error = exitCode === undefined ? taskError : `task: non-zero exit (${exitCode})`;
-      const more = error === undefined ? {} : { error };
+      // Only a task that had a container has an exit code.
+      const more = { ...(error !== undefined && { error }), ...(exitCode !== undefined && { containerId: task.id }) };
       return this.#buildReport(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The cast trusts the state name in the scenario file.
     });
     return this.#show(this.world.observe(...observations));
@@ -263,7 +264,12 @@ export class ScenarioRunner {
     return [...revived, ...this.#show(this.world.observe(...reports))];
   }
 
-  #buildReport(nodeId: NodeId, task: Task, state: TaskState, more: { readonly error?: string } = {}) {
+  #buildReport(
+    nodeId: NodeId,
+    task: Task,
+    state: TaskState,
+    more: { readonly error?: string; readonly containerId?: string } = {},
+  ) {
     const report = { taskId: task.id, state, timestamp: this.world.now, message: state, ...more };
     return { kind: "reports", nodeId, reports: [report] } as const;
   }

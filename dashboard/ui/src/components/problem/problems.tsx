@@ -1,10 +1,15 @@
-import { type ReactNode, useState } from "react";
+import { ChevronRight, CircleX, TriangleAlert } from "lucide-react";
+import { lazy, type ReactNode, useId, useState } from "react";
 import { Link } from "wouter";
 import type { Problem } from "../../../../../model/api/live.ts";
-import { type Cluster, useCluster, useClusterSelector } from "../../data/live.ts";
+import { type Cluster, useCluster } from "../../data/live.ts";
+import { LazyBoundary } from "../boundary.tsx";
 import { CommandLine, RelativeTime } from "../common.tsx";
 import { pluralize } from "../format.ts";
-import { RollBack } from "../service/update-steps.tsx";
+import { getProblemTarget, ProblemAction } from "./problem-action.tsx";
+import "./problems.css";
+
+const LogTail = lazy(async () => ({ default: (await import("./log-tail.tsx")).LogTail }));
 
 /** Lists the current problems, or only those of the object with the ID `about`. Renders nothing if there are none. */
 export function Problems({ about }: { readonly about?: string }): ReactNode {
@@ -14,7 +19,7 @@ export function Problems({ about }: { readonly about?: string }): ReactNode {
   return problems.length === 0 ? undefined : <ProblemList problems={problems} />;
 }
 
-/** Returns the "no leader" problem. It is created in the browser, because only a leader can report problems. */
+/** Returns the "no leader" problem. It is created in the browser, because the cluster state cannot record it. */
 function getNoLeaderProblems({ leaderless }: Cluster): readonly Problem[] {
   if (leaderless === undefined) return [];
   return [
@@ -37,41 +42,67 @@ function ProblemList({ problems }: { readonly problems: readonly Problem[] }): R
   const [showsAll, setShowsAll] = useState(false);
   const hiddenProblemCount = problems.length - maxVisibleProblems;
   return (
-    <>
-      <ul className="problems">
+    <div className="problem-list">
+      <ul aria-label="Problems">
         {(showsAll ? problems : problems.slice(0, maxVisibleProblems)).map((problem) => (
-          <ProblemCard key={problem.id} problem={problem} />
+          <ProblemRow key={problem.id} problem={problem} />
         ))}
       </ul>
       {hiddenProblemCount > 0 && (
-        <p>
-          <button type="button" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? "Show fewer" : `Show ${pluralize(hiddenProblemCount, "more problem")}`}
-          </button>
-        </p>
+        <button type="button" className="quiet" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? "Show fewer" : `Show ${pluralize(hiddenProblemCount, "more problem")}`}
+        </button>
       )}
-    </>
+    </div>
   );
 }
 
-function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
-  const { about, level, title, cause, since, command } = problem;
-  const isPaused = useClusterSelector(({ tables }) => tables.service.get(about.id)?.update?.state === "paused");
-  const swarmHref = about.name === "access" ? "/access" : "/nodes";
-  const href = about.kind === "swarm" ? swarmHref : `/${about.kind}s/${about.id}`;
+/** Some causes end with an introduction to their command, which the collapsed row does not show. */
+const commandIntroduction = / (?:On|To check the result on) [^,]*, run:$/;
+
+function ProblemRow({ problem }: { readonly problem: Problem }): ReactNode {
+  const { level, title, cause, since, command, task } = problem;
+  const [isExpanded, setExpanded] = useState(false);
+  const detailsId = useId();
+  const Icon = level === "error" ? CircleX : TriangleAlert;
   return (
-    <li className={level}>
-      <h3>
-        <Link href={href}>{title}</Link>
-      </h3>
-      <span className="soft">
-        for <RelativeTime at={since} />
-      </span>
-      <p className="said">{cause}</p>
-      <div className="with-action">
-        <CommandLine text={command} />
-        {isPaused && <RollBack service={about} />}
+    <li className="problem" data-level={level}>
+      <div className="problem-summary">
+        <Icon className="problem-level" role="img" aria-label={level === "error" ? "Error" : "Warning"} />
+        <div className="problem-text">
+          <Link href={getProblemTarget(problem).href} title={title}>
+            {title}
+          </Link>
+          {!isExpanded && <span className="soft">{cause.replace(commandIntroduction, "")}</span>}
+        </div>
+        <span className="problem-age soft">
+          <RelativeTime at={since} />
+        </span>
+        <div className="problem-action">
+          <ProblemAction problem={problem} />
+        </div>
+        <button
+          type="button"
+          className="problem-toggle quiet icon small"
+          aria-label={`Details: ${title}`}
+          aria-expanded={isExpanded}
+          aria-controls={isExpanded ? detailsId : undefined}
+          onClick={() => setExpanded(!isExpanded)}
+        >
+          <ChevronRight />
+        </button>
       </div>
+      {isExpanded && (
+        <div className="problem-details" id={detailsId}>
+          <p className="said">{cause}</p>
+          {task !== undefined && (
+            <LazyBoundary>
+              <LogTail task={task} />
+            </LazyBoundary>
+          )}
+          <CommandLine text={command} />
+        </div>
+      )}
     </li>
   );
 }

@@ -18,7 +18,7 @@ import { Badge, RelativeTime, type Tone } from "../common.tsx";
 import { formatPercent, pluralize, shortenDigests } from "../format.ts";
 import { isActive, useServiceTasks } from "../task/task-list.ts";
 import { Card } from "../ui/layout.tsx";
-import { RollBack } from "./update-steps.tsx";
+import { RollBack } from "./roll-back.tsx";
 import "./canary.css";
 
 const phases: Partial<Record<HoldPhase, readonly [Tone, string]>> = {

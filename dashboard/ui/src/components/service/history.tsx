@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Revision } from "../../../../../model/api/responses.ts";
 import { SpecDiff } from "../../compose/lazy.ts";
@@ -8,40 +8,77 @@ import { Action } from "../action.tsx";
 import { LazyBoundary } from "../boundary.tsx";
 import { Badge, LoadingOrError } from "../common.tsx";
 import { shortenDigests } from "../format.ts";
+import { LogTail } from "../problem/log-tail.tsx";
+import "./history.css";
 
 /** Lists the service's revisions, newest first, each with its diff and a rollback button. */
 export function History({ service }: { readonly service: LiveService }): ReactNode {
-  const { id, name, revision } = service;
-  const { data, error } = useFetch<readonly Revision[]>(`/skein/v1/services/${id}/history`, revision);
+  const { id, revision, update } = service;
+  // A revision is marked as failed when its update pauses, and an automatic rollback returns to the same revision number.
+  const version = [revision, update?.state, update?.hold, update?.at].join();
+  const { data, error } = useFetch<readonly Revision[]>(`/skein/v1/services/${id}/history`, version);
   if (data === undefined) return <LoadingOrError error={error} />;
   const revisions = data.toSorted((left, right) => right.Revision - left.Revision);
   return (
     <LazyBoundary>
-      <ol className="history">
-        {revisions.map(({ Revision: number, CreatedAt, Running, Changes, By, Spec }, at) => {
-          const before = revisions[at + 1];
-          return (
-            <li key={number}>
-              <b>{number}</b>
-              <time dateTime={CreatedAt}>{new Date(CreatedAt).toLocaleString()}</time>
-              <span className="soft">{[By, shortenDigests(Changes.join(", "))].filter(Boolean).join(" · ")}</span>
-              <div className="actions">
-                {Running ? (
-                  <Badge tone="good">current</Badge>
-                ) : (
-                  <Action
-                    label="Roll back to this revision"
-                    description={`Rolls ${name} back to revision ${number}.`}
-                    command={`skein service rollback --to ${number} ${name}`}
-                    run={() => callApi(`/skein/v1/services/${id}/rollback?to=${number}`, { method: "POST" })}
-                  />
-                )}
-              </div>
-              {before !== undefined && <SpecDiff before={before.Spec} after={Spec} />}
-            </li>
-          );
-        })}
+      <ol className="revisions" aria-label="Revisions">
+        {revisions.map((current, at) => (
+          <RevisionItem key={current.Revision} service={service} revision={current} before={revisions[at + 1]} />
+        ))}
       </ol>
     </LazyBoundary>
+  );
+}
+
+interface RevisionItemProps {
+  readonly service: LiveService;
+  readonly revision: Revision;
+  readonly before: Revision | undefined;
+}
+
+function RevisionItem({ service: { id, name, stack }, revision, before }: RevisionItemProps): ReactNode {
+  const { Revision: number, CreatedAt, Running, Changes, By, Failure, Spec } = revision;
+  const warning = Failure === undefined ? "" : " The last update to this revision failed.";
+  return (
+    <li>
+      <div className="revision-header">
+        <b>Revision {number}</b>
+        {Running && <Badge tone={Failure === undefined ? "good" : "off"}>current</Badge>}
+        {Failure !== undefined && <Badge tone="bad">failed</Badge>}
+        <span className="soft">
+          <time dateTime={CreatedAt}>{new Date(CreatedAt).toLocaleString()}</time>
+          {[By, shortenDigests(Changes.join(", "))].map((text) => (text ? ` · ${text}` : "")).join("")}
+        </span>
+        {!Running && (
+          <Action
+            label="Roll back to this revision"
+            description={`Rolls ${name} back to revision ${number}.${warning}`}
+            command={`skein service rollback --to ${number} ${name}`}
+            stack={stack}
+            run={(signal) => callApi(`/skein/v1/services/${id}/rollback?to=${number}`, { method: "POST", signal })}
+          />
+        )}
+      </div>
+      {Failure !== undefined && <RevisionFailure failure={Failure} />}
+      {before !== undefined && <SpecDiff before={before.Spec} after={Spec} />}
+    </li>
+  );
+}
+
+function RevisionFailure({ failure }: { readonly failure: NonNullable<Revision["Failure"]> }): ReactNode {
+  const [showsLog, setShowsLog] = useState(false);
+  const { Cause, TaskID } = failure;
+  return (
+    <>
+      <div className="revision-failure">
+        <p>{Cause}</p>
+        {TaskID !== undefined && (
+          <button type="button" className="small" aria-expanded={showsLog} onClick={() => setShowsLog(!showsLog)}>
+            {showsLog ? "Hide log" : "Show log"}
+          </button>
+        )}
+      </div>
+      {showsLog && TaskID !== undefined && <LogTail task={TaskID} />}
+    </>
   );
 }

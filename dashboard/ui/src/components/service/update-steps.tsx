@@ -1,12 +1,13 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { LiveService, LiveTask } from "../../../../../model/api/live.ts";
-import type { Service, Task } from "../../../../../model/api/responses.ts";
-import { callApi, withFilters } from "../../data/api.ts";
+import type { Task } from "../../../../../model/api/responses.ts";
+import { withFilters } from "../../data/api.ts";
 import { isRunning, type ServiceRow } from "../../data/derive.ts";
 import { useFetch } from "../../data/use-fetch.ts";
-import { Action } from "../action.tsx";
 import { Badge, NodeLink, RelativeTime, type Tone } from "../common.tsx";
+import { RollBack } from "./roll-back.tsx";
+import { describeUpdate } from "./update-label.ts";
 
 const maxVisibleSteps = 12;
 
@@ -41,11 +42,13 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
   const visibleSteps =
     steps.length <= maxVisibleSteps ? steps : steps.filter(({ tone }) => tone === "busy" || tone === "bad");
   const isRollback = update.state.startsWith("rollback");
+  const badge = describeUpdate(update);
   const title = `${isRollback ? "Rollback" : "Update"} of ${name}`;
   return (
     <section className="panel" aria-label={title}>
       <div className="title">
         <h2>{title}</h2>
+        <Badge tone={badge.tone}>{badge.label}</Badge>
         <span role="status">
           {done} of {steps.length} tasks replaced
         </span>
@@ -85,19 +88,4 @@ function getSlotStep(tasks: readonly LiveTask[], outdatedTaskIds: ReadonlySet<st
   return isRunning(task)
     ? { task, tone: "good", label: "replaced" }
     : { task, tone: "busy", label: `new task is ${task.state}` };
-}
-
-export function RollBack({ service: { id, name } }: { readonly service: Pick<LiveService, "id" | "name"> }): ReactNode {
-  const run = async (): Promise<void> => {
-    const { Version, Spec } = await callApi<Service>(`/services/${id}`);
-    await callApi(`/services/${id}/update?version=${Version.Index}&rollback=previous`, { method: "POST", body: Spec });
-  };
-  return (
-    <Action
-      label="Roll back"
-      description={`Rolls ${name} back to its spec before this update.`}
-      command={`skein service rollback ${name}`}
-      run={run}
-    />
-  );
 }
