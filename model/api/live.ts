@@ -144,6 +144,8 @@ export type LiveLine =
       readonly put: readonly LiveRow[];
       readonly drop: readonly string[];
     }
+  /** The swarm label `skein.name`. Sent if the label is set, and again when it changes. */
+  | { readonly kind: "cluster"; readonly name: string }
   | { readonly kind: "problems"; readonly problems: readonly Problem[] }
   /**
    * A heartbeat, sent every ten seconds so that the client can detect stale data. If the cluster has no leader,

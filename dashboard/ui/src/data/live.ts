@@ -117,6 +117,9 @@ class LiveStore {
         if (this.#pendingTables === undefined) this.#update({});
         break;
       }
+      case "cluster":
+        this.#update({ name: line.name });
+        break;
       case "problems":
         this.#update({ problems: line.problems });
         break;

@@ -97,3 +97,14 @@ test("returns an error on a node that has no cluster state", async () => {
   };
   expect((await endpoint.get("/skein/v1/live")).status).toBe(500);
 });
+
+test("streams the cluster's name when its label changes", async () => {
+  const lines = live();
+  await waitForLine(lines, ({ kind }) => kind === "alive");
+  const before = sample.cluster();
+  const row = { ...before, spec: { ...before.spec, Labels: { "skein.name": "production" } } };
+  endpoint.manager.put("cluster", row);
+  commit([{ change: { table: "cluster", id: row.id, row }, before }]);
+  expect(await waitForLine(lines, () => true)).toEqual([{ kind: "cluster", name: "production" }]);
+  await lines.return();
+});

@@ -4,6 +4,7 @@ import { SkeinError } from "../../../../base/error.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import type { LiveLine, LiveRow } from "../../../../model/api/live.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
+import { clusterNameLabel } from "../../../../model/cluster/name.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isVisible, VisibleView } from "../../../authz/rbac/visible-view.ts";
 import type { CommittedChange } from "../../backend.ts";
@@ -55,6 +56,7 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
     yield encodeLine({ kind: "caller", caller, version: context.version });
     let rows: View | undefined;
     let problems = "";
+    let clusterName = "";
     let managersFetchedAt = Number.NEGATIVE_INFINITY;
     for (;;) {
       const now = clock.now();
@@ -64,6 +66,9 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
       if (view !== undefined && (applied !== rows || changes.areTooMany)) yield* streamSnapshot(view, changes);
       else if (view !== undefined) yield* changes.take(view);
       rows = applied;
+      const name = applied?.cluster()?.spec.Labels[clusterNameLabel] ?? "";
+      if (name !== clusterName) yield encodeLine({ kind: "cluster", name });
+      clusterName = name;
       const found = view && applied ? JSON.stringify(tracker.read(applied, view, now)) : "";
       if (found !== problems) yield encodeLine({ kind: "problems", problems: JSON.parse(found || "[]") });
       problems = found;
@@ -132,7 +137,8 @@ class PendingChanges {
       this.#changedIds.set(table, ids.add(change.id));
       this.areTooMany = ids.size > maxPendingRows;
     }
-    if (this.#changedIds.size > 0 || committed.length === 0) this.#wake();
+    const hasClusterChange = committed.some(({ change }) => change.table === "cluster");
+    if (this.#changedIds.size > 0 || committed.length === 0 || hasClusterChange) this.#wake();
   }
 
   clear(): void {
