@@ -77,6 +77,14 @@ test("reports exit codes", async () => {
   expect(leader.lastOf("e5")).toMatchObject({ error: "task: non-zero exit (5)", exitCode: 5 });
 });
 
+test("reports an OOM kill with the memory limit", async () => {
+  // dd allocates a buffer of one block, which exceeds the limit even with swap.
+  const hog = task("hog", 1, { Command: ["/bin/sh", "-c", "sleep 0.5; dd if=/dev/zero of=/dev/null bs=128M count=1"] });
+  leader.change([{ ...hog, spec: { ...hog.spec, Resources: { Limits: { MemoryBytes: 16 * 2 ** 20 } } } }]);
+  await harness.untilState("hog", "failed");
+  expect(leader.lastOf("hog")?.error).toBe("task: non-zero exit (137): out of memory (memory limit: 16 MiB)");
+});
+
 test("reports the engine's own error message", async () => {
   const bind = { Mounts: [{ Type: "bind", Source: "/absent/folder", Target: "/data" }] } as const;
   leader.change([

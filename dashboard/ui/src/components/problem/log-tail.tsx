@@ -37,7 +37,7 @@ export function LogTail({ task }: { readonly task: string }): ReactNode {
 async function readTail(task: string, signal: AbortSignal): Promise<Tail> {
   let lines: readonly LogLine[] = [];
   try {
-    const query = { path: `/tasks/${task}`, follow: false, tail: maxLines };
+    const query = { path: `/tasks/${task}`, stream: "all", follow: false, tail: maxLines };
     for await (const batch of readLogs(query, signal)) lines = [...lines, ...batch];
     return { lines };
   } catch (error) {
