@@ -35,5 +35,9 @@ export default defineConfig({
     // Disable inlining, because the Content Security Policy blocks data URLs.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
+    rolldownOptions: {
+      // Radix and Lucide mark their modules with "use client", which matters only to React Server Components.
+      onwarn: (warning, warn) => warning.code === "MODULE_LEVEL_DIRECTIVE" || warn(warning),
+    },
   },
 });

@@ -52,7 +52,7 @@ async function expectUsable(): Promise<void> {
 }
 
 test("shows CPU, memory and disk on a node card without loading the chart code", async () => {
-  await page.getByText("75 %").waitFor();
+  await page.locator(".gauges").getByText("75 %").waitFor();
   expect(await page.locator(".gauges > div").allTextContents()).toEqual(["CPU50 %", "Memory27 %", "Disk75 %"]);
   expect(loaded.filter((url) => url.includes("/chart-"))).toEqual([]);
 });

@@ -41,6 +41,8 @@ describe("swarm routes", () => {
   test.each([
     ["version=x", {}, "invalid swarm version 'x'"],
     ["version=1", { Name: "other" }, "modification of cluster name is not allowed"],
+    ["version=1", { Labels: { "skein.name": "x".repeat(64) } }, "skein.name: the name must be at most 63 characters"],
+    ["version=1", { Labels: { "skein.name": "a\nb" } }, "skein.name: the name must not contain control characters"],
     ["version=1&rotateWorkerToken=perhaps", {}, "rotateWorkerToken"],
   ])("`swarm update` rejects an invalid request (query %j, body %j)", async (query, spec, message) => {
     const reply = await endpoint.post(`/swarm/update?${query}`, spec);

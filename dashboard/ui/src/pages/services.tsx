@@ -1,6 +1,7 @@
 import { Plus, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link, useSearchParams } from "wouter";
+import { Link } from "wouter";
+import { useUrlFilters } from "../components/filter/use-url-filters.ts";
 import { getServiceState, ServiceTable } from "../components/service/service-table.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { getServiceRows } from "../data/derive.ts";
@@ -18,14 +19,9 @@ export function ServicesPage(): ReactNode {
   const cluster = useCluster();
   const rows = getServiceRows(cluster);
   const mayCreate = usePermission("deploy");
-  const [query, setQuery] = useSearchParams();
-  const text = query.get("q") ?? "";
-  const [state, { tones }] = Object.entries(states).find(([key]) => key === query.get("state")) ?? ["", states[""]];
-  const setFilter = (part: Readonly<Record<string, string>>): void =>
-    setQuery(
-      Object.entries({ q: text, state, ...part }).filter(([, value]) => value !== ""),
-      { replace: true },
-    );
+  const { filters, setFilters, clearFilters } = useUrlFilters(["q", "state"]);
+  const [state, { tones }] = Object.entries(states).find(([key]) => key === filters.state) ?? ["", states[""]];
+  const text = filters.q;
   const troubledIds = new Set(cluster.problems.map(({ about }) => about.id));
   const visibleRows = rows.filter(
     (row) =>
@@ -33,7 +29,7 @@ export function ServicesPage(): ReactNode {
       tones.includes(getServiceState(row, troubledIds.has(row.service.id))[0]),
   );
   const clear = (
-    <button type="button" onClick={() => setFilter({ q: "", state: "" })}>
+    <button type="button" onClick={clearFilters}>
       Clear filters
     </button>
   );
@@ -53,13 +49,9 @@ export function ServicesPage(): ReactNode {
             aria-label="Filter by name or image"
             placeholder="Filter by name or image"
             value={text}
-            onChange={({ target }) => setFilter({ q: target.value })}
+            onChange={({ target }) => setFilters({ q: target.value })}
           />
-          <select
-            aria-label="Filter by state"
-            value={state}
-            onChange={({ target }) => setFilter({ state: target.value })}
-          >
+          <select aria-label="State" value={state} onChange={({ target }) => setFilters({ state: target.value })}>
             {Object.entries(states).map(([key, { label }]) => (
               <option key={key} value={key}>
                 {label}

@@ -8,10 +8,11 @@ import { useCluster } from "../data/live.ts";
 import { useRole } from "../data/navigation.ts";
 import { type SearchResult, searchCluster } from "./search-index.ts";
 import { findSection } from "./sections.ts";
+import { useNavigationDialog } from "./use-navigation-dialog.ts";
 
 /** Global search, opened with `/` or Ctrl-K. */
 export function Search(): ReactNode {
-  const [isOpen, setOpen] = useState(false);
+  const { isOpen, setOpen, closeForNavigation, onCloseAutoFocus } = useNavigationDialog();
   useEffect(() => {
     const open = (event: globalThis.KeyboardEvent): void => {
       const isTyping =
@@ -23,7 +24,7 @@ export function Search(): ReactNode {
     };
     addEventListener("keydown", open);
     return () => removeEventListener("keydown", open);
-  }, []);
+  }, [setOpen]);
   return (
     <Root open={isOpen} onOpenChange={setOpen}>
       <Trigger className="search" aria-label="Search">
@@ -31,9 +32,9 @@ export function Search(): ReactNode {
       </Trigger>
       <Portal>
         <Overlay className="overlay">
-          <Content className="dialog palette" aria-describedby={undefined}>
+          <Content className="dialog palette" aria-describedby={undefined} onCloseAutoFocus={onCloseAutoFocus}>
             <Title className="hidden">Search</Title>
-            <Palette onClose={() => setOpen(false)} />
+            <Palette onClose={closeForNavigation} />
           </Content>
         </Overlay>
       </Portal>

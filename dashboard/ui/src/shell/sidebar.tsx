@@ -1,10 +1,11 @@
 import { Close, Content, Overlay, Portal, Root, Title, Trigger } from "@radix-ui/react-dialog";
 import { LogOut, Menu, User, X } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import { useClusterSelector } from "../data/live.ts";
 import { getAuthHeaders, signOut } from "../data/session.ts";
 import { findSection, sections } from "./sections.ts";
+import { useNavigationDialog } from "./use-navigation-dialog.ts";
 
 export function Sidebar(): ReactNode {
   return (
@@ -16,7 +17,7 @@ export function Sidebar(): ReactNode {
 
 /** Replaces the sidebar on narrow screens. */
 export function Drawer(): ReactNode {
-  const [isOpen, setOpen] = useState(false);
+  const { isOpen, setOpen, closeForNavigation, onCloseAutoFocus } = useNavigationDialog();
   return (
     <Root open={isOpen} onOpenChange={setOpen}>
       <Trigger className="quiet icon drawer-button" aria-label="Open navigation">
@@ -24,9 +25,9 @@ export function Drawer(): ReactNode {
       </Trigger>
       <Portal>
         <Overlay className="overlay" />
-        <Content className="sidebar drawer" aria-describedby={undefined}>
+        <Content className="sidebar drawer" aria-describedby={undefined} onCloseAutoFocus={onCloseAutoFocus}>
           <Title className="hidden">Navigation</Title>
-          <SidebarContent onNavigate={() => setOpen(false)} />
+          <SidebarContent onNavigate={closeForNavigation} />
           <Close className="quiet icon dialog-close" aria-label="Close navigation">
             <X />
           </Close>

@@ -36,7 +36,7 @@ export function Tiles({
         {health.tone === "good"
           ? "No problems detected"
           : troubledIds.size > 0
-            ? "See the list below"
+            ? describeAffected(cluster)
             : "Data may be stale"}
       </Tile>
       <Tile
@@ -72,6 +72,13 @@ export function Tiles({
       <UsageTiles cluster={cluster} />
     </ul>
   );
+}
+
+function describeAffected({ problems }: Cluster): string {
+  const ids = (kind: string): number =>
+    new Set(problems.filter(({ about }) => about.kind === kind).map(({ about }) => about.id)).size;
+  const parts = ["service", "node"].filter((kind) => ids(kind) > 0).map((kind) => pluralize(ids(kind), kind));
+  return parts.join(", ") || "Cluster-wide";
 }
 
 const resources = [

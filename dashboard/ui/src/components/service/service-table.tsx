@@ -86,6 +86,13 @@ function renderRow(row: ServiceRow): ReactNode {
   return <Row key={row.service.id} row={row} />;
 }
 
+const maxVisiblePorts = 2;
+
+/** Omits the registry and path of a long image reference. The name and tag are the parts that identify it. */
+function abbreviateImage(image: string): string {
+  return image.length > 40 ? image.replace(/^.*\//, "…/") : image;
+}
+
 const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service, tasks, running, desired } = row;
   const displayName = stripStackPrefix(service.name, service.stack);
@@ -100,8 +107,15 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
       <td className="count">
         {isJob(service) ? "job" : `${running}/${desired}`} <TaskSquares tasks={tasks} />
       </td>
-      <td className="image soft">{service.image}</td>
-      <td>{service.ports.join(" ")}</td>
+      <td className="image soft" title={service.image}>
+        {abbreviateImage(service.image)}
+      </td>
+      <td title={service.ports.join(" ")}>
+        {service.ports.slice(0, maxVisiblePorts).join(" ").replaceAll("/tcp", "")}
+        {service.ports.length > maxVisiblePorts && (
+          <span className="soft"> +{service.ports.length - maxVisiblePorts}</span>
+        )}
+      </td>
       <td className="soft">
         <RelativeTime at={service.updatedAt} />
       </td>

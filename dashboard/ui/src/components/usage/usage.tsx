@@ -23,7 +23,7 @@ const taskCharts: readonly ChartKind[] = [
     ],
   },
   {
-    title: "Disk",
+    title: "Disk I/O",
     unit: "rate",
     lines: [
       ["written", "written"],
