@@ -88,7 +88,7 @@ function TabContent({ row, tab }: { readonly row: ServiceRow; readonly tab: stri
         </>
       );
     case "use":
-      return <Usage subject="services" id={id} />;
+      return <ServiceUsage row={row} />;
     case "history":
       return <History service={service} />;
     case "runs":
@@ -100,6 +100,11 @@ function TabContent({ row, tab }: { readonly row: ServiceRow; readonly tab: stri
     default:
       return <ServiceSummary row={row} />;
   }
+}
+
+function ServiceUsage({ row: { service, running } }: { readonly row: ServiceRow }): ReactNode {
+  const { data } = useFetch<Service>(`/services/${service.id}`, service.updatedAt);
+  return <Usage subject="services" id={service.id} resources={data?.Spec.TaskTemplate.Resources} taskCount={running} />;
 }
 
 function SpecView({ service: { id, updatedAt } }: { readonly service: LiveService }): ReactNode {

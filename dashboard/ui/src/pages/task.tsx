@@ -62,7 +62,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
         {activeTab === "logs" && <TaskLogs task={task} />}
         {activeTab === "shell" && <Shell container={container} />}
         {activeTab === "files" && <Files container={container} />}
-        {activeTab === "use" && <Usage subject="tasks" id={id} />}
+        {activeTab === "use" && <Usage subject="tasks" id={id} resources={task.Spec.Resources} />}
         {activeTab === "events" && <TaskEvents task={task} />}
       </Suspense>
     </>

@@ -40,7 +40,9 @@ describe("logs", () => {
   async function download(): Promise<readonly string[]> {
     const [file] = await Promise.all([page.waitForEvent("download"), user.press("Download")]);
     expect(file.suggestedFilename()).toBe("web.log");
-    return readFileSync(await file.path(), "utf8").trimEnd().split("\n");
+    return readFileSync(await file.path(), "utf8")
+      .trimEnd()
+      .split("\n");
   }
 
   beforeEach(() => {
@@ -115,7 +117,9 @@ describe("logs", () => {
     await user.waitForText("2 lines");
     const { manager } = cluster.endpoint;
     manager.logRecords = [...manager.logRecords, { kind: "error", message: "node w3 is not available" }];
-    expect(await download()).toEqual(["line 1", "line 90", "node w3 is not available"].map((text) => expect.stringContaining(text)));
+    expect(await download()).toEqual(
+      ["line 1", "line 90", "node w3 is not available"].map((text) => expect.stringContaining(text)),
+    );
     await page.getByRole("alert").getByText("The downloaded file is incomplete").waitFor();
   });
 });
@@ -136,7 +140,10 @@ describe("the audit log", () => {
     for (const [index, change] of changes.entries()) {
       const at = now - (index < 4 ? 7_200_000 : 60_000);
       const meta = { version: index, createdAt: at, updatedAt: at };
-      cluster.write([put("audit", { id: String(index), meta, changes: [{ details: "", objects: [], ...change }] })], at);
+      cluster.write(
+        [put("audit", { id: String(index), meta, changes: [{ details: "", objects: [], ...change }] })],
+        at,
+      );
     }
   });
 

@@ -123,7 +123,7 @@ describe("the summary", () => {
     await user.press("Scale");
     await page.getByLabel("Replicas", { exact: true }).fill("");
     await user.press("Scale", page.getByRole("dialog"));
-    await user.waitForText("Enter a whole number of replicas");
+    await page.getByRole("dialog").locator(".field-error").waitFor();
     expect(getService("shop_web").spec.Mode.Replicated?.Replicas).toBe(2);
   });
 
@@ -190,7 +190,9 @@ describe("a held canary update", () => {
     await open("/services/web");
     await getSide("New revision").getByText("2 of the last 6 requests").waitFor();
     await getSide("New revision").getByText("New revision 2").waitFor();
-    expect(await getSide("Current revision").textContent()).toMatch(/revision 1web:12 tasks running.*4 of the last 6.* 0 % 5xx/);
+    expect(await getSide("Current revision").textContent()).toMatch(
+      /revision 1web:12 tasks running.*4 of the last 6.* 0 % 5xx/,
+    );
     expect(await getSide("New revision").textContent()).toMatch(/revision 2web:21 task running.*50 % 5xx/);
     await expect.poll(readSummary).toMatchObject({ Image: "web:1", Replicas: "2 of 2 running; " });
     expect(await user.findAxeViolations()).toEqual([]);

@@ -72,10 +72,12 @@ interface TimeRangeFilterProps {
   readonly range: TimeRange;
   readonly allTitle: string;
   readonly onChange: (range: TimeRange) => void;
+  /** Controls that stay on the first row when the custom inputs add a second row. */
+  readonly children?: ReactNode;
 }
 
 /** Selects a preset range, or a custom start and end in the user's time zone. */
-export function TimeRangeFilter({ range, allTitle, onChange }: TimeRangeFilterProps): ReactNode {
+export function TimeRangeFilter({ range, allTitle, onChange, children }: TimeRangeFilterProps): ReactNode {
   // The custom inputs stay open while the user clears and retypes them.
   const [isEditing, setEditing] = useState(false);
   const isPreset = range.until === "" && (range.since === "" || presets.some(([since]) => since === range.since));
@@ -110,8 +112,13 @@ export function TimeRangeFilter({ range, allTitle, onChange }: TimeRangeFilterPr
         value={isCustom ? "custom" : range.since}
         onChange={select}
       />
-      {isCustom && renderInput("From", "since")}
-      {isCustom && renderInput("To", "until")}
+      {children}
+      {isCustom && (
+        <div className="custom-range">
+          {renderInput("From", "since")}
+          {renderInput("To", "until")}
+        </div>
+      )}
     </>
   );
 }

@@ -105,7 +105,7 @@ function ScaleAction({ service: { id, name, stack, replicas = 1 } }: ServiceProp
         min="0"
         value={input}
         set={setInput}
-        error={/^\d+$/.test(input) ? undefined : "Enter a whole number of replicas, such as 0 or 3."}
+        required
         hint={
           stack === "" ? undefined : `The next deploy of the stack ${stack} restores the number in its compose file.`
         }

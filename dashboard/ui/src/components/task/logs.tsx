@@ -79,16 +79,17 @@ function Logs({ kind, id, name, tasks }: LogsProps): ReactNode {
           value={stream}
           onChange={(value) => setFilters({ stream: value })}
         />
-        <TimeRangeFilter range={{ since, until }} allTitle="Latest lines" onChange={setFilters} />
-        {selection !== undefined && (
-          <LogDownload
-            name={name}
-            selection={selection}
-            search={search}
-            getSource={createSourceFormatter(cluster, tasks)}
-            onProblem={setDownloadProblem}
-          />
-        )}
+        <TimeRangeFilter range={{ since, until }} allTitle="Latest lines" onChange={setFilters}>
+          {selection !== undefined && (
+            <LogDownload
+              name={name}
+              selection={selection}
+              search={search}
+              getSource={createSourceFormatter(cluster, tasks)}
+              onProblem={setDownloadProblem}
+            />
+          )}
+        </TimeRangeFilter>
       </FilterRow>
       {error !== "" && (
         <p className="error" role="alert">

@@ -22,12 +22,13 @@ export function isActive({ DesiredState }: Task): boolean {
   return ["running", "ready", "complete"].includes(DesiredState);
 }
 
-/** Sorts active tasks before finished tasks, then by slot, then newest first. */
+/** Sorts active tasks before finished tasks, then by slot, then replicas before canary tasks, then newest first. */
 export function sortTasks(tasks: readonly Task[]): readonly Task[] {
   return tasks.toSorted(
     (left, right) =>
       Number(isActive(right)) - Number(isActive(left)) ||
       (left.Slot ?? 0) - (right.Slot ?? 0) ||
+      (left.Role ?? "").localeCompare(right.Role ?? "") ||
       right.Status.Timestamp.localeCompare(left.Status.Timestamp),
   );
 }
