@@ -1,0 +1,131 @@
+import { type FormEvent, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { Link, Redirect, useLocation, useSearch } from "wouter";
+import type { Service } from "../../../../model/api/responses.ts";
+import { isStopped } from "../../../../model/labels/stopped.ts";
+import { Badge } from "../components/common.tsx";
+import { Dialog } from "../components/ui/dialog.tsx";
+import { Form } from "../components/ui/form.tsx";
+import { PageHeader } from "../components/ui/layout.tsx";
+import { useClusterSelector } from "../data/live.ts";
+import { getServicePath } from "../data/navigation.ts";
+import { Basics, withStack } from "./basics.tsx";
+import type { Editor } from "./inputs.tsx";
+import { LeaveGuard } from "./leave-guard.tsx";
+import { ConcurrentNotice, Notice, ReviewDialog } from "./review.tsx";
+import { Sections } from "./sections.tsx";
+import { blankSpec, type Form as FormState, toForm } from "./spec/form.ts";
+import { validateForm, wholeForm } from "./spec/validate.ts";
+import type { ImageOptions } from "./submit.ts";
+import { useChoices } from "./use-choices.ts";
+import { type Draft, useSubmission } from "./use-submission.ts";
+
+const noImageOptions: ImageOptions = { pullsLatest: false, username: "", password: "" };
+
+/** The form for a service. `service` is undefined for a new service. */
+export function ServiceEditor({ service: opened }: { readonly service: Service | undefined }): ReactNode {
+  const blankForm = useBlankForm();
+  const [draft, setDraft] = useState<Draft>(() => ({
+    service: opened,
+    form: opened === undefined ? blankForm : toForm(opened.Spec),
+    imageOptions: noImageOptions,
+  }));
+  const { service, form, imageOptions, concurrent } = draft;
+  const base = service?.Spec ?? blankSpec;
+  const original = useMemo(() => (base === blankSpec ? blankForm : toForm(base)), [base, blankForm]);
+  const choices = useChoices(base);
+  const { catalog } = choices;
+  const submission = useSubmission(draft, setDraft, catalog);
+  const { step, isBusy } = submission;
+  const localErrors = useMemo(() => validateForm(base, form, catalog).errors, [base, form, catalog]);
+  const element = useRef<HTMLFormElement>(null);
+  useEffect(() => {
+    if (step.kind === "editing" && Object.keys(step.errors).length > 0) element.current?.reportValidity();
+  }, [step]);
+
+  const change = (part: Partial<Draft>): void => {
+    submission.edit();
+    setDraft({ ...draft, ...part });
+  };
+  const errors = { ...(step.kind === "editing" && step.errors), ...localErrors };
+  const editor: Editor = { form, setForm: (changed) => change({ form: changed }), errors, choices };
+  const isDirty = JSON.stringify([form, imageOptions]) !== JSON.stringify([original, noImageOptions]);
+  const path = service === undefined ? "/services" : getServicePath({ id: service.ID, name: base.Name });
+  const formError = step.kind === "editing" ? (errors[wholeForm] ?? submission.error) : "";
+  return (
+    <div className="service-form">
+      <PageHeader
+        title={service === undefined ? "Create service" : `Edit ${base.Name}`}
+        parents={[["Services", "/services"], ...(service === undefined ? [] : [[base.Name, path] as const])]}
+        status={isStopped(base) && <Badge tone="off">stopped</Badge>}
+      />
+      <Form ref={element} onSubmit={submission.review} onInvalidCapture={revealInvalidField}>
+        {concurrent !== undefined && step.kind === "editing" && <ConcurrentNotice {...concurrent} />}
+        <Basics {...{ base, editor, imageOptions }} setImageOptions={(options) => change({ imageOptions: options })} />
+        <Sections editor={editor} original={original} />
+        <div className="form-footer">
+          {formError !== "" && (
+            <p className="error" role="alert">
+              {formError}
+            </p>
+          )}
+          <Link className="button" href={path}>
+            Cancel
+          </Link>
+          {/* The click clears the server's errors, which would otherwise block a second attempt. */}
+          <button type="submit" className="primary" disabled={isBusy} onClick={submission.edit}>
+            {isBusy && step.kind === "editing" ? "Checking…" : service === undefined ? "Review" : "Review changes"}
+          </button>
+        </div>
+      </Form>
+      {step.kind === "reviewing" && (
+        <ReviewDialog
+          {...{ service, catalog, concurrent, isBusy }}
+          request={step.request}
+          error={submission.error}
+          onApply={submission.apply}
+          onClose={submission.edit}
+        />
+      )}
+      {step.kind === "applied" ? <Result {...step} /> : isDirty && <LeaveGuard />}
+    </div>
+  );
+}
+
+/** Returns the form for a new service, in the stack that the URL names or that the user is limited to. */
+function useBlankForm(): FormState {
+  const requested = new URLSearchParams(useSearch()).get("stack") ?? "";
+  const allowed = useClusterSelector(({ caller }) => caller?.stacks);
+  const networks = useClusterSelector(({ tables }) => tables.network);
+  const stack = allowed === undefined || allowed.includes(requested) ? requested : (allowed[0] ?? "");
+  return useState(() => withStack(toForm(blankSpec), stack, [...networks.values()]))[0];
+}
+
+/** The browser can focus an invalid field only if the sections around it are expanded. */
+function revealInvalidField({ target }: FormEvent): void {
+  let details = target instanceof Element ? target.closest("details") : undefined;
+  for (; details; details = details.parentElement?.closest("details")) details.open = true;
+}
+
+/** Opens the service's page, after showing any warnings from the server. */
+function Result({ name, warnings }: { readonly name: string; readonly warnings: readonly string[] }): ReactNode {
+  const [, navigate] = useLocation();
+  const path = getServicePath({ id: name, name });
+  if (warnings.length === 0) return <Redirect to={path} />;
+  const leave = (): void => navigate(path, { replace: true });
+  return (
+    <Dialog title={`Saved ${name} with warnings`} onClose={leave}>
+      <div className="service-review">
+        {warnings.map((warning) => (
+          <Notice key={warning} isWarning title="Warning:">
+            {warning}
+          </Notice>
+        ))}
+      </div>
+      <menu>
+        <button type="button" className="primary" onClick={leave}>
+          Open the service
+        </button>
+      </menu>
+    </Dialog>
+  );
+}

@@ -1,0 +1,57 @@
+import { type ReactNode, useLayoutEffect, useState } from "react";
+import { Dialog } from "../components/ui/dialog.tsx";
+import { interceptHistoryTraversal } from "./history-traversal.ts";
+
+/**
+ * Asks for confirmation before the user leaves the page, for as long as it is rendered. The router cannot block a
+ * navigation, so this component intercepts the History API.
+ */
+export function LeaveGuard(): ReactNode {
+  const [pending, setPending] = useState<{ readonly leave: () => void }>();
+  useLayoutEffect(() => {
+    const { href } = location;
+    const pushState = history.pushState.bind(history);
+    const listeners = new AbortController();
+    const { signal } = listeners;
+    const release = (): void => {
+      listeners.abort();
+      interceptHistoryTraversal(undefined);
+      history.pushState = pushState;
+    };
+    const ask = (navigate: () => void): void =>
+      setPending({
+        leave: () => {
+          release();
+          navigate();
+        },
+      });
+    history.pushState = (...args) => {
+      if (new URL(args[2] ?? href, href).href !== href) ask(() => pushState(...args));
+    };
+    const onPopState = (event: PopStateEvent): void => {
+      // A link to an anchor, such as the skip link, stays on the page.
+      if (location.pathname === new URL(href).pathname) return;
+      // The browser has already changed the URL. Restore it before the router's listener runs.
+      event.stopImmediatePropagation();
+      pushState(undefined, "", href);
+      ask(() => history.back());
+    };
+    interceptHistoryTraversal(onPopState);
+    addEventListener("beforeunload", (event) => event.preventDefault(), { signal });
+    return release;
+  }, []);
+  if (pending === undefined) return undefined;
+  const stay = (): void => setPending(undefined);
+  return (
+    <Dialog title="Discard your changes?" description="Your changes have not been applied." onClose={stay}>
+      <menu>
+        <button type="button" onClick={stay}>
+          Keep editing
+        </button>
+        <button type="button" className="danger" onClick={pending.leave}>
+          Discard changes
+        </button>
+      </menu>
+    </Dialog>
+  );
+}

@@ -1,0 +1,78 @@
+import type { Api } from "../../../../cli/api/client.ts";
+import { pinImage } from "../../../../cli/api/image.ts";
+import { sendSpec } from "../../../../cli/service/spec/send.ts";
+import { toBase64 } from "../../../../cli/text/encoding.ts";
+import { getRegistry, withoutDigest } from "../../../../cli/text/image.ts";
+import type { Service, ServiceCreateResponse } from "../../../../model/api/responses.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { isUnpinnedFormOf } from "../../../../model/service/canonical-spec.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+
+export interface ImageOptions {
+  /** Whether to look up the tag's digest although the tag is unchanged. */
+  readonly pullsLatest: boolean;
+  readonly username: string;
+  readonly password: string;
+}
+
+/** A spec that is ready to be sent. */
+export interface Request {
+  readonly spec: ServiceSpec;
+  /** The image that was looked up, or undefined if the service keeps its image. */
+  readonly image: string | undefined;
+  /** Why the image could not be pinned to a digest. */
+  readonly lookupError: string | undefined;
+  /** The X-Registry-Auth header. Without it, the service keeps its stored credentials. */
+  readonly auth: string | undefined;
+}
+
+/** Pins a new or changed image to its digest, as `service create` and `service update --image` do. */
+export async function prepareRequest(
+  api: Api,
+  before: ServiceSpec,
+  spec: ServiceSpec,
+  options: ImageOptions,
+): Promise<Request> {
+  const { ContainerSpec, ...task } = spec.TaskTemplate;
+  const { Image: current } = before.TaskTemplate.ContainerSpec;
+  const auth = encodeCredentials(ContainerSpec.Image, options);
+  const isSameImage = ContainerSpec.Image === current;
+  if (isSameImage && !options.pullsLatest) return { spec, image: undefined, lookupError: undefined, auth };
+  const image = isSameImage ? withoutDigest(current) : ContainerSpec.Image;
+  // The lookup reads the stack from the container's labels, because each stack has its own tags in the image store.
+  const Labels = spec.Labels[stackLabel] === undefined ? {} : { [stackLabel]: spec.Labels[stackLabel] };
+  const pinned = await pinImage(api, { ...task, ContainerSpec: { Image: image, Labels } }, auth);
+  const { Image } = pinned.task.ContainerSpec;
+  const lookupError =
+    pinned.warning && (/\nCause: (.*)/s.exec(pinned.warning)?.[1]?.trim() ?? "no digest was returned");
+  const isUnmoved = isUnpinnedFormOf(image, current) && Image.split("@")[1] === current.split("@")[1];
+  if (isUnmoved || (isSameImage && lookupError !== undefined)) return { spec, image, lookupError, auth };
+  const Platforms = pinned.task.Placement?.Platforms;
+  const TaskTemplate = {
+    ...task,
+    ContainerSpec: { ...ContainerSpec, Image },
+    ...(Platforms !== undefined && { Placement: { ...task.Placement, Platforms } }),
+  };
+  return { spec: { ...spec, TaskTemplate }, image, lookupError, auth };
+}
+
+function encodeCredentials(image: string, { username, password }: ImageOptions): string | undefined {
+  if (username === "" && password === "") return undefined;
+  const json = JSON.stringify({ username, password, serveraddress: getRegistry(image) });
+  return toBase64(json).replaceAll("+", "-").replaceAll("/", "_");
+}
+
+/** Creates the service, or updates it unless its spec has changed since it was read. Returns the server's warnings. */
+export async function sendRequest(
+  api: Api,
+  service: Service | undefined,
+  { spec, auth }: Request,
+): Promise<readonly string[]> {
+  if (service !== undefined) {
+    // The managers let a spec that looks like a stack deploy overwrite concurrent changes, unless `overwrite` is false.
+    const query = { registryAuthFrom: auth === undefined ? "spec" : undefined, overwrite: "false" };
+    return (await sendSpec(api, service, spec, { query, auth })).warnings;
+  }
+  const headers = auth === undefined ? {} : { "x-registry-auth": auth };
+  return (await api.post<ServiceCreateResponse>("/services/create", { body: spec, headers })).Warnings ?? [];
+}

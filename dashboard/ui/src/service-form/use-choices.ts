@@ -1,0 +1,46 @@
+import { useMemo } from "react";
+import type { Network } from "../../../../model/api/responses.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { useNetworks } from "../compose/networks.ts";
+import { useClusterSelector } from "../data/live.ts";
+import { useFetch } from "../data/use-fetch.ts";
+import type { Catalog, NamedObject } from "./spec/lists.ts";
+
+/** The objects and settings that the server would accept from this user. */
+export interface Choices {
+  /** Also names the networks that the service already uses. */
+  readonly catalog: Catalog;
+  readonly attachableNetworks: readonly NamedObject[];
+  /** Whether the user may use settings that give root access to a node, such as bind mounts. */
+  readonly isPrivileged: boolean;
+}
+
+/** The API lists only the objects that the user may see, so other stacks' objects need no filter here. */
+export function useChoices(spec: ServiceSpec): Choices {
+  const isPrivileged = useClusterSelector(({ caller }) => caller?.role === "admin" || caller?.privileged === true);
+  const secrets = useClusterSelector(({ tables }) => tables.secret);
+  const configs = useClusterSelector(({ tables }) => tables.config);
+  const networkTable = useClusterSelector(({ tables }) => tables.network);
+  const { data: listed } = useFetch<readonly Network[]>("/networks", networkTable);
+  const { data: attached } = useNetworks(useMemo(() => [spec], [spec]));
+  return useMemo(() => {
+    const toNamed = ({ Id, Name }: Network): NamedObject => ({ id: Id, name: Name });
+    const used = (attached ?? []).map(toNamed);
+    const allowed = (listed ?? []).filter(
+      ({ Scope, Driver, Ingress }) => Scope === "swarm" && !Ingress && (isPrivileged || Driver === "overlay"),
+    );
+    // The API does not list the cluster's record of the host network, but accepts its name.
+    const host = used.find(({ name }) => name === "host") ?? { id: "host", name: "host" };
+    const attachableNetworks = [...sortByName(allowed.map(toNamed)), ...(isPrivileged ? [host] : [])];
+    const catalog = {
+      network: [...attachableNetworks, ...used],
+      secret: sortByName(secrets.values()),
+      config: sortByName(configs.values()),
+    };
+    return { catalog, attachableNetworks, isPrivileged };
+  }, [listed, attached, secrets, configs, isPrivileged]);
+}
+
+function sortByName(objects: Iterable<NamedObject>): readonly NamedObject[] {
+  return [...objects].sort((left, right) => left.name.localeCompare(right.name));
+}

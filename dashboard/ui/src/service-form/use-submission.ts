@@ -1,0 +1,116 @@
+import { useState } from "react";
+import { ApiError } from "../../../../cli/api/client.ts";
+import { UnavailableError } from "../../../../cli/api/outage.ts";
+import type { Service } from "../../../../model/api/responses.ts";
+import { parseAutoscale } from "../../../../model/labels/autoscale.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { describeChanges } from "../../../../model/service/spec-change.ts";
+import { createBrowserContext } from "../compose/context.ts";
+import { useOperation } from "../data/use-operation.ts";
+import type { ConcurrentChange } from "./review.tsx";
+import { blankSpec, type Errors, type Form } from "./spec/form.ts";
+import type { Catalog } from "./spec/lists.ts";
+import { mergeForm } from "./spec/merge.ts";
+import { imageField } from "./spec/service-fields.ts";
+import { locateServerError, validateForm, wholeForm } from "./spec/validate.ts";
+import { type ImageOptions, prepareRequest, type Request, sendRequest } from "./submit.ts";
+
+/** The user's edits, and the version of the service that they apply to. */
+export interface Draft {
+  /** Undefined for a new service. */
+  readonly service: Service | undefined;
+  readonly form: Form;
+  readonly imageOptions: ImageOptions;
+  readonly concurrent?: ConcurrentChange;
+}
+
+type Step =
+  | { readonly kind: "editing"; readonly errors: Errors }
+  | { readonly kind: "reviewing"; readonly request: Request }
+  | { readonly kind: "applied"; readonly name: string; readonly warnings: readonly string[] };
+
+interface Submission {
+  readonly step: Step;
+  readonly isBusy: boolean;
+  readonly error: string;
+  readonly review: () => void;
+  readonly apply: () => void;
+  /** Cancels any request, and returns to the form. */
+  readonly edit: () => void;
+}
+
+const editing: Step = { kind: "editing", errors: {} };
+
+/** Takes a draft through the review to the cluster. */
+export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, catalog: Catalog): Submission {
+  const [step, setStep] = useState(editing);
+  const name = draft.service === undefined ? "Create service" : `Update ${draft.service.Spec.Name}`;
+  const { start, cancel, isBusy, error } = useOperation(name);
+
+  const review = async (signal: AbortSignal): Promise<void> => {
+    const { api } = createBrowserContext(undefined, signal);
+    const current = draft.service && (await api.get<Service>(`/services/${draft.service.ID}`));
+    const merged = current === undefined ? draft : rebase(draft, current, catalog);
+    signal.throwIfAborted();
+    setDraft(merged);
+    const base = current?.Spec ?? blankSpec;
+    const { spec, errors } = validateForm(base, merged.form, catalog);
+    if (Object.keys(errors).length > 0) return setStep({ kind: "editing", errors });
+    const request = await prepareRequest(api, base, spec, withApplicablePull(merged, base));
+    signal.throwIfAborted();
+    const { lookupError, image } = request;
+    // The user asked for the latest digest, which only a successful lookup can provide.
+    if (lookupError !== undefined && request.spec === spec)
+      setStep({ kind: "editing", errors: { image: `failed to look up the digest of ${image}: ${lookupError}` } });
+    else setStep({ kind: "reviewing", request });
+  };
+
+  const apply = async (request: Request, signal: AbortSignal): Promise<void> => {
+    try {
+      const warnings = await sendRequest(createBrowserContext(undefined, signal).api, draft.service, request);
+      setStep({ kind: "applied", name: request.spec.Name, warnings });
+    } catch (reason) {
+      if (signal.aborted || reason instanceof UnavailableError) throw reason;
+      if (!(reason instanceof ApiError)) {
+        if (String(reason).includes("modified concurrently")) return await review(signal);
+        throw reason;
+      }
+      const errors = locateServerError(reason.reason, draft.form, catalog);
+      if (errors[wholeForm] !== undefined) throw reason;
+      setStep({ kind: "editing", errors });
+    }
+  };
+
+  return {
+    step,
+    isBusy,
+    error,
+    // A review changes nothing, so its cancellation needs no notice.
+    review: () => void start((signal) => review(signal).catch((reason) => signal.aborted || Promise.reject(reason))),
+    apply: () => step.kind === "reviewing" && void start((signal) => apply(step.request, signal)),
+    edit: () => {
+      if (isBusy) cancel();
+      setStep(editing);
+    },
+  };
+}
+
+/** The option to pull the latest digest is hidden once the user has changed the image. */
+function withApplicablePull({ form, imageOptions }: Draft, base: ServiceSpec): ImageOptions {
+  return { ...imageOptions, pullsLatest: imageOptions.pullsLatest && form.values["image"] === imageField.read(base) };
+}
+
+/** Moves the draft to the service's current version, and records what other clients have changed. */
+function rebase(draft: Draft, current: Service, catalog: Catalog): Draft {
+  const base = draft.service?.Spec ?? blankSpec;
+  const { form, conflicts } = mergeForm(base, draft.form, current.Spec, catalog);
+  // The autoscaler's changes are routine, and the form never overwrites them.
+  const isAutoscaled = parseAutoscale(current.Spec) !== undefined;
+  const changes = describeChanges(isAutoscaled ? { ...base, Mode: current.Spec.Mode } : base, current.Spec);
+  if (changes.length === 0 && conflicts.length === 0) return { ...draft, service: current, form };
+  const concurrent = {
+    changes: [...new Set([...(draft.concurrent?.changes ?? []), ...changes])],
+    conflicts: [...new Set([...(draft.concurrent?.conflicts ?? []), ...conflicts])],
+  };
+  return { ...draft, service: current, form, concurrent };
+}
