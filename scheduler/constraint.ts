@@ -94,15 +94,15 @@ type AttributeReader = (node: NodeAttributes) => string;
 
 /** Returns undefined for an unknown key. */
 export function getAttributeReader(key: string): AttributeReader | undefined {
-  const lower = key.toLowerCase();
-  const builtinReader = readers.get(lower);
+  const lowercaseKey = key.toLowerCase();
+  const builtinReader = readers.get(lowercaseKey);
   if (builtinReader !== undefined) return builtinReader;
-  if (lower === nodeLabel || lower === engineLabel) return undefined;
-  if (lower.startsWith(nodeLabel)) {
+  if (lowercaseKey === nodeLabel || lowercaseKey === engineLabel) return undefined;
+  if (lowercaseKey.startsWith(nodeLabel)) {
     const label = key.slice(nodeLabel.length);
     return (node) => getLabel(node.spec.Labels, label);
   }
-  if (lower.startsWith(engineLabel)) {
+  if (lowercaseKey.startsWith(engineLabel)) {
     const label = key.slice(engineLabel.length);
     return (node) => getLabel(node.description?.engineLabels ?? {}, label);
   }

@@ -99,7 +99,7 @@ const resources: Filter = {
   reasons: ({ demand, released }, host) => describeShortages(demand, getFreeResources(host, released)),
 };
 
-const plugins = createNodeFilter({
+const pluginFilter = createNodeFilter({
   name: "plugins",
   cacheKey: ({ spec }) => getPlugins(spec),
   appliesTo: (required) => required.length > 0,
@@ -129,7 +129,7 @@ const platform = createNodeFilter({
   reasons: (allowed, node) => (isAllowed(allowed, node) ? [] : [describePlatformMismatch(allowed, node)]),
 });
 
-const hostPort: Filter = {
+const hostPortFilter: Filter = {
   name: "hostPort",
   dependsOnLoad: true,
   appliesTo: ({ demand }) => demand.hostPorts.length > 0,
@@ -139,14 +139,14 @@ const hostPort: Filter = {
     demand.hostPorts.filter((port) => isPortTaken(port, host, released)).map((port) => `host port ${port} is in use`),
 };
 
-const maxReplicas: Filter = {
+const maxReplicasFilter: Filter = {
   name: "maxReplicas",
   dependsOnLoad: true,
   appliesTo: ({ spec }) => (spec.Placement?.MaxReplicas ?? 0) > 0,
   admits: (requirements, { node }) => requirements.ofService(node.id) < (requirements.spec.Placement?.MaxReplicas ?? 0),
   explain: () => "max replicas per node limit exceed",
   reasons: (requirements, host) =>
-    maxReplicas.admits(requirements, host)
+    maxReplicasFilter.admits(requirements, host)
       ? []
       : [
           `already runs ${requirements.ofService(host.node.id)} tasks (maximum per node: ${requirements.spec.Placement?.MaxReplicas})`,
@@ -154,7 +154,7 @@ const maxReplicas: Filter = {
 };
 
 /** Not in swarmkit: every task needs an address in its node's mesh subnet. */
-const address: Filter = {
+const addressFilter: Filter = {
   name: "address",
   dependsOnLoad: true,
   appliesTo: () => true,
@@ -206,7 +206,7 @@ function satisfiesAntiAffinity({ neighbours, ofService }: Requirements, node: No
  * Keeps tasks that request the read-only Docker socket off nodes with older versions. Those versions do not support the
  * label value `view` and would mount the full socket, which grants root access.
  */
-const viewSocket = createNodeFilter({
+const viewSocketFilter = createNodeFilter({
   name: "viewSocket",
   cacheKey: ({ spec }) => usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
   appliesTo: (isRequired) => isRequired,
@@ -227,7 +227,7 @@ function hasViewSocket({ description }: Node): boolean {
 /**
  * Keeps tasks that use secrets as environment variables off nodes with older versions, which would reject such tasks.
  */
-const secretEnv = createNodeFilter({
+const secretEnvFilter = createNodeFilter({
   name: "secretEnv",
   cacheKey: ({ spec }) => listSecretEnvNames(spec.ContainerSpec).length > 0,
   appliesTo: (isRequired) => isRequired,
@@ -239,7 +239,7 @@ const secretEnv = createNodeFilter({
       : ["this version of Skein does not support secrets in environment variables: upgrade the node"],
 });
 
-const imageStore = createNodeFilter({
+const imageStoreFilter = createNodeFilter({
   name: "imageStore",
   cacheKey: ({ needsImageStore = false }) => needsImageStore,
   appliesTo: (isRequired) => isRequired,
@@ -251,7 +251,7 @@ const imageStore = createNodeFilter({
       : ["this version of Skein cannot run pushed images: upgrade the node"],
 });
 
-const disk = createNodeFilter({
+const diskFilter = createNodeFilter({
   name: "disk",
   // Standalone containers are exempt, because the user has already chosen the node.
   cacheKey: ({ spec }) => spec.Runtime !== "attachment",
@@ -266,19 +266,19 @@ const disk = createNodeFilter({
 export const filters: readonly Filter[] = [
   ready,
   resources,
-  plugins,
+  pluginFilter,
   constraints,
   platform,
-  hostPort,
-  maxReplicas,
-  address,
+  hostPortFilter,
+  maxReplicasFilter,
+  addressFilter,
   networks,
   affinityFilter,
   antiAffinityFilter,
-  viewSocket,
-  imageStore,
-  secretEnv,
-  disk,
+  viewSocketFilter,
+  imageStoreFilter,
+  secretEnvFilter,
+  diskFilter,
 ];
 
 /**
@@ -331,7 +331,7 @@ export function explain(rejections: ReadonlyMap<Filter, number>): Explanation {
 }
 
 /** The explanation used when a node passed the address filter, but allocating a mesh address on it then failed. */
-export const noAddressLeft = explain(new Map([[address, 1]]));
+export const noAddressLeft = explain(new Map([[addressFilter, 1]]));
 
 /** Whether the spec allows the node's platform. An empty list allows any platform. */
 export function matchesPlatform(spec: TaskSpec, node: Node): boolean {

@@ -34,7 +34,7 @@ export class Fleet {
   }
 
   /** An exclusive upper bound on `Host.number`, used to size per-host arrays. */
-  get numbersEnd(): number {
+  get hostNumberLimit(): number {
     return this.#nextHostNumber;
   }
 
@@ -91,8 +91,8 @@ export class Fleet {
    * Iterates over hosts in ascending order of desired task count, then by ID. During iteration, the caller may add
    * tasks only to hosts that the iterator has already returned.
    */
-  fewestFirst(): IterableIterator<Host> {
-    return this.#ranking.fewestFirst();
+  hostsByTaskCount(): IterableIterator<Host> {
+    return this.#ranking.hostsByTaskCount();
   }
 
   #addHost(node: Node): void {
@@ -179,15 +179,15 @@ class Ranking {
     this.#moved.push(entry);
   }
 
-  *fewestFirst(): Generator<Host> {
+  *hostsByTaskCount(): Generator<Host> {
     this.#reorder();
     const entries = this.#entries;
-    const front = new Heap<HeapEntry>(isBefore, entries.slice(0, 1));
-    for (let entry = front.pop(); entry !== undefined; entry = front.pop()) {
+    const frontier = new Heap<HeapEntry>(isBefore, entries.slice(0, 1));
+    for (let entry = frontier.pop(); entry !== undefined; entry = frontier.pop()) {
       const left = entries[2 * entry.at + 1];
       const right = entries[2 * entry.at + 2];
-      if (left !== undefined) front.push(left);
-      if (right !== undefined) front.push(right);
+      if (left !== undefined) frontier.push(left);
+      if (right !== undefined) frontier.push(right);
       yield entry.host;
     }
   }

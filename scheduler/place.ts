@@ -20,7 +20,7 @@ import { getNames } from "./generic-resources.ts";
 import type { Host } from "./host.ts";
 import { getDemand } from "./load.ts";
 import type { ServiceLoad } from "./service-load.ts";
-import { type Candidate, getLabels, type Spread, spreadOver } from "./spread.ts";
+import { type Candidate, createSpread, getLabels, type Spread } from "./spread.ts";
 
 /** Tasks with the same service and spec. They are placed together, so that the filters run only once. */
 export interface Group {
@@ -55,7 +55,7 @@ export interface HostSelector {
 export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now: Instant): HostSelector {
   const requirements = buildRequirements(group, serviceLoad);
   const { neighbours } = group;
-  const active = getActiveFilters(requirements);
+  const activeFilters = getActiveFilters(requirements);
   const labels = getLabels(group.spec.Placement?.Preferences ?? []);
   const failures = serviceLoad.recentFailures(group.specVersion, now);
   const toCandidate = (host: Host): Candidate => {
@@ -66,29 +66,29 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
       : { ...own, unmet: countUnmetPreferences(neighbours, id), byReserved: neighbours.byReserved };
   };
   // Filters that depend only on the node run first, because they are cheaper than filters that depend on its load.
-  const staticFilters = active.filter(({ dependsOnLoad }) => !dependsOnLoad);
-  const loadFilters = active.filter(({ dependsOnLoad }) => dependsOnLoad);
+  const staticFilters = activeFilters.filter(({ dependsOnLoad }) => !dependsOnLoad);
+  const loadFilters = activeFilters.filter(({ dependsOnLoad }) => dependsOnLoad);
   const isEligible = (host: Host): boolean => findRejectingFilter(staticFilters, requirements, host) === undefined;
   const isFull = (host: Host): boolean => findRejectingFilter(loadFilters, requirements, host) !== undefined;
   const fits = (host: Host): boolean => isEligible(host) && !isFull(host);
-  const isRanked = neighbours !== undefined && (neighbours.byReserved || neighbours.prefers.length > 0);
-  if (labels.length > 0 || isRanked) {
+  const needsFullRanking = neighbours !== undefined && (neighbours.byReserved || neighbours.prefers.length > 0);
+  if (labels.length > 0 || needsFullRanking) {
     const cacheKey = getCacheKey(requirements);
     const eligibleHosts =
       cacheKey === undefined ? [...fleet.all()].filter(isEligible) : fleet.getEligibleHosts(cacheKey, isEligible);
     const candidates = eligibleHosts.filter((host) => !isFull(host)).map(toCandidate);
-    return new RankedSelector(spreadOver(labels, candidates), isFull);
+    return new RankedSelector(createSpread(labels, candidates), isFull);
   }
   const isUnused = ({ node: { id } }: Host): boolean => serviceLoad.stayingOn(id) === 0 && !failures.has(id);
   // Skip the search for unused hosts if the service already has a task on every host.
-  const hostsByLoad = serviceLoad.nodesCount < fleet.size ? fleet.fewestFirst() : [].values();
+  const hostsByLoad = serviceLoad.nodesCount < fleet.size ? fleet.hostsByTaskCount() : [].values();
   return new UnusedFirstSelector(
     hostsByLoad,
     (host) => isUnused(host) && fits(host),
     () => {
       const used = new Set([...serviceLoad.nodes(), ...failures.keys()]);
       const hosts = [...used].flatMap((id) => fleet.get(id) ?? []).filter(fits);
-      return new RankedSelector(spreadOver([], hosts.map(toCandidate)), isFull);
+      return new RankedSelector(createSpread([], hosts.map(toCandidate)), isFull);
     },
   );
 }

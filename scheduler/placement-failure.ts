@@ -16,7 +16,7 @@ export class PlacementFailure {
   constructor(requirements: Requirements, fleet: Fleet) {
     this.#requirements = requirements;
     this.#activeFilters = getActiveFilters(requirements);
-    this.#rejections = new Uint8Array(fleet.numbersEnd);
+    this.#rejections = new Uint8Array(fleet.hostNumberLimit);
     for (const host of fleet.all()) this.#rejections[host.number] = this.#evaluate(host);
   }
 
@@ -30,7 +30,7 @@ export class PlacementFailure {
   }
 
   /** Whether the result depends on other services' tasks because of affinity rules. */
-  get hasNeighbours(): boolean {
+  get hasAffinityRules(): boolean {
     return this.#requirements.neighbours !== undefined;
   }
 

@@ -33,12 +33,12 @@ export function rebalance(input: {
   const targets = distributeEvenly(tree, tree.count);
   const changes = hostBins.map((place) => ({ place, by: (targets.get(place) ?? 0) - place.count }));
   const sources = changes.filter(({ by }) => by < 0).sort((left, right) => right.place.count - left.place.count);
-  const sinks = changes.filter(({ by }) => by > 0).sort((left, right) => left.place.count - right.place.count);
+  const gainingHosts = changes.filter(({ by }) => by > 0).sort((left, right) => left.place.count - right.place.count);
   const byNode = Map.groupBy(tasks, ({ nodeId }) => nodeId);
   const tasksToMove = sources.flatMap(({ place, by }) =>
     sortNewestFirst(byNode.get(place.host.node.id) ?? []).slice(0, -by),
   );
-  const destinations = sinks.flatMap(({ place, by }) => Array.from({ length: by }, () => place.host.node.id));
+  const destinations = gainingHosts.flatMap(({ place, by }) => Array.from({ length: by }, () => place.host.node.id));
   return tasksToMove.flatMap((task, index) => {
     const [from, to] = [task.nodeId, destinations[index]];
     return from === undefined || to === undefined ? [] : [{ task, from, to }];
@@ -81,8 +81,8 @@ function buildTree(labels: readonly string[], hostBins: readonly HostBin[], rank
   const [label, ...rest] = labels;
   if (label === undefined) return buildGroup(hostBins, rank);
   const read = getAttributeReader(label);
-  const byValue = Map.groupBy(hostBins, ({ host }) => read?.(host.node) ?? "");
-  const values = [...byValue].sort(([left], [right]) => (left < right ? -1 : 1));
+  const binsByLabelValue = Map.groupBy(hostBins, ({ host }) => read?.(host.node) ?? "");
+  const values = [...binsByLabelValue].sort(([left], [right]) => (left < right ? -1 : 1));
   return buildGroup(
     values.map(([, members], index) => buildTree(rest, members, index)),
     rank,

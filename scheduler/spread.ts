@@ -25,7 +25,7 @@ export interface Spread {
 }
 
 /** Builds a tree with one level per label, or a plain heap if there are no labels. */
-export function spreadOver(labels: readonly string[], candidates: readonly Candidate[]): Spread {
+export function createSpread(labels: readonly string[], candidates: readonly Candidate[]): Spread {
   const [label, ...rest] = labels;
   if (label === undefined) return new Leaf(candidates);
   const read = getAttributeReader(label);
@@ -33,7 +33,7 @@ export function spreadOver(labels: readonly string[], candidates: readonly Candi
   const branches = [...byValue].map(([value, members]) => ({
     value,
     tasks: members.reduce((sum, { ofService }) => sum + ofService, 0),
-    spread: spreadOver(rest, members),
+    spread: createSpread(rest, members),
   }));
   return new Branches(branches);
 }

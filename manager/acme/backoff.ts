@@ -60,34 +60,34 @@ export function recordSetback(
   ingress: Settings,
   now: number,
 ): CertificateState {
-  const before = getBackoff(row, ingress, now);
+  const previousBackoff = getBackoff(row, ingress, now);
   const backoff: OrderBackoff = {
     directory: getDirectory(ingress.settings),
     settingsChangedAt: ingress.settingsChangedAt ?? 0,
     failedAt: now,
     errors: 0,
-    rejections: before?.rejections ?? 0,
-    ...schedule(row, setback, before, now),
+    rejections: previousBackoff?.rejections ?? 0,
+    ...computeBackoff(row, setback, previousBackoff, now),
   };
   const failure = { code: setback.code, message: setback.message, at: now, retryAt: backoff.retryAt };
   return { ...(setback.kind === "rejection" ? omit(row, ["order"]) : row), failure, backoff };
 }
 
-function schedule(
+function computeBackoff(
   { issued }: CertificateState,
   setback: Setback,
-  before: OrderBackoff | undefined,
+  previousBackoff: OrderBackoff | undefined,
   now: number,
 ): Partial<OrderBackoff> & Pick<OrderBackoff, "retryAt"> {
-  const { errors = 0, rejections = 0, probe } = before ?? {};
+  const { errors = 0, rejections = 0, probe } = previousBackoff ?? {};
   const failingSince = probe?.failingSince ?? now;
   // Keep probing during the backoff, because probes do not count against the CA's rate limits. If the user fixes the
   // problem, the fix then takes effect within minutes.
-  const probeUntil = (orderAt: number): Pick<OrderBackoff, "retryAt" | "probe"> => {
+  const scheduleProbes = (orderAt: number): Pick<OrderBackoff, "retryAt" | "probe"> => {
     const intervalMs = Math.min(Math.max((now - failingSince) / 4, 5_000), 5 * minuteMs);
     return { retryAt: Math.min(now + Math.ceil(intervalMs), orderAt), probe: { failingSince, orderAt } };
   };
-  if (setback.kind === "probe") return probeUntil(probe?.orderAt ?? now + probeDelayMs);
+  if (setback.kind === "probe") return scheduleProbes(probe?.orderAt ?? now + probeDelayMs);
   if (setback.kind === "no-proxy")
     return { errors: errors + 1, retryAt: now + backoffDelay(proxyBackoff, errors), ...(probe && { probe }) };
   if (setback.kind === "error") {
@@ -103,6 +103,6 @@ function schedule(
   const orderAt = now + Math.min(backoffDelay(rejectionBackoff, rejections), Math.ceil(maxMs));
   return {
     rejections: rejections + 1,
-    ...(setback.isProbeFailing ? probeUntil(Math.max(orderAt, now + probeDelayMs)) : { retryAt: orderAt }),
+    ...(setback.isProbeFailing ? scheduleProbes(Math.max(orderAt, now + probeDelayMs)) : { retryAt: orderAt }),
   };
 }

@@ -73,8 +73,8 @@ export interface ExhaustedLimit {
 export class Budget {
   readonly #directory: string;
   readonly #limits: readonly Limit[];
-  readonly #used = new Map<string, number[]>();
-  readonly #reserved = new Map<string, number>();
+  readonly #attemptTimes = new Map<string, number[]>();
+  readonly #reservedCounts = new Map<string, number>();
 
   constructor(rows: Iterable<CertificateState>, directory: string, now: number) {
     this.#directory = directory;
@@ -83,9 +83,9 @@ export class Budget {
       for (const { kind, at } of attempts.filter((attempt) => attempt.directory === directory)) {
         for (const limit of this.#limits) {
           if (!limit.kinds.includes(kind) || at + limit.windowMs <= now || isFromFuture(at, now)) continue;
-          const times = this.#used.get(getKey(limit, host)) ?? [];
+          const times = this.#attemptTimes.get(getKey(limit, host)) ?? [];
           times.push(at);
-          this.#used.set(getKey(limit, host), times);
+          this.#attemptTimes.set(getKey(limit, host), times);
         }
       }
     }
@@ -93,13 +93,13 @@ export class Budget {
 
   /** Returns the exhausted rate limit that delays this certificate's order the longest, if any. */
   findExhausted(row: CertificateState): ExhaustedLimit | undefined {
-    const exhausted = this.#getLimits(row).flatMap((limit) => {
-      const times = this.#used.get(getKey(limit, row.host)) ?? [];
+    const exhaustedLimits = this.#getLimits(row).flatMap((limit) => {
+      const times = this.#attemptTimes.get(getKey(limit, row.host)) ?? [];
       if (times.length < limit.max) return [];
       const until = (times.toSorted((left, right) => right - left)[limit.max - 1] ?? 0) + limit.windowMs;
       return [{ name: limit.name, message: limit.describe(limit.getScope(row.host)), until }];
     });
-    return exhausted.toSorted((left, right) => right.until - left.until)[0];
+    return exhaustedLimits.toSorted((left, right) => right.until - left.until)[0];
   }
 
   /**
@@ -109,20 +109,22 @@ export class Budget {
   canReserve(row: CertificateState): boolean {
     return this.#getLimits(row).every((limit) => {
       const key = getKey(limit, row.host);
-      return (this.#used.get(key)?.length ?? 0) + (this.#reserved.get(key) ?? 0) < limit.max;
+      return (this.#attemptTimes.get(key)?.length ?? 0) + (this.#reservedCounts.get(key) ?? 0) < limit.max;
     });
   }
 
   reserve(row: CertificateState): void {
     for (const key of this.#getLimits(row).map((limit) => getKey(limit, row.host)))
-      this.#reserved.set(key, (this.#reserved.get(key) ?? 0) + 1);
+      this.#reservedCounts.set(key, (this.#reservedCounts.get(key) ?? 0) + 1);
   }
 
   #getLimits(row: CertificateState): readonly Limit[] {
     const { order } = row;
-    const recorded = order?.directory === this.#directory && order.url !== undefined ? order.recorded : [];
-    const needed: readonly AttemptKind[] = ["order", "validation", getIssuanceKind(row, this.#directory)];
-    return this.#limits.filter(({ kinds }) => needed.some((kind) => kinds.includes(kind) && !recorded.includes(kind)));
+    const recordedKinds = order?.directory === this.#directory && order.url !== undefined ? order.recorded : [];
+    const requiredKinds: readonly AttemptKind[] = ["order", "validation", getIssuanceKind(row, this.#directory)];
+    return this.#limits.filter(({ kinds }) =>
+      requiredKinds.some((kind) => kinds.includes(kind) && !recordedKinds.includes(kind)),
+    );
   }
 }
 

@@ -27,7 +27,7 @@ export interface Problem {
 }
 
 /** Names that are reserved or private, so that no public CA issues certificates for them. */
-const privateName =
+const privateNamePattern =
   /^[^.]+$|(^|\.)example\.(com|net|org)$|\.(example|test|invalid|localhost|local|internal|lan|home|corp|arpa)$/;
 
 /** Returns the reason why the certificate cannot be obtained with these settings, if there is such a reason. */
@@ -36,7 +36,7 @@ export function diagnoseSettings(host: string, settings: IngressSettings): Diagn
     const fix = 'ask an admin to run "skein ingress update --dns-provider", or set tls to internal or secret:NAME';
     return { code: "dns-provider", message: `the wildcard ${host} requires a DNS provider: ${fix}` };
   }
-  if ([defaultAcmeDirectory, stagingAcmeDirectory].includes(getDirectory(settings)) && privateName.test(host)) {
+  if ([defaultAcmeDirectory, stagingAcmeDirectory].includes(getDirectory(settings)) && privateNamePattern.test(host)) {
     const fix = "use a public domain that you own, or set tls to internal";
     return { code: "other", message: `Let's Encrypt issues no certificates for the reserved name ${host}: ${fix}` };
   }
@@ -51,11 +51,11 @@ export function diagnoseProbes(
 ): Diagnosis | undefined {
   if (probes.length === 0)
     return { code: "no-record", message: `${host} has no A or AAAA record: create one that points to an ingress node` };
-  const failed = probes.filter(({ outcome }) => outcome !== "ok" && outcome !== "unknown");
-  const probe = failed.find(({ address }) => !isIpv6(address)) ?? failed[0];
+  const failedProbes = probes.filter(({ outcome }) => outcome !== "ok" && outcome !== "unknown");
+  const probe = failedProbes.find(({ address }) => !isIpv6(address)) ?? failedProbes[0];
   if (probe === undefined) return undefined;
   const { address } = probe;
-  if (probe.outcome === "unreachable" && mayBeNode(address, nodeAddresses)) {
+  if (probe.outcome === "unreachable" && mayBeNodeAddress(address, nodeAddresses)) {
     const fix = nodeAddresses.includes(address)
       ? "open port 80 in the firewall"
       : "open or forward port 80, or correct the record if that address does not lead to an ingress node";
@@ -80,13 +80,13 @@ export function diagnoseProbes(
  * Whether the address could lead to a node. If the nodes have only private addresses, any public IPv4 address may be
  * their NAT gateway.
  */
-function mayBeNode(address: string, nodeAddresses: readonly string[]): boolean {
+function mayBeNodeAddress(address: string, nodeAddresses: readonly string[]): boolean {
   if (nodeAddresses.includes(address)) return true;
-  const isPublic = (candidate: string): boolean => getFamily(candidate) === 4 && !privateIpv4.test(candidate);
+  const isPublic = (candidate: string): boolean => getFamily(candidate) === 4 && !privateIpv4Pattern.test(candidate);
   return isPublic(address) && !nodeAddresses.some(isPublic);
 }
 
-const privateIpv4 = /^(10|127|192\.168|172\.(1[6-9]|2\d|3[01])|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\./;
+const privateIpv4Pattern = /^(10|127|192\.168|172\.(1[6-9]|2\d|3[01])|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\./;
 
 /** The problem types that the CA reports when it could not fetch the expected response to a challenge. */
 const validationTypes: readonly string[] = ["dns", "connection", "unauthorized", "incorrectResponse", "tls"];

@@ -50,7 +50,7 @@ export function planCertificates(input: PlanInput): CertificatePlan {
   return new Planner(input).plan();
 }
 
-const suspension: Diagnosis = {
+const suspendedDiagnosis: Diagnosis = {
   code: "other",
   message: 'certificate orders are suspended, because the cluster was restored from a backup: run "skein swarm resume"',
 };
@@ -73,15 +73,16 @@ class Planner {
 
   plan(): CertificatePlan {
     const { rows, required, running } = this.#input;
-    const unused = new Map(rows.map((row) => [row.id, row]));
-    for (const [id, { kind, row }] of running) if (kind === "order") this.#budget.reserve(unused.get(id) ?? row);
+    const unusedCertificates = new Map(rows.map((row) => [row.id, row]));
+    for (const [id, { kind, row }] of running)
+      if (kind === "order") this.#budget.reserve(unusedCertificates.get(id) ?? row);
     for (const certificate of required) {
-      const row: CertificateState = unused.get(certificate.id) ?? certificate;
-      unused.delete(row.id);
+      const row: CertificateState = unusedCertificates.get(certificate.id) ?? certificate;
+      unusedCertificates.delete(row.id);
       if (row.issuer === "internal") this.#planInternal(row);
       else if (!running.has(row.id)) this.#planAcme(row);
     }
-    for (const row of unused.values()) if (!running.has(row.id)) this.#planUnused(row);
+    for (const row of unusedCertificates.values()) if (!running.has(row.id)) this.#planUnused(row);
     const jobs = this.#selectJobs();
     return { jobs, internal: this.#internal, saved: this.#saved, removed: this.#removed, wakeAt: this.#wakeAt };
   }
@@ -97,7 +98,7 @@ class Planner {
     const issued = row.issued?.directory === this.#directory ? row.issued : undefined;
     const isOrdering = row.order?.directory === this.#directory;
     if (issued === undefined || isOrdering || this.#isDue(getRenewalTime(issued, row.renewal, now))) {
-      const obstacle = isSuspended ? suspension : diagnoseSettings(row.host, ingress.settings);
+      const obstacle = isSuspended ? suspendedDiagnosis : diagnoseSettings(row.host, ingress.settings);
       if (obstacle !== undefined) this.#saveFailure(row, { ...obstacle, at: now, retryAt: now });
       else if (this.#isDue(getRetryTime(row, ingress, now))) this.#planOrder(row);
       else if (!isValidating(row)) this.#planRecordRemoval(row);
@@ -158,18 +159,18 @@ class Planner {
   /** Selects the jobs to start now. Jobs beyond the concurrency limits are reconsidered when a running job finishes. */
   #selectJobs(): readonly Job[] {
     const running = [...this.#input.running.values()];
-    let free = jobsMax - running.length;
-    let freeForBackground = backgroundJobsMax - running.filter(isBackground).length;
+    let freeJobSlots = jobsMax - running.length;
+    let freeBackgroundSlots = backgroundJobsMax - running.filter(isBackground).length;
     const jobs: Job[] = [];
     const byPriority = (left: Job, right: Job): number =>
       Number(isBackground(left)) - Number(isBackground(right)) ||
       (left.row.backoff?.retryAt ?? 0) - (right.row.backoff?.retryAt ?? 0);
     for (const job of this.#candidates.toSorted(byPriority)) {
-      if (free <= 0 || (isBackground(job) && freeForBackground <= 0)) break;
+      if (freeJobSlots <= 0 || (isBackground(job) && freeBackgroundSlots <= 0)) break;
       if (job.kind === "order" && !this.#budget.canReserve(job.row)) continue;
       if (job.kind === "order") this.#budget.reserve(job.row);
-      free -= 1;
-      freeForBackground -= Number(isBackground(job));
+      freeJobSlots -= 1;
+      freeBackgroundSlots -= Number(isBackground(job));
       jobs.push(job);
     }
     return jobs;

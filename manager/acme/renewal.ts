@@ -16,11 +16,14 @@ const defaultCheckMs = 6 * hourMs;
 export function getRenewalTime(issued: IssuedCertificate, schedule: RenewalSchedule | undefined, now: number): number {
   const { notBefore, notAfter, obtainedAt = notBefore } = issued;
   const lifetimeMs = notAfter - notBefore;
-  const preferred = Math.min(schedule?.window?.renewAt ?? notBefore + (lifetimeMs * 2) / 3, notAfter - lifetimeMs / 10);
+  const preferredTime = Math.min(
+    schedule?.window?.renewAt ?? notBefore + (lifetimeMs * 2) / 3,
+    notAfter - lifetimeMs / 10,
+  );
   // Enforce a minimum delay before renewal. With a wrong clock or renewal window, a new certificate could be due
   // immediately and would be reordered in a tight loop.
-  const earliest = isFromFuture(obtainedAt, now) ? 0 : obtainedAt + Math.min(lifetimeMs / 10, hourMs);
-  return Math.max(preferred, earliest);
+  const earliestTime = isFromFuture(obtainedAt, now) ? 0 : obtainedAt + Math.min(lifetimeMs / 10, hourMs);
+  return Math.max(preferredTime, earliestTime);
 }
 
 /** Applies the result of a renewal information request. `info` is undefined if the CA provided none. */

@@ -111,15 +111,17 @@ export function createApi(options: ApiOptions): Api {
   };
   const context: LocalContext = { ...baseContext, engines: new EngineRouter(baseContext) };
   const serve = async (call: Call): Promise<ApiResponse> => {
-    const local = matchLocalRoute(call.method, call.path);
-    requireRole(call.caller, (local ?? matchClusterRoute(call.method, call.path))?.route, call);
-    if (local === undefined) return context.cluster(call);
+    const localMatch = matchLocalRoute(call.method, call.path);
+    requireRole(call.caller, (localMatch ?? matchClusterRoute(call.method, call.path))?.route, call);
+    if (localMatch === undefined) return context.cluster(call);
     // A retried request with an idempotency key may get NOT_FOUND locally because its first attempt removed the object.
     // In that case, forward the request to the managers, which store the result of the first attempt.
-    const isShared = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
-    const missing: readonly ErrorCode[] = isShared ? ["NOT_FOUND"] : [];
-    const limited = { ...context, engine: context.engines.getLocalEngine(call.caller) };
-    const response = await ignoreErrors(missing, () => local.route.handle(limited, { ...call, params: local.params }));
+    const canRetryOnCluster = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
+    const ignoredCodes: readonly ErrorCode[] = canRetryOnCluster ? ["NOT_FOUND"] : [];
+    const restrictedContext = { ...context, engine: context.engines.getLocalEngine(call.caller) };
+    const response = await ignoreErrors(ignoredCodes, () =>
+      localMatch.route.handle(restrictedContext, { ...call, params: localMatch.params }),
+    );
     return response ?? context.cluster(call);
   };
   const deniedRequests = new DeniedRequestRecorder(context.cluster, log);
@@ -206,9 +208,9 @@ async function runClusterRoute(
   const route = withIdempotency(withAuthorization(match.route), call);
   return await withTimeout(times.requestMs, call.signal, async (within) => {
     const signal = route.streams ? call.signal : within;
-    const matched = { ...call, params: match.params, signal };
+    const matchedCall = { ...call, params: match.params, signal };
     for (;;) {
-      const response = await tryClusterRoute({ node, route, call: matched, within });
+      const response = await tryClusterRoute({ node, route, call: matchedCall, within });
       if (response !== undefined) return response;
       await wait(retryMs, within);
     }
@@ -232,19 +234,19 @@ type Follower = ClusterAccess & { readonly kind: "follower" };
  * call had no effect or is idempotent.
  */
 async function tryClusterRoute({ node, route, call, within }: ClusterRequest): Promise<ApiResponse | undefined> {
-  const retryIfUnknown: readonly ErrorCode[] = isIdempotent(call) ? ["OUTCOME_UNKNOWN"] : [];
-  const retryIfLeaderLost: readonly ErrorCode[] = ["NO_LEADER", ...retryIfUnknown];
-  const changed = await ignoreErrors(retryIfLeaderLost, () => writeOnPresumedLeader(node, route, call));
-  if (changed !== undefined) return changed;
+  const unknownOutcomeRetryCodes: readonly ErrorCode[] = isIdempotent(call) ? ["OUTCOME_UNKNOWN"] : [];
+  const leaderLossRetryCodes: readonly ErrorCode[] = ["NO_LEADER", ...unknownOutcomeRetryCodes];
+  const directResponse = await ignoreErrors(leaderLossRetryCodes, () => writeOnPresumedLeader(node, route, call));
+  if (directResponse !== undefined) return directResponse;
   const access = await node.access(within);
   switch (access.kind) {
     case "leader":
-      return await ignoreErrors(retryIfLeaderLost, () => route.handle(access.manager, call));
+      return await ignoreErrors(leaderLossRetryCodes, () => route.handle(access.manager, call));
     case "follower":
       // `forward` already waits for a leader, so its NO_LEADER error is final.
       return (
         (await readOnFollower(access, route, call)) ??
-        (await ignoreErrors(retryIfUnknown, () => forwardToLeader(access, call)))
+        (await ignoreErrors(unknownOutcomeRetryCodes, () => forwardToLeader(access, call)))
       );
   }
 }
@@ -295,13 +297,13 @@ async function serveForwardedRequest({
     const call = decodeForwardedCall(request, combinedSignal);
     const match = matchRoute(call.method, call.path);
     if (match === undefined) return pageNotFound;
-    const matched = { ...call, params: match.params };
-    const route = withIdempotency(withAuthorization(match.route), matched);
-    const changed = await writeOnPresumedLeader(node, route, matched);
-    if (changed !== undefined) return changed;
+    const matchedCall = { ...call, params: match.params };
+    const route = withIdempotency(withAuthorization(match.route), matchedCall);
+    const directResponse = await writeOnPresumedLeader(node, route, matchedCall);
+    if (directResponse !== undefined) return directResponse;
     const access = await node.access(combinedSignal);
     if (access.kind !== "leader") throw new SkeinError("NO_LEADER", {});
-    return route.handle(access.manager, matched);
+    return route.handle(access.manager, matchedCall);
   };
   const response = await serveAsLeader().catch((error: unknown) => {
     // Do not turn leadership errors into a response for the client. The follower that forwarded the call needs them in

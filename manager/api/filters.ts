@@ -71,10 +71,10 @@ export function hasAnyLabel(filters: Filters, key: string, labels: Labels): bool
 }
 
 function hasExactLabel(selector: string, labels: Labels): boolean {
-  const equals = selector.indexOf("=");
-  if (equals < 0) return Object.hasOwn(labels, selector);
-  const name = selector.slice(0, equals);
-  return Object.hasOwn(labels, name) && labels[name] === selector.slice(equals + 1);
+  const separatorIndex = selector.indexOf("=");
+  if (separatorIndex < 0) return Object.hasOwn(labels, selector);
+  const name = selector.slice(0, separatorIndex);
+  return Object.hasOwn(labels, name) && labels[name] === selector.slice(separatorIndex + 1);
 }
 
 /** Returns the values of a case-insensitive enum filter, ignoring "". Throws BAD_REQUEST for any other value. */

@@ -17,7 +17,7 @@ import type { AppliedChange } from "../store/state.ts";
 import { AssignmentChanges } from "./assignment-changes.ts";
 import { type Drain, findNewlyStopping, isStopping, planDrains } from "./drain.ts";
 import { FaultGuard } from "./fault-guard.ts";
-import { assignedTasks, buildNodeItems, ItemCache } from "./node-items.ts";
+import { buildNodeItems, getAssignedTasks, ItemCache } from "./node-items.ts";
 import { ProxyPart } from "./proxy-part.ts";
 import { endpointItem, ingressItems, networkItem, peerItem, serviceItem } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
@@ -72,10 +72,10 @@ export class Assigner {
   #cachedView: IndexedView | undefined;
   #cache = new ItemCache();
   readonly #nodeItems = new Map<NodeId, NodeItems>();
-  readonly #stale = new Set<NodeId>();
+  readonly #staleNodeIds = new Set<NodeId>();
   readonly #networks = new Map<NetworkId, NetworkPart>();
-  readonly #draining = new Set<TaskId>();
-  readonly #proxyDraining = new Set<TaskId>();
+  readonly #drainingTaskIds = new Set<TaskId>();
+  readonly #proxyDrainingTaskIds = new Set<TaskId>();
   #proxy: ProxyPart;
   #peers = new SharedPart();
   #ingress = new SharedPart();
@@ -118,15 +118,16 @@ export class Assigner {
     const view = this.#view();
     const affected = new AssignmentChanges(view, changes, this.#guard);
     const nodes = new Set(affected.own);
-    for (const id of affected.isForAll ? this.#nodeItems.keys() : affected.own) this.#stale.add(id);
+    for (const id of affected.affectsAllNodes ? this.#nodeItems.keys() : affected.own) this.#staleNodeIds.add(id);
     const [peers, ingress] = [this.#peers.version, this.#ingress.version];
     for (const id of affected.peers) this.#put(this.#peers, `peer/${id}`, view.node(id), peerItem);
     this.#refreshPorts(view, affected);
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
-    const deferrable = new Set([...readers.patient].filter((id) => !nodes.has(id)));
+    const deferrable = new Set([...readers.deferrable].filter((id) => !nodes.has(id)));
     const isProxyChanged = this.#refreshProxy(view, affected);
-    const isUrgent = isProxyChanged || affected.isForAll || affected.hasNewKey || this.#ingress.version !== ingress;
+    const isUrgent =
+      isProxyChanged || affected.affectsAllNodes || affected.hasNewKey || this.#ingress.version !== ingress;
     return {
       nodes: new Set([...nodes, ...deferrable]),
       deferrable,
@@ -147,7 +148,7 @@ export class Assigner {
     for (const drain of drains) {
       for (const { id, nodeId } of drain.tasks) {
         this.#getDrainingTasks(drain).add(id);
-        if (nodeId !== undefined) this.#stale.add(nodeId);
+        if (nodeId !== undefined) this.#staleNodeIds.add(nodeId);
       }
     }
     return drains;
@@ -158,24 +159,24 @@ export class Assigner {
     const { tasks } = drain;
     for (const { id } of tasks) this.#getDrainingTasks(drain).delete(id);
     const nodes = new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []));
-    for (const id of nodes) this.#stale.add(id);
+    for (const id of nodes) this.#staleNodeIds.add(id);
     return nodes;
   }
 
   #getDrainingTasks({ isProxy }: Drain): Set<TaskId> {
-    return isProxy === true ? this.#proxyDraining : this.#draining;
+    return isProxy === true ? this.#proxyDrainingTaskIds : this.#drainingTaskIds;
   }
 
   #withDrainFlags(item: TaskItem): TaskItem {
-    if (this.#proxyDraining.has(item.id)) return { ...item, isDraining: true, isProxyDraining: true };
-    return this.#draining.has(item.id) ? { ...item, isDraining: true } : item;
+    if (this.#proxyDrainingTaskIds.has(item.id)) return { ...item, isDraining: true, isProxyDraining: true };
+    return this.#drainingTaskIds.has(item.id) ? { ...item, isDraining: true } : item;
   }
 
   /** Rebuilds the proxy assignments. Returns true if they have changed, or if the set of ingress nodes has changed. */
   #refreshProxy(view: IndexedView, affected: AssignmentChanges): boolean {
     const { version } = this.#proxy.part;
-    const routed = [...affected.services.keys()].filter((id) => this.#proxy.hasRoutes(id));
-    this.#proxy.refresh(view, new Set([...affected.routes, ...routed]));
+    const routedServiceIds = [...affected.services.keys()].filter((id) => this.#proxy.hasRoutes(id));
+    this.#proxy.refresh(view, new Set([...affected.routes, ...routedServiceIds]));
     return this.#proxy.part.version !== version || (affected.hasNewIngressSelection && !this.#proxy.isEmpty);
   }
 
@@ -193,7 +194,7 @@ export class Assigner {
     this.#cachedView = view;
     this.#cache = new ItemCache();
     this.#nodeItems.clear();
-    this.#stale.clear();
+    this.#staleNodeIds.clear();
     this.#networks.clear();
     [this.#peers, this.#ingress] = [new SharedPart(), new SharedPart()];
     for (const node of view.nodes()) this.#put(this.#peers, `peer/${node.id}`, node, peerItem);
@@ -210,8 +211,8 @@ export class Assigner {
 
   #getNodeItems(nodeId: NodeId): NodeItems | undefined {
     const cached = this.#nodeItems.get(nodeId);
-    if (cached !== undefined && !this.#stale.has(nodeId)) return cached;
-    this.#stale.delete(nodeId);
+    if (cached !== undefined && !this.#staleNodeIds.has(nodeId)) return cached;
+    this.#staleNodeIds.delete(nodeId);
     const own = this.#buildNodeItems(nodeId);
     for (const id of cached?.networks ?? []) this.#networks.get(id)?.readers.delete(nodeId);
     for (const id of own?.networks ?? []) this.#getNetworkPart(id).readers.add(nodeId);
@@ -231,7 +232,7 @@ export class Assigner {
     if (node === undefined) return undefined;
     const guard = this.#guard;
     const networks = new Set(
-      assignedTasks(view, node, guard).flatMap(
+      getAssignedTasks(view, node, guard).flatMap(
         (task) =>
           guard.make(task, () =>
             isTerminal(task) ? [] : task.attachments.map((attachment) => attachment.networkId),
@@ -269,18 +270,20 @@ export class Assigner {
       const service = view.service(id);
       return service === undefined ? [] : (this.#buildPortItems(view, service) ?? []);
     });
-    const kept = new Set(items.map(getItemKey));
-    const dropped = [...affected.removedPorts].filter((key) => !kept.has(key));
+    const keptPortKeys = new Set(items.map(getItemKey));
+    const droppedPortKeys = [...affected.removedPorts].filter((key) => !keptPortKeys.has(key));
     // Each service is checked once, because a service can have thousands of ports.
-    const holders = new Set(dropped.flatMap((key) => view.find("service", "port", key.slice("port/".length))));
-    for (const service of holders) {
+    const portOwners = new Set(
+      droppedPortKeys.flatMap((key) => view.find("service", "port", key.slice("port/".length))),
+    );
+    for (const service of portOwners) {
       // If building the port assignments fails, keep all of the service's ports on the nodes.
       const portKeys =
         this.#buildPortItems(view, service)?.map(getItemKey) ??
         indexes.service.port(service)?.map((key) => `port/${key}`);
-      for (const key of portKeys ?? []) kept.add(key);
+      for (const key of portKeys ?? []) keptPortKeys.add(key);
     }
-    for (const key of dropped) if (!kept.has(key)) this.#ingress.drop(key);
+    for (const key of droppedPortKeys) if (!keptPortKeys.has(key)) this.#ingress.drop(key);
     for (const item of items) this.#ingress.put(item);
   }
 
@@ -290,14 +293,18 @@ export class Assigner {
   }
 
   /** Returns the nodes that use a changed network, grouped by whether their update can be deferred. */
-  #refreshNetworks(view: IndexedView, affected: AssignmentChanges): Record<"urgent" | "patient", ReadonlySet<NodeId>> {
-    const changed = { urgent: new Set<NetworkId>(), patient: new Set<NetworkId>() };
+  #refreshNetworks(
+    view: IndexedView,
+    affected: AssignmentChanges,
+  ): Record<"urgent" | "deferrable", ReadonlySet<NodeId>> {
+    const changed = { urgent: new Set<NetworkId>(), deferrable: new Set<NetworkId>() };
     const refresh = (id: NetworkId, key: string, write: (part: SharedPart) => void): void => {
       const part = this.#networks.get(id)?.part;
       if (part === undefined) return;
       const [version, before] = [part.version, part.get(key)?.item];
       write(part);
-      if (part.version !== version) changed[canWait(before, part.get(key)?.item) ? "patient" : "urgent"].add(id);
+      if (part.version !== version)
+        changed[canDeferUpdate(before, part.get(key)?.item) ? "deferrable" : "urgent"].add(id);
     };
     for (const id of affected.networks) {
       const key = `network/${id}`;
@@ -313,10 +320,10 @@ export class Assigner {
         refresh(id, `service/${id}/${serviceId}`, (part) => this.#putService(view, id, part, serviceId));
       }
     }
-    const getReaders = (ids: ReadonlySet<NetworkId>): ReadonlySet<NodeId> =>
+    const getAssignedNodes = (ids: ReadonlySet<NetworkId>): ReadonlySet<NodeId> =>
       new Set([...ids].flatMap((id) => [...(this.#networks.get(id)?.readers ?? [])]));
-    const readers = { urgent: getReaders(changed.urgent), patient: getReaders(changed.patient) };
-    for (const id of [...changed.urgent, ...changed.patient]) this.#evictIfUnused(id);
+    const readers = { urgent: getAssignedNodes(changed.urgent), deferrable: getAssignedNodes(changed.deferrable) };
+    for (const id of [...changed.urgent, ...changed.deferrable]) this.#evictIfUnused(id);
     return readers;
   }
 
@@ -358,7 +365,7 @@ function put(part: SharedPart, key: string, item: AssignmentItem | undefined): v
 /**
  * Whether the update can be delayed, because nodes can safely use the previous version of the assignment for a while.
  */
-function canWait(before: AssignmentItem | undefined, after: AssignmentItem | undefined): boolean {
+function canDeferUpdate(before: AssignmentItem | undefined, after: AssignmentItem | undefined): boolean {
   if (after === undefined) return before?.kind === "endpoint";
   if (before?.kind !== "service" || after.kind !== "service" || before.backends.length === 0) return false;
   const cached = new Set([...after.backends, ...(after.starting ?? [])].map((task) => JSON.stringify(task)));

@@ -26,7 +26,7 @@ import { getPublishOptions, ingressPorts, isReady } from "./shared-items.ts";
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
   /** True if a cluster setting that is sent to every node has changed. */
-  isForAll = false;
+  affectsAllNodes = false;
   /** True if a node has rotated its WireGuard key. That node delays its packets until its peers have the new key. */
   hasNewKey = false;
   /** Nodes whose node-specific items may have changed. */
@@ -65,18 +65,18 @@ export class AssignmentChanges {
   #collect(pair: RowChange): void {
     switch (pair.table) {
       case "cluster":
-        if (pair.row?.meshPool !== pair.before?.meshPool) this.isForAll = true;
-        if (pair.row?.dataPathPort !== pair.before?.dataPathPort) this.isForAll = true;
-        if (getTrustedRootsKey(pair.row) !== getTrustedRootsKey(pair.before)) this.isForAll = true;
-        if (!isSame(pair.row?.encryption, pair.before?.encryption)) this.isForAll = true;
+        if (pair.row?.meshPool !== pair.before?.meshPool) this.affectsAllNodes = true;
+        if (pair.row?.dataPathPort !== pair.before?.dataPathPort) this.affectsAllNodes = true;
+        if (getTrustedRootsKey(pair.row) !== getTrustedRootsKey(pair.before)) this.affectsAllNodes = true;
+        if (!isSame(pair.row?.encryption, pair.before?.encryption)) this.affectsAllNodes = true;
         return;
       case "node":
         this.own.add(asId(pair.id));
-        if (nodeFingerprint(pair.row) !== nodeFingerprint(pair.before)) this.#markNodeMoved(asId(pair.id));
+        if (nodeFingerprint(pair.row) !== nodeFingerprint(pair.before)) this.#markNodeAddressChanged(asId(pair.id));
         if (pair.row && pair.before && underlayFingerprint(pair.row) !== underlayFingerprint(pair.before))
           this.peers.add(pair.row.id);
         this.#collectKeyChange(pair.row, pair.before);
-        if (isSelected(pair.row) !== isSelected(pair.before)) this.hasNewIngressSelection = true;
+        if (isIngressCandidate(pair.row) !== isIngressCandidate(pair.before)) this.hasNewIngressSelection = true;
         return;
       case "service":
         this.#collectServiceChange(pair.row, pair.before);
@@ -147,7 +147,7 @@ export class AssignmentChanges {
   /**
    * Marks the endpoints of the node's tasks as changed, because each endpoint assignment includes the node's address.
    */
-  #markNodeMoved(id: NodeId): void {
+  #markNodeAddressChanged(id: NodeId): void {
     this.peers.add(id);
     for (const task of this.#view.tasksOfNode(id)) this.#markEndpoints(task);
   }
@@ -199,9 +199,9 @@ export class AssignmentChanges {
   }
 
   #markService(service: ServiceId, networks: readonly NetworkId[]): void {
-    const marked = this.services.get(service) ?? new Set();
-    for (const id of networks) marked.add(id);
-    this.services.set(service, marked);
+    const markedNetworks = this.services.get(service) ?? new Set();
+    for (const id of networks) markedNetworks.add(id);
+    this.services.set(service, markedNetworks);
   }
 }
 
@@ -255,7 +255,7 @@ function routePortsFingerprint(service: Service | undefined): string {
   return JSON.stringify([ports, service?.previousSpecVersion]);
 }
 
-function isSelected(node: Node | undefined): boolean {
+function isIngressCandidate(node: Node | undefined): boolean {
   return node !== undefined && isSelectedForIngress(node);
 }
 

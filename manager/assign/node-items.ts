@@ -66,19 +66,19 @@ export function buildNodeItems(
   node: Node,
   { memory, guard }: BuildContext,
 ): readonly AssignmentItem[] {
-  const tasks = assignedTasks(view, node, guard);
+  const tasks = getAssignedTasks(view, node, guard);
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
   const backupJobs = guard.make(node, () => listBackupJobs(view, node.id)) ?? [];
   const scratchTasks = backupJobs.flatMap(({ scratchTask }) => scratchTask ?? []);
   return [
-    selfItem(view, node, guard),
+    buildSelfItem(view, node, guard),
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
       const item = withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(service, task)));
       const ports = guard.make(task, () => withRoutePorts(item.ports, service, task)) ?? item.ports;
       return ports === item.ports ? item : { ...item, ports };
     }),
-    ...hostPortItems(view, activeTasks, guard),
+    ...buildHostPortItems(view, activeTasks, guard),
     ...buildImageItems(view, node, [...activeTasks, ...scratchTasks]),
     ...buildSecretAndConfigItems(view, [...activeTasks, ...scratchTasks], { memory, guard }),
     ...backupJobs.map(({ item, scratchTask: task }) =>
@@ -100,7 +100,7 @@ export function buildNodeItems(
  * Returns the tasks assigned to the node. Tasks with corrupt records are included, because they may be running and the
  * worker would stop them if they were omitted.
  */
-export function assignedTasks(view: IndexedView, node: Node, guard: FaultGuard): readonly Task[] {
+export function getAssignedTasks(view: IndexedView, node: Node, guard: FaultGuard): readonly Task[] {
   return view.tasksOfNode(node.id).filter((task) => guard.make(task, () => isAssigned(task)) !== false);
 }
 
@@ -121,7 +121,7 @@ function isStatusOnlyChange(row: Task, before: Task): boolean {
   return fields.every((field) => field === "status" || field === "meta" || row[field] === before[field]);
 }
 
-function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
+function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   const cluster = assertPresent(view.cluster(), "the cluster object");
   const { meshPool, dataPathPort, rootMoveMs } = cluster;
   // Withhold the encryption secret from a node with an older version, which would write it to disk.
@@ -171,10 +171,10 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
  * Returns one assignment per host-mode port. Two tasks can have the same port, because a task that is being prepared
  * shares it with its predecessor, which is still serving.
  */
-function hostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
+function buildHostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
   const items = activeTasks.flatMap((task) => guard.make(task, () => getHostPorts(view, task)) ?? []);
-  const byKey = Map.groupBy(items, getItemKey);
-  return [...byKey.values()].flatMap(([first, ...more]) =>
+  const itemsByKey = Map.groupBy(items, getItemKey);
+  return [...itemsByKey.values()].flatMap(([first, ...more]) =>
     first === undefined ? [] : [{ ...first, backends: [first, ...more].flatMap(({ backends }) => backends) }],
   );
 }
@@ -219,8 +219,8 @@ function buildSecretAndConfigItems(
     kind: SecretOrConfigItem["kind"],
     row: SecretOrConfigRow | undefined,
   ): readonly SecretOrConfigItem[] => {
-    const built = row === undefined ? undefined : guard.make(row, () => memory.payload(kind, row));
-    return built === undefined ? [] : [built];
+    const builtItem = row === undefined ? undefined : guard.make(row, () => memory.payload(kind, row));
+    return builtItem === undefined ? [] : [builtItem];
   };
   return [
     ...secrets.flatMap((id) => item("secret", view.get("secret", id))),

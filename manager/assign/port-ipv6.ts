@@ -7,7 +7,7 @@ import { getNetworks } from "../store/index.ts";
 
 /** Whether the routing mesh can reach the task over IPv6. */
 export function hasIpv6(view: View, { attachments }: Task): boolean {
-  return isRouted(
+  return canRouteIpv6(
     view,
     attachments.map(({ networkId }) => networkId),
   );
@@ -25,7 +25,7 @@ export function getDirectIpv6(
 ): Pick<PortItem, "ipv6"> {
   const isRequested =
     service !== undefined &&
-    isRouted(
+    canRouteIpv6(
       view,
       getNetworks(service).map(({ Target }) => Target),
     );
@@ -36,7 +36,7 @@ export function getDirectIpv6(
  * Whether a task on these networks can be routed over IPv6. False if any of the networks uses a Docker Engine driver.
  * Such a network provides the task's default route, so replies would bypass the routing mesh.
  */
-function isRouted(view: View, networkIds: readonly string[]): boolean {
+function canRouteIpv6(view: View, networkIds: readonly string[]): boolean {
   const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);
   return open.some(({ ipv6 }) => ipv6 !== undefined) && open.every(({ vni }) => vni !== 0);
 }

@@ -23,20 +23,20 @@ export class ProxyPart {
   readonly part = new SharedPart();
   readonly #guard: FaultGuard;
   /** Maps each service with HTTP routes to the IDs of the files that its routes use. */
-  readonly #filesOf = new Map<ServiceId, readonly string[]>();
+  readonly #fileIdsByService = new Map<ServiceId, readonly string[]>();
   /** The number of services that use each file. */
-  readonly #useCounts = new Map<string, number>();
+  readonly #fileUseCounts = new Map<string, number>();
 
   constructor(guard: FaultGuard) {
     this.#guard = guard;
   }
 
   get isEmpty(): boolean {
-    return this.#filesOf.size === 0;
+    return this.#fileIdsByService.size === 0;
   }
 
   hasRoutes(id: ServiceId): boolean {
-    return this.#filesOf.has(id);
+    return this.#fileIdsByService.has(id);
   }
 
   /** Rebuilds the items of these services, and the settings. */
@@ -79,23 +79,23 @@ export class ProxyPart {
     this.part.put({ ...buildRoutes(view, service), certificates });
     for (const file of files.values()) {
       this.part.put(file);
-      this.#useCounts.set(file.id, (this.#useCounts.get(file.id) ?? 0) + 1);
+      this.#fileUseCounts.set(file.id, (this.#fileUseCounts.get(file.id) ?? 0) + 1);
     }
     this.#releaseFiles(service.id);
-    this.#filesOf.set(service.id, [...files.keys()]);
+    this.#fileIdsByService.set(service.id, [...files.keys()]);
   }
 
   #drop(id: ServiceId): void {
     this.#releaseFiles(id);
-    if (this.#filesOf.delete(id)) this.part.drop(`routes/${id}`);
+    if (this.#fileIdsByService.delete(id)) this.part.drop(`routes/${id}`);
   }
 
   #releaseFiles(id: ServiceId): void {
-    for (const fileId of this.#filesOf.get(id) ?? []) {
-      const count = (this.#useCounts.get(fileId) ?? 0) - 1;
-      if (count > 0) this.#useCounts.set(fileId, count);
+    for (const fileId of this.#fileIdsByService.get(id) ?? []) {
+      const count = (this.#fileUseCounts.get(fileId) ?? 0) - 1;
+      if (count > 0) this.#fileUseCounts.set(fileId, count);
       else {
-        this.#useCounts.delete(fileId);
+        this.#fileUseCounts.delete(fileId);
         this.part.drop(`proxyFile/${fileId}`);
       }
     }

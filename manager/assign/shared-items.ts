@@ -103,7 +103,7 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
   // As in Docker, a standalone container has no DNS records while it is stopped.
   if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
   const named = (selected: readonly Task[]): readonly NamedTask[] =>
-    selected.flatMap((task) => namedTask(task, networkId, names) ?? []).sort(byAddress);
+    selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(byAddress);
   const starting = named(tasks.filter(isAwaitingPorts));
   return {
     kind: "service",
@@ -117,7 +117,7 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
   };
 }
 
-function namedTask(task: Task, networkId: NetworkId, serviceNames: readonly string[]): NamedTask | undefined {
+function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly string[]): NamedTask | undefined {
   const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
   if (attachment === undefined) return undefined;
   const [name, ...aliases] = getContainerDnsNames(task);

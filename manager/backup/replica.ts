@@ -44,10 +44,11 @@ export function listTasks(view: View, { service, slot }: Replica): readonly Task
 /** Returns the node on which the replica runs or last ran. */
 export function findLastNode(view: View, replica: Replica): NodeId | undefined {
   const tasks = listTasks(view, replica).toSorted((left, right) => right.meta.createdAt - left.meta.createdAt);
-  const live = tasks.find(isLive);
-  const home = (live ?? tasks[0])?.movedTo ?? live?.nodeId ?? live?.homeId ?? replica.service.homes?.[replica.slot];
+  const liveTask = tasks.find(isLive);
+  const volumeNodeId =
+    (liveTask ?? tasks[0])?.movedTo ?? liveTask?.nodeId ?? liveTask?.homeId ?? replica.service.homes?.[replica.slot];
   const ran = tasks.find(({ status }) => status.runningAt !== undefined);
-  return home ?? ran?.movedTo ?? ran?.nodeId;
+  return volumeNodeId ?? ran?.movedTo ?? ran?.nodeId;
 }
 
 /** Returns the location of the replica's data. */

@@ -83,12 +83,12 @@ export function planRestoreJob(
  */
 function matchParts(mounted: readonly ReplicaVolume[], { parts }: StoredBackup): Map<ReplicaVolume, BackupPart> {
   const names = mounted.map(({ name }) => toTagValue(name));
-  const renamed = parts.filter(({ volume }) => volume !== undefined && !names.includes(volume));
+  const renamedParts = parts.filter(({ volume }) => volume !== undefined && !names.includes(volume));
   return new Map(
     mounted.flatMap((volume) => {
       const part =
         parts.find((candidate) => candidate.volume === toTagValue(volume.name)) ??
-        renamed.find(({ path }) => path === toTagValue(volume.path));
+        renamedParts.find(({ path }) => path === toTagValue(volume.path));
       return part === undefined ? [] : [[volume, part] as const];
     }),
   );
@@ -137,12 +137,12 @@ export function findLostCopies(view: View, replica: Replica): readonly Volume[] 
  */
 function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefined): readonly Volume[] {
   const nodeId = lastNodeId ?? ("node" as NodeId); // If the node is unknown, use a placeholder ID. Volume names that are templated with the node ID then match no copy.
-  const isAlone = (replica.service.spec.Mode.Replicated?.Replicas ?? 1) <= 1;
+  const isSingleReplica = (replica.service.spec.Mode.Replicated?.Replicas ?? 1) <= 1;
   const namesOfNextSlot = listVolumes(view, { ...replica, slot: replica.slot + 1 }, nodeId).map(({ name }) => name);
   return listVolumes(view, replica, nodeId).flatMap(({ name }) =>
     [...view.volumesNamed(name)].filter(
       (copy) =>
-        isAlone ||
+        isSingleReplica ||
         !namesOfNextSlot.includes(name) ||
         copy.nodeId === nodeId ||
         copy.formerNodeIds?.includes(nodeId) === true,
@@ -160,16 +160,16 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   if (node.spec.Availability !== "active") return `its availability is ${node.spec.Availability}`;
   if (!satisfiesConstraints(getConstraints(replica.service.spec.TaskTemplate), node))
     return "the service's constraints exclude it";
-  const taken = listVolumes(view, replica, node.id).find(({ name }) => {
+  const conflictingVolume = listVolumes(view, replica, node.id).find(({ name }) => {
     const copy = view.volume(volumeId(node.id, name));
     if (copy?.reservedBy !== undefined) return true;
     return copy?.content === "data" && holdsData(copy) && getAvailability(view, copy) === "available";
   });
-  return taken && `it has other data in volume ${taken.name}`;
+  return conflictingVolume && `it has other data in volume ${conflictingVolume.name}`;
 }
 
 /** Throws if a task of another replica or service uses the volumes, because they cannot be replaced in that case. */
-function requireSoleUser(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
+function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
   for (const { name } of job.volumes) {
     const other = findUsers(view, nodeId, [name]).find(
       (task) => isLive(task) && (task.serviceId !== replica.service.id || task.slot !== replica.slot),
@@ -197,7 +197,7 @@ export function checkDestination(view: View, input: Omit<RestoreInput, "backup">
   const node = view.node(nodeId);
   const obstacle = node === undefined ? "it was removed" : dataNodeId ? undefined : findNodeObstacle(view, input, node);
   if (obstacle !== undefined) throw fail(`node ${getNodeName(view, nodeId)} cannot receive the data: ${obstacle}`);
-  requireSoleUser(view, input, nodeId, job);
+  requireExclusiveVolumes(view, input, nodeId, job);
   return lostCopies;
 }
 

@@ -26,7 +26,7 @@ export interface WorkerIdentity extends Omit<Identity, "role"> {
   readonly role: CertificateRole;
 }
 
-const units = {
+const organizationalUnits = {
   manager: "swarm-manager",
   worker: "swarm-worker",
   locked: "skein-locked-manager",
@@ -34,7 +34,7 @@ const units = {
 
 /** The organizational unit for a role, the same as in Swarm. */
 export function getOrganizationalUnit(role: CertificateRole): string {
-  return units[role];
+  return organizationalUnits[role];
 }
 
 /**
@@ -51,6 +51,6 @@ export function parseIdentity(subject: Subject): Identity | undefined {
 export function parseWorkerIdentity(subject: Subject): WorkerIdentity | undefined {
   const { CN, OU, O } = subject;
   if (typeof CN !== "string" || typeof O !== "string" || CN === "" || O === "") return undefined;
-  const role = (["manager", "worker", "locked"] as const).find((candidate) => units[candidate] === OU);
+  const role = (["manager", "worker", "locked"] as const).find((candidate) => organizationalUnits[candidate] === OU);
   return role === undefined ? undefined : { nodeId: asId(CN), role, clusterId: asId(O) };
 }

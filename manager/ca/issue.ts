@@ -28,8 +28,8 @@ export type IssueDecision =
  * Throws SkeinError if the request is denied.
  */
 export function decideIssue({ cluster, token, caller, node, now }: IssueRequest): IssueDecision {
-  const derived = token === "" ? undefined : findDerivedToken(token, cluster, now);
-  if (derived !== undefined) return { kind: "join", role: derived.role, labels: derived.labels };
+  const derivedToken = token === "" ? undefined : findDerivedToken(token, cluster, now);
+  if (derivedToken !== undefined) return { kind: "join", role: derivedToken.role, labels: derivedToken.labels };
   if (token !== "") return { kind: "join", role: getTokenRole(token, cluster.joinTokens) };
   if (caller === undefined) throw createUnauthenticatedError();
   if (node === undefined || node.id !== caller.nodeId) {

@@ -20,8 +20,8 @@ export interface Voter {
   readonly reachable: boolean;
 }
 
-/** Whether the remaining voters still have a reachable quorum after `leaving` are removed. */
-export function keepsQuorum(voters: readonly Voter[], leaving: ReadonlySet<number>): boolean {
-  const staying = voters.filter(({ id }) => !leaving.has(id));
-  return 2 * staying.filter(({ reachable }) => reachable).length > staying.length;
+/** Whether the remaining voters still have a reachable quorum after `leavingIds` are removed. */
+export function keepsQuorum(voters: readonly Voter[], leavingIds: ReadonlySet<number>): boolean {
+  const remainingVoters = voters.filter(({ id }) => !leavingIds.has(id));
+  return 2 * remainingVoters.filter(({ reachable }) => reachable).length > remainingVoters.length;
 }

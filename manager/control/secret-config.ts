@@ -23,8 +23,8 @@ export function createSecretOrConfig(
 ): CommandResult {
   const [existing] = draft.find(kind, "name", nameKey(spec.Name));
   if (existing !== undefined) {
-    const isDeployed = isSameStackObject(existing.spec, spec) && isSameContent(existing.spec, spec);
-    if (!isDeployed) throw new SkeinError("PAYLOAD_EXISTS", { kind, name: spec.Name });
+    const isAlreadyDeployed = isSameStackObject(existing.spec, spec) && isSameContent(existing.spec, spec);
+    if (!isAlreadyDeployed) throw new SkeinError("PAYLOAD_EXISTS", { kind, name: spec.Name });
     relabel(draft, kind, existing, spec.Labels);
     return { id: existing.id, warnings: [] };
   }

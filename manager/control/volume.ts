@@ -44,8 +44,8 @@ export function reportVolumes(
     if (reportedNames.has(copy.name) || copy.isChosen === true || copy.reservedBy !== undefined) continue;
     // A volume that is missing from the report may still have its data. That is possible if the node now uses a
     // different volume store, or if the report is incomplete.
-    const isUnknown = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
-    if (!isUnknown || (!holdsData(copy) && copy.supersededAt === undefined)) draft.drop("volume", copy.id);
+    const mayStillExist = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
+    if (!mayStillExist || (!holdsData(copy) && copy.supersededAt === undefined)) draft.drop("volume", copy.id);
   }
   let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
   for (const volume of volumes) {
@@ -66,12 +66,12 @@ function mergeReportedVolume(
   volume: ReportedVolume,
   { node, storeId, now }: { readonly node: Node; readonly storeId: string; readonly now: Instant },
 ): Volume {
-  const place = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
-  if (before === undefined) return { ...volume, ...place, meta: newMeta(now) };
-  if (!belongsToOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...place };
+  const locationFields = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
+  if (before === undefined) return { ...volume, ...locationFields, meta: newMeta(now) };
+  if (!belongsToOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...locationFields };
   // An empty volume in a new store does not replace the data in the previous store.
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
-  return isEmpty && holdsData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...place };
+  return isEmpty && holdsData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...locationFields };
 }
 
 /** Selects the copy of a volume on one node as the copy to use, and abandons the copies on all other nodes. */
@@ -87,11 +87,13 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
   }
   // If a service's constraints exclude the chosen node, the service keeps the volume copy that it currently uses.
-  const isSeparate = (task: Task): boolean => {
+  const isExcludedFromNode = (task: Task): boolean => {
     const service = draft.service(task.serviceId);
     return service !== undefined && !satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node);
   };
-  const otherCopies = copies.filter((copy) => copy !== nodeCopy && !findMountingTasks(draft, copy).some(isSeparate));
+  const otherCopies = copies.filter(
+    (copy) => copy !== nodeCopy && !findMountingTasks(draft, copy).some(isExcludedFromNode),
+  );
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, copy, now));
   const storeId = draft.volumeReport(node.id)?.storeId;
   const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
@@ -100,8 +102,8 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     content: "empty",
     ...(storeId !== undefined && { storeId }),
   };
-  const isAwaited = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
-  draft.put("volume", { ...withoutAbandonment(chosenCopy), ...(isAwaited && { isChosen: true }) });
+  const hasNoRunningTask = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
+  draft.put("volume", { ...withoutAbandonment(chosenCopy), ...(hasNoRunningTask && { isChosen: true }) });
   return { id: chosenCopy.id, warnings };
 }
 
@@ -138,8 +140,8 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
     const neverStarted = task.desiredState === "ready" && { neverStarted: true };
     draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }
-  const isGone = isDetached(draft, copy) || (copy.isChosen === true && copy.content === "empty");
-  if (isGone) draft.drop("volume", copy.id);
+  const shouldDeleteRecord = isDetached(draft, copy) || (copy.isChosen === true && copy.content === "empty");
+  if (shouldDeleteRecord) draft.drop("volume", copy.id);
   else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true });
   if (!holdsData(copy) || copy.content === "empty") return [];
   return [

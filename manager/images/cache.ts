@@ -15,7 +15,7 @@ export interface WantedImage {
 }
 
 /** Maps the kernel's names of CPU architectures to the names in image manifests. */
-const architectures: readonly (readonly [RegExp, string])[] = [
+const architectureNames: readonly (readonly [RegExp, string])[] = [
   [/^x86_64$/, "amd64"],
   [/^aarch64$/, "arm64"],
   [/^armv\d/, "arm"],
@@ -24,7 +24,7 @@ const architectures: readonly (readonly [RegExp, string])[] = [
 
 export function getNodePlatform({ description }: Node): ImagePlatform {
   const { os = "", architecture = "" } = description ?? {};
-  return { os, architecture: architectures.find(([pattern]) => pattern.test(architecture))?.[1] ?? architecture };
+  return { os, architecture: architectureNames.find(([pattern]) => pattern.test(architecture))?.[1] ?? architecture };
 }
 
 /** Returns the platforms of all nodes that can use the image store, so that a task can move to any of these nodes. */
@@ -56,15 +56,15 @@ export interface DownloadPlan {
  * undefined if caching the image would give the stack blobs that it is not allowed to access.
  */
 export function planDownload(view: View, wanted: WantedImage, { blobs }: ImageContent): DownloadPlan | undefined {
-  const mayRead = ({ owners }: StoredImage): boolean =>
+  const canReuseBlobs = ({ owners }: StoredImage): boolean =>
     owners.some(({ stack, source }) => stack === wanted.stack || source === wanted.source);
   const missing = new Map(blobs.map((blob) => [blob.digest, blob]));
   const stored = view.image(wanted.digest);
-  if (stored !== undefined && !mayRead(stored) && !stored.blobs.every(({ digest }) => missing.has(digest)))
+  if (stored !== undefined && !canReuseBlobs(stored) && !stored.blobs.every(({ digest }) => missing.has(digest)))
     return undefined;
   const seeds = new Set<NodeId>();
   for (const image of view.images()) {
-    const providers = mayRead(image) ? listProviders(view, image) : [];
+    const providers = canReuseBlobs(image) ? listProviders(view, image) : [];
     for (const { digest, size } of providers.length === 0 ? [] : image.blobs) {
       if (missing.get(digest)?.size !== size) continue;
       missing.delete(digest);

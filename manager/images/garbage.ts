@@ -25,9 +25,10 @@ export function findGarbage(view: View, now: Instant): Garbage {
     .filter(({ meta, nodeId }) => now - meta.createdAt >= uploadGraceMs || view.node(nodeId) === undefined)
     .map(({ id }) => id);
   const isCacheOn = isImageCacheOn(view.cluster()?.spec.Labels);
-  const isDisabled = ({ source, tags }: ImageOwner): boolean => !isCacheOn && source !== undefined && tags.length === 0;
+  const isDisabledCacheEntry = ({ source, tags }: ImageOwner): boolean =>
+    !isCacheOn && source !== undefined && tags.length === 0;
   const isExpired = (owner: ImageOwner): boolean =>
-    isDisabled(owner) || (owner.tags.length === 0 && now - owner.at >= unusedImageGraceMs);
+    isDisabledCacheEntry(owner) || (owner.tags.length === 0 && now - owner.at >= unusedImageGraceMs);
   const candidates = [...view.images()].filter(({ owners }) => owners.some(isExpired));
   if (candidates.length === 0) return { images: [], uploadIds };
   const references = listImageReferences(view);
@@ -37,7 +38,9 @@ export function findGarbage(view: View, now: Instant): Garbage {
     const isEvictable = isOnlyCached(image) && listSources(image).some((id) => hasNearlyFullDisk(view.node(id)));
     const users = references.get(image.id)?.filter(({ isCurrent, hasTask }) => !isEvictable || isCurrent || hasTask);
     const stacks = new Set(users?.map(({ stack }) => stack));
-    const owners = image.owners.filter((owner) => !isExpired(owner) || (stacks.has(owner.stack) && !isDisabled(owner)));
+    const owners = image.owners.filter(
+      (owner) => !isExpired(owner) || (stacks.has(owner.stack) && !isDisabledCacheEntry(owner)),
+    );
     return owners.length === image.owners.length ? [] : [{ ...image, owners }];
   });
   return { images, uploadIds };

@@ -22,8 +22,8 @@ const availableTargetsMax = 2 * copyCount;
 export function* planPlacements(view: View, inputs: PlacementInputs): Generator<StoredImage> {
   const planner = new PlacementPlanner(view, inputs);
   for (const image of [...view.images()]) {
-    const placed = planner.place(image);
-    if (!isSame(getPlacement(placed), getPlacement(image))) yield placed;
+    const placedImage = planner.place(image);
+    if (!isSame(getPlacement(placedImage), getPlacement(image))) yield placedImage;
   }
 }
 
@@ -46,21 +46,23 @@ class PlacementPlanner {
 
   place(image: StoredImage): StoredImage {
     const { seeds: oldSeeds = [], failures: _, ...rest } = image;
-    const exists = (id: NodeId): boolean => this.#view.node(id) !== undefined;
-    const oldTargets = image.targets.filter(exists);
+    const nodeExists = (id: NodeId): boolean => this.#view.node(id) !== undefined;
+    const oldTargets = image.targets.filter(nodeExists);
     const complete = this.#sortSources(oldTargets.filter((id) => this.#isComplete(image, id)));
     const available = complete.filter(this.#isAvailable);
     if (available.length >= copyCount) {
-      const kept = available.slice(0, copyCount);
+      const keptHolders = available.slice(0, copyCount);
       // Drop surplus copies only if all remaining nodes are ready. A node that has not reconnected after a leader
       // change may have failed together with the previous leader.
-      const isConfirmed = kept.every((id) => this.#view.node(id)?.status.state === "ready");
+      const areKeptHoldersReady = keptHolders.every((id) => this.#view.node(id)?.status.state === "ready");
       // Keep the copies on nodes that are down. They cost nothing, and one of them may become the last remaining copy.
-      const holders = isConfirmed ? [...kept, ...complete.filter((id) => !this.#isAvailable(id))] : complete;
+      const holders = areKeptHoldersReady
+        ? [...keptHolders, ...complete.filter((id) => !this.#isAvailable(id))]
+        : complete;
       return { ...rest, targets: holders, holders };
     }
     const failures = oldTargets.filter(this.#isAvailable).flatMap((id) => this.#getFailure(image, id) ?? []);
-    const seeds = available.length >= this.#requiredCopies ? [] : oldSeeds.filter(exists);
+    const seeds = available.length >= this.#requiredCopies ? [] : oldSeeds.filter(nodeExists);
     const active = oldTargets.filter(this.#isAvailable).length;
     const hasSource = available.length > 0 || seeds.some(this.#isAvailable);
     const missing = hasSource ? Math.min(copyCount - (active - failures.length), availableTargetsMax - active) : 0;

@@ -41,13 +41,15 @@ export function applyActions(draft: Draft, service: Service, actions: readonly A
     rollBack(draft, service, rollback, cycle.now);
     return true;
   }
-  const places = new TasksBySlot(draft, service, cycle.clusterIndex);
-  const homes = new SlotVolumeLocator(draft, service, places);
+  const tasksBySlot = new TasksBySlot(draft, service, cycle.clusterIndex);
+  const volumeLocator = new SlotVolumeLocator(draft, service, tasksBySlot);
   // All new tasks share one spec object, so that the spec is serialized only once in the Raft entry.
-  const hasStarts = actions.some(({ kind }) => kind === "start");
-  const spec = hasStarts ? withDefaults(draft, getTaskSpec(service)) : service.spec.TaskTemplate;
-  const networks = ((hasStarts && spec.Networks) || []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
-  const context = { ...cycle, homes, places, spec, networks };
+  const hasStartActions = actions.some(({ kind }) => kind === "start");
+  const spec = hasStartActions ? withDefaults(draft, getTaskSpec(service)) : service.spec.TaskTemplate;
+  const networks = ((hasStartActions && spec.Networks) || []).flatMap(
+    ({ Target }) => draft.get("network", Target) ?? [],
+  );
+  const context = { ...cycle, volumeLocator, tasksBySlot, spec, networks };
   for (const action of actions) {
     if (!spendBudget(service, action, context)) return false;
     applyAction(draft, service, action, context);
@@ -66,8 +68,8 @@ function spendBudget(service: Service, action: Action, { budget, spec, networks 
 }
 
 type ActionContext = PlanContext & {
-  readonly homes: SlotVolumeLocator;
-  readonly places: TasksBySlot;
+  readonly volumeLocator: SlotVolumeLocator;
+  readonly tasksBySlot: TasksBySlot;
   /** The spec and the networks of new tasks. */
   readonly spec: TaskSpec;
   readonly networks: readonly Network[];
@@ -122,11 +124,11 @@ function applyAction(draft: Draft, service: Service, action: Action, cycle: Acti
 }
 
 function start(draft: Draft, service: Service, action: StartAction, cycle: ActionContext): void {
-  const { now, mint, homes, clusterIndex } = cycle;
-  const homeId = action.nodeId === undefined ? homes.of(action.slot) : undefined;
+  const { now, mint, volumeLocator, clusterIndex } = cycle;
+  const homeId = action.nodeId === undefined ? volumeLocator.of(action.slot) : undefined;
   const { slot, nodeId = homeId, startAfter, byUpdate, replaces, evacuates, restart } = action;
-  const stopping = findStoppingPredecessor(draft, service, action, cycle);
-  const startAfterTask = action.startAfterTask ?? stopping;
+  const stoppingTaskId = findStoppingPredecessor(draft, service, action, cycle);
+  const startAfterTask = action.startAfterTask ?? stoppingTaskId;
   const task: Task = {
     id: mint<"task">(),
     meta: newMeta(now),
@@ -141,7 +143,7 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
     // If an older task in the slot may still be running, the new task is created as `ready`, and `promote` decides when
     // it starts.
-    desiredState: isFenced(service) || stopping !== undefined ? "ready" : action.desired,
+    desiredState: isFenced(service) || stoppingTaskId !== undefined ? "ready" : action.desired,
     status: { state: "new", timestamp: now, message: "created" },
     attachments: [],
     ports: service.endpoint.ports,
@@ -153,7 +155,7 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
     ...(restart === undefined ? {} : { restart }),
     ...getHoldTaskFields(service, cycle.spec, action),
   };
-  draft.put("task", withAttachments(draft, service, task, clusterIndex.full));
+  draft.put("task", withAttachments(draft, service, task, clusterIndex.fullNetworks));
   // Record the release task's ID in the same Raft entry that creates the task, so that a new leader cannot run the
   // command a second time.
   if (action.release !== undefined && isHeld(service)) {
@@ -168,17 +170,17 @@ function findStoppingPredecessor(
   draft: Draft,
   service: Service,
   { slot, nodeId, desired, canary }: StartAction,
-  { now, places }: ActionContext,
+  { now, tasksBySlot }: ActionContext,
 ): TaskId | undefined {
   // A task created as `ready` needs no check here, because `promote` checks it before it starts.
   if (desired === "ready" || isFenced(service) || !waitsForAllTasks(service)) return undefined;
   // A canary task always runs alongside other tasks of its slot.
   if (canary !== undefined) return undefined;
   const { kind } = getMode(service.spec.Mode);
-  const isByNode = kind === "global" || kind === "global-job";
+  const isGlobal = kind === "global" || kind === "global-job";
   const context = { service, view: draft };
-  const stopping = places.in(isByNode && nodeId !== undefined ? nodeId : slot).filter(isStopping);
-  return stopping.findLast((task) => isReplica(task) && getPresumedStopTime(task, context) > now)?.id;
+  const stoppingTasks = tasksBySlot.in(isGlobal && nodeId !== undefined ? nodeId : slot).filter(isStopping);
+  return stoppingTasks.findLast((task) => isReplica(task) && getPresumedStopTime(task, context) > now)?.id;
 }
 
 /** Adds the cluster's default log driver to a spec that has none. */
@@ -199,10 +201,10 @@ export function withDesiredState(task: Task, desired: DesiredState, now: Instant
   if (desired !== "shutdown" && desired !== "remove") return { ...task, desiredState: desired };
   const { stoppingSince = now } = task;
   const neverStarted = task.desiredState === "ready" ? { neverStarted: true } : {};
-  const stopping = { ...task, ...neverStarted, stoppingSince, desiredState: desired };
-  if (isAssigned(task)) return stopping;
+  const stoppingTask = { ...task, ...neverStarted, stoppingSince, desiredState: desired };
+  if (isAssigned(task)) return stoppingTask;
   // The task was never assigned, so no node will report its termination. The manager records it instead.
-  return { ...stopping, status: { ...task.status, state: "shutdown", timestamp: now, message: "shutdown" } };
+  return { ...stoppingTask, status: { ...task.status, state: "shutdown", timestamp: now, message: "shutdown" } };
 }
 
 function rollBack(

@@ -81,7 +81,7 @@ export function chooseMoveTarget(
       return { id, all: tasks.length, own: tasks.filter(({ serviceId }) => serviceId === service.id).length };
     })
     .sort((left, right) => left.own - right.own || left.all - right.all);
-  const chosen = candidates[(attempt - 1) % Math.max(1, candidates.length)];
-  if (chosen !== undefined) return { nodeId: chosen.id };
+  const selectedNode = candidates[(attempt - 1) % Math.max(1, candidates.length)];
+  if (selectedNode !== undefined) return { nodeId: selectedNode.id };
   return { error: ["no node can receive the volumes", ...obstacles.slice(0, 3)].join("; ") };
 }

@@ -23,7 +23,7 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
   // The node's load also includes tasks that are stopping. If this total load fits on the node, the live tasks alone
   // fit too.
   const hasEnoughCapacity = host !== undefined && new NodeCapacity(node.description).fits(host.load);
-  if (hasEnoughCapacity && !cycle.clusterIndex.overcommitted.has(nodeId)) return never;
+  if (hasEnoughCapacity && !cycle.clusterIndex.overcommittedNodes.has(nodeId)) return never;
   const liveTasks = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
   const capacity = new NodeCapacity(node.description);
   const keptDemands = new Map<TaskId, Demand>();
@@ -33,7 +33,11 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
     // A running task that is marked `crowded` keeps the mark until all tasks fit on the node.
     const isKept =
       hasEnoughCapacity || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, keptDemands);
-    const next = hasEnoughCapacity ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);
+    const next = hasEnoughCapacity
+      ? clearOvercommitted(task)
+      : isKept
+        ? task
+        : markCrowdedOrStop(draft, task, cycle.now);
     if (next === task) continue;
     if (!cycle.budget.spend(task)) return cycle.now;
     draft.put("task", next);
@@ -57,13 +61,13 @@ function tryReserve(task: Task, capacity: NodeCapacity, keptDemands: Map<TaskId,
   return true;
 }
 
-function crowded(draft: Draft, task: Task, now: Instant): Task {
+function markCrowdedOrStop(draft: Draft, task: Task, now: Instant): Task {
   const spec = draft.service(task.serviceId)?.spec;
-  const mayStay =
+  const canKeepRunning =
     spec !== undefined &&
     isRunning(task) &&
     (startsReplacementFirst(spec) || getServiceSettings(spec).minAvailable > 0);
-  return mayStay ? { ...task, crowded: true } : withDesiredState(task, "shutdown", now);
+  return canKeepRunning ? { ...task, crowded: true } : withDesiredState(task, "shutdown", now);
 }
 
 /** A node's unreserved resources. */

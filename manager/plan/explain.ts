@@ -56,8 +56,8 @@ function getNextTaskRequirements(view: View, service: Service) {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
-  const waiting = [...view.tasksOfService(service.id)].find((task) => isPlacedAlone(task));
-  const predecessor = waiting === undefined ? undefined : clusterIndex.predecessorOf(waiting);
+  const pendingSuccessor = [...view.tasksOfService(service.id)].find((task) => isPlacedAlone(task));
+  const predecessor = pendingSuccessor === undefined ? undefined : clusterIndex.predecessorOf(pendingSuccessor);
   const requirements = buildRequirements(
     {
       spec: getTaskSpec(service),
@@ -77,28 +77,30 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
   const { requirements, clusterIndex, serviceLoad } = getNextTaskRequirements(view, service);
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
-  const awaiting = getSlotsAwaitingVolumeNode(service, view);
-  const undecided = volumeWaitReasons(service, view);
+  const waitingSlotsByNode = getSlotsAwaitingVolumeNode(service, view);
+  const unlocatedVolumeReasons = volumeWaitReasons(service, view);
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);
-    const elsewhere = [...awaiting].filter(([volumeNodeId]) => volumeNodeId !== node.id);
+    const slotsOnOtherNodes = [...waitingSlotsByNode].filter(([volumeNodeId]) => volumeNodeId !== node.id);
     const reasons = [
       ...getRejectionReasons(requirements, host),
-      ...undecided,
-      ...elsewhere.map(([volumeNodeId, slots]) => describeVolumeNode(slots, view.node(volumeNodeId))),
+      ...unlocatedVolumeReasons,
+      ...slotsOnOtherNodes.map(([volumeNodeId, slots]) => describeVolumeNode(slots, view.node(volumeNodeId))),
     ];
     // If this node holds the volume data, mention that only if the node cannot run the task for some other reason.
-    const slots = awaiting.get(node.id);
+    const slots = waitingSlotsByNode.get(node.id);
     if (slots !== undefined && reasons.length > 0) reasons.push(describeVolumeNode(slots, node));
     const hostname = node.description?.hostname ?? "";
-    const served = isGlobal && tasks > 0 ? ["already runs a task of this global service"] : [];
-    const leaving = [...view.tasksOfNode(node.id)].filter((task) => task.serviceId === service.id && isAvailable(task));
+    const globalTaskReasons = isGlobal && tasks > 0 ? ["already runs a task of this global service"] : [];
+    const availableTasks = [...view.tasksOfNode(node.id)].filter(
+      (task) => task.serviceId === service.id && isAvailable(task),
+    );
     return {
       nodeId: node.id,
       hostname,
       tasks,
-      reasons: [...served, ...reasons, ...explainPendingDrain(service, node, leaving)],
+      reasons: [...globalTaskReasons, ...reasons, ...explainPendingDrain(service, node, availableTasks)],
     };
   };
 }
@@ -106,8 +108,8 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
 /** Explains why the service's tasks are still running on a drained node. */
 function explainPendingDrain(service: Service, node: Node, running: readonly Task[]): readonly string[] {
   const { spec, move } = service;
-  const waits = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
-  if (!waits || running.length === 0) return [];
+  const isGradualDrain = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
+  if (!isGradualDrain || running.length === 0) return [];
   const subject = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;
   if (running.some((task) => staysDuringDrain(service, task, node))) {
     const failure =

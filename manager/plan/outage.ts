@@ -32,7 +32,7 @@ export function simulateOutage(
   now: Instant,
   cause: OutageCause = "failure",
 ): readonly ServiceOutage[] {
-  const lost = view.tasksOfNode(nodeId).filter((task) => isServing(task, view));
+  const lost = view.tasksOfNode(nodeId).filter((task) => isActiveReplica(task, view));
   if (lost.length === 0) return [];
   const after = planWithoutNode(view, withOutage(assertPresent(view.node(nodeId), "the node"), cause, now), now);
   return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
@@ -64,7 +64,7 @@ export function simulateOutage(
  * Whether the task is a replica that would be lost with its node. Replacement tasks that have not started yet and
  * standalone containers are excluded.
  */
-function isServing(task: Task, view: IndexedView): boolean {
+function isActiveReplica(task: Task, view: IndexedView): boolean {
   if (!isLive(task) || !isAssigned(task) || task.desiredState === "ready" || !isReplica(task)) return false;
   const service = view.service(task.serviceId);
   return service !== undefined && service.removedAt === undefined && service.attachedTo === undefined;

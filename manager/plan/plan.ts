@@ -72,7 +72,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
       errors.add("node", nodeId, error);
     }
   }
-  const settled = scope.services.flatMap((id) => {
+  const serviceResults = scope.services.flatMap((id) => {
     try {
       return [{ id, ...reconcileService(draft, id, cycle) }];
     } catch (error) {
@@ -81,12 +81,12 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
     }
   });
   errors.check();
-  for (const { id, wakeAt } of settled) cache.schedule("service", id, wakeAt);
+  for (const { id, wakeAt } of serviceResults) cache.schedule("service", id, wakeAt);
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
     cache.schedule("place", "", placeWaiting(draft, cycle) ? never : options.now);
     for (const id of findNewlyBlockedServices(draft)) cache.schedule("service", id, options.now);
   }
-  for (const { id, isSeen, rest } of settled) {
+  for (const { id, isSeen, rest } of serviceResults) {
     try {
       if (isSeen) reap(draft, id, rest, { cache, cycle });
     } catch (error) {
@@ -140,16 +140,16 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
   const unfinishedResult = { wakeAt: cycle.now, isSeen: true };
   // Check the budget before reading any tasks. Otherwise a cycle with an exhausted budget would still read every
   // service that it postpones.
-  if (!cycle.budget.mayVisit()) return { ...unfinishedResult, isSeen: false };
+  if (!cycle.budget.canReconcileMore()) return { ...unfinishedResult, isSeen: false };
   for (let pass = 0; pass < maxPasses; pass += 1) {
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
     const service = row.removedAt === undefined ? allocateEndpoint(draft, expireHolds(draft, row, cycle.now)) : row;
     const dirty = getDirtySlots(draft, cycle.clusterIndex, service);
-    if (pass === 0) cycle.budget.visited(dirty.tasks.length);
-    const relocated = relocateWaitingTasks(draft, service, dirty.tasks, cycle);
-    if (relocated === undefined) return unfinishedResult;
-    if (relocated > 0) continue;
+    if (pass === 0) cycle.budget.spendVisits(dirty.tasks.length);
+    const relocatedCount = relocateWaitingTasks(draft, service, dirty.tasks, cycle);
+    if (relocatedCount === undefined) return unfinishedResult;
+    if (relocatedCount > 0) continue;
     const disruptionBudget = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
     const update = reconcileHeldUpdate(dirty.tasks, { service, view: draft, now: cycle.now, disruptionBudget });
     if (!applyActions(draft, service, update.actions, cycle)) return unfinishedResult;
@@ -166,7 +166,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     return {
       wakeAt: Math.min(update.wakeAt, result.wakeAt, moves.wakeAt, getNextHoldExpiry(service)),
       isSeen: true,
-      rest: disruptionBudget.held,
+      rest: disruptionBudget.blockedSlots,
     };
   }
   addToCount(cycle.clusterIndex.unconvergedCycles, id, 1);
@@ -187,8 +187,8 @@ function reconcile(
   // The first tasks of a new service wait for its release command.
   if (isHeld(service) && service.previousSpec === undefined) return noActions;
   const tasks = allTasks.every(isReplica) ? allTasks : allTasks.filter(isReplica);
-  const settled = reconcileStoppedService(service, tasks) ?? reconcileAttachment(service, draft);
-  if (settled !== undefined) return settled;
+  const specialResult = reconcileStoppedService(service, tasks) ?? reconcileAttachment(service, draft);
+  if (specialResult !== undefined) return specialResult;
   const input = { service, tasks, view: draft, now, disruptionBudget };
   const mode = getMode(service.spec.Mode);
   switch (mode.kind) {
@@ -230,10 +230,10 @@ function reap(
  * task on one of the nodes. For global services, it covers the slots of these nodes even if they are empty.
  */
 function markNodeSlotsDirty(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
-  const everywhere = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");
+  const globalServices = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");
   for (const nodeId of nodes) {
     for (const task of draft.tasksOfNode(nodeId)) clusterIndex.knownSlotIndex(task.serviceId)?.touch(getSlot(task));
-    for (const { id } of everywhere) clusterIndex.knownSlotIndex(id)?.touch(nodeId);
+    for (const { id } of globalServices) clusterIndex.knownSlotIndex(id)?.touch(nodeId);
   }
 }
 
@@ -265,7 +265,7 @@ function getScope(
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
     // On an overcommitted node, a terminated task frees capacity for the tasks that did not fit (marked `crowded`).
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
-    if (nodeId !== undefined && clusterIndex.overcommitted.has(nodeId)) nodes.add(nodeId);
+    if (nodeId !== undefined && clusterIndex.overcommittedNodes.has(nodeId)) nodes.add(nodeId);
   }
   if (changes.some(({ table }) => table === "volume" || table === "volumeReport")) {
     for (const id of clusterIndex.queue.preassignedServices()) services.add(id);

@@ -19,18 +19,21 @@ import { releaseStandaloneContainers } from "./standalone-containers.ts";
  */
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
-  const ended = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
+  const removableTasks = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
   // Apply the history limit separately to release tasks and canary tasks, so that they never push a replica's last task
   // out of the history.
   const histories = tasks.every(isReplica) ? [tasks] : [...Map.groupBy(tasks, getHistoryKind).values()];
-  const due = [...ended, ...histories.flatMap((history) => findExcessHistory(draft, service, history))];
-  const deletedTasks = due.slice(0, limits.taskDeletionsPerCycleMax);
+  const tasksToDelete = [
+    ...removableTasks,
+    ...histories.flatMap((history) => findExcessHistory(draft, service, history)),
+  ];
+  const deletedTasks = tasksToDelete.slice(0, limits.taskDeletionsPerCycleMax);
   const volumeNodes = getVolumeNodesToSave(deletedTasks, { view: draft, service, tasks });
   if (volumeNodes !== undefined && !cycle.budget.spendService(service)) return false;
   for (const task of deletedTasks) draft.drop("task", task.id);
   if (volumeNodes !== undefined) draft.put("service", { ...service, homes: volumeNodes });
   if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) draft.drop("service", service.id);
-  return deletedTasks.length === due.length;
+  return deletedTasks.length === tasksToDelete.length;
 }
 
 /**

@@ -113,10 +113,10 @@ function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
  */
 function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
   if (draft.volume(id) === undefined) return;
-  const onHost = draft.find("volume", "host", `${hostname}/${name}`);
+  const copiesOnHost = draft.find("volume", "host", `${hostname}/${name}`);
   const hasLeft = (copy: Volume): boolean =>
     isDetached(draft, copy) || draft.node(copy.nodeId)?.status.state === "down";
-  for (const previous of onHost.length < 2 ? [] : onHost.filter(hasLeft)) {
+  for (const previous of copiesOnHost.length < 2 ? [] : copiesOnHost.filter(hasLeft)) {
     const current = draft
       .find("volume", "host", `${hostname}/${name}`)
       .find((copy) => !hasLeft(copy) && copy.storeId !== undefined && isSameCopy(previous, copy));
@@ -155,8 +155,8 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
     // Keep the record of an outdated copy, so that the copy is still recognized as outdated if the host rejoins.
     if (copy.supersededAt !== undefined && copy.content !== "empty") continue;
     const users = findUsers(copy);
-    const isDisposable = users.length > 0 && !users.some(followsVolumes);
-    if (!holdsData(copy) || isDisposable) draft.drop("volume", copy.id);
+    const isIrrelevantToPlacement = users.length > 0 && !users.some(followsVolumes);
+    if (!holdsData(copy) || isIrrelevantToPlacement) draft.drop("volume", copy.id);
   }
 }
 

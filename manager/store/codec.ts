@@ -46,7 +46,7 @@ export class Packer {
   /** Returns false without adding the row if the result would exceed `bytesMax`. The first row is always added. */
   add(change: Change, bytesMax = Number.POSITIVE_INFINITY): boolean {
     const { table, id } = change;
-    const part = change.table === "task" && change.row !== undefined ? this.#getPart(change.row) : nothingShared;
+    const part = change.table === "task" && change.row !== undefined ? this.#getPart(change.row) : emptyPart;
     const row = change.row === undefined ? noRow : encoder.encode(serializeRow(change));
     const bytes = id.length + row.length + headerBytes + (part.position === undefined ? part.text.length : 0);
     if (this.#bytes + bytes > bytesMax && !this.isEmpty) return false;
@@ -89,7 +89,7 @@ interface Part {
   position: number | undefined;
 }
 
-const nothingShared: Part = { text: "", position: 0 };
+const emptyPart: Part = { text: "", position: 0 };
 
 /**
  * Returns the row as JSON. For a task, the spec and service labels are omitted, because they are encoded separately.

@@ -23,10 +23,10 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
   const published = ports.filter((port) => (port.PublishedPort ?? 0) > 0);
   reserveProxyPorts(view, spec, own);
   // Skip ports that the service already publishes, because the listener may be the service's own process.
-  const held = new Set(own?.spec.EndpointSpec?.Ports?.map(portKey));
-  const fresh = published.filter((port) => !held.has(portKey(port)));
-  const nodes = fresh.length === 0 ? [] : [...view.nodes()];
-  for (const port of fresh) {
+  const currentPortKeys = new Set(own?.spec.EndpointSpec?.Ports?.map(portKey));
+  const newPorts = published.filter((port) => !currentPortKeys.has(portKey(port)));
+  const nodes = newPorts.length === 0 ? [] : [...view.nodes()];
+  for (const port of newPorts) {
     rejectClusterPort(port, nodes, view.cluster());
     if (spec.Labels[takePortsLabel] !== "true") rejectHostListeners(port, nodes);
   }

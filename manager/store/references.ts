@@ -33,8 +33,8 @@ function resolve(view: IndexedView, networks: readonly NetworkAttachmentConfig[]
 /** Looks up a network by ID or name. Throws Docker's error if it does not exist or services cannot attach to it. */
 export function resolveNetwork(view: IndexedView, target: string): Network {
   // Only full IDs match, so a name that is also an ID prefix is treated as a name.
-  const byId = view.get("network", target);
-  const network = byId?.removedAt === undefined ? (byId ?? view.networkByName(target)) : undefined;
+  const networkById = view.get("network", target);
+  const network = networkById?.removedAt === undefined ? (networkById ?? view.networkByName(target)) : undefined;
   if (network === undefined) throw new SkeinError("UNKNOWN", { reason: `network ${target} not found` });
   if (network.kind === "ingress") {
     throw invalid(`Service cannot be explicitly attached to the ingress network "${network.spec.Name}"`);
@@ -45,8 +45,8 @@ export function resolveNetwork(view: IndexedView, target: string): Network {
 /** Throws if a secret or config does not exist, or if its name differs from the name in the spec. */
 function requireSecretsAndConfigs(view: IndexedView, spec: ServiceSpec): void {
   const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
-  const secrets = Secrets.filter(({ SecretID, SecretName }) => !isNamed(view.get("secret", SecretID), SecretName));
-  const configs = Configs.filter(({ ConfigID, ConfigName }) => !isNamed(view.get("config", ConfigID), ConfigName));
+  const secrets = Secrets.filter(({ SecretID, SecretName }) => !hasName(view.get("secret", SecretID), SecretName));
+  const configs = Configs.filter(({ ConfigID, ConfigName }) => !hasName(view.get("config", ConfigID), ConfigName));
   rejectMissing(
     "secret",
     secrets.map(({ SecretName }) => SecretName),
@@ -57,7 +57,7 @@ function requireSecretsAndConfigs(view: IndexedView, spec: ServiceSpec): void {
   );
 }
 
-function isNamed(row: Secret | Config | undefined, name: string): boolean {
+function hasName(row: Secret | Config | undefined, name: string): boolean {
   return row?.spec.Name === name;
 }
 

@@ -49,7 +49,7 @@ export function findBlockingConflict(
   spec: ServiceSpec,
   own: Service | undefined,
 ): string | undefined {
-  const held = new Set(listHeldClaims(spec, own).map(({ host, path }) => host + path));
+  const held = new Set(listExistingClaims(spec, own).map(({ host, path }) => host + path));
   const claims = listNewClaims(spec, own).filter(({ host, path }) => !held.has(host + path));
   return listClaimConflicts(view, claims, own)[0];
 }
@@ -59,14 +59,14 @@ function listClaimConflicts(
   claims: readonly HostClaim[],
   own: Service | undefined,
 ): readonly string[] {
-  const claimsOf = new Map<Service, ReadonlyMap<string, readonly HostClaim[]>>();
+  const claimsByService = new Map<Service, ReadonlyMap<string, readonly HostClaim[]>>();
   return claims.flatMap((claim) =>
     view.find("service", "host", claim.host).flatMap((other) => {
       if (other.id === own?.id) return [];
-      const byHost = claimsOf.get(other) ?? Map.groupBy(listClaims(getRoutes(other)), ({ host }) => host);
-      claimsOf.set(other, byHost);
+      const claimsByHost = claimsByService.get(other) ?? Map.groupBy(listClaims(getRoutes(other)), ({ host }) => host);
+      claimsByService.set(other, claimsByHost);
       const holder = `service ${other.spec.Name}`;
-      return (byHost.get(claim.host) ?? []).flatMap((held) => findClaimConflict(claim, held, holder) ?? []);
+      return (claimsByHost.get(claim.host) ?? []).flatMap((held) => findClaimConflict(claim, held, holder) ?? []);
     }),
   );
 }
@@ -94,7 +94,7 @@ export function getRoutes(service: Service | undefined): readonly HttpRoute[] {
  */
 function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   const getKey = ({ host, path, tls }: HostClaim): string => `${host} ${path} ${tls}`;
-  const held = new Set(listHeldClaims(spec, own).map(getKey));
+  const held = new Set(listExistingClaims(spec, own).map(getKey));
   return listClaims(getServiceSettings(spec).routes).filter((claim) => !held.has(getKey(claim)));
 }
 
@@ -102,7 +102,7 @@ function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly Ho
  * Returns the host claims that the service already has. The list is empty if the update moves the service to another
  * stack.
  */
-function listHeldClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
+function listExistingClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   return own !== undefined && getStack(own.spec) === getStack(spec) ? listClaims(getRoutes(own)) : [];
 }
 

@@ -63,13 +63,13 @@ export class SnapshotDecoder {
       return;
     }
     if (this.#parts.length > 0) this.#endMessage();
-    const wire = v1.Change.decode(bytes);
-    if (wire.shared === 0 && this.#pendingChanges.length === 0) this.#onRow(decodeChange(wire, []));
-    else this.#pendingChanges.push(wire);
+    const wireChange = v1.Change.decode(bytes);
+    if (wireChange.shared === 0 && this.#pendingChanges.length === 0) this.#onRow(decodeChange(wireChange, []));
+    else this.#pendingChanges.push(wireChange);
   }
 
   #endMessage(): void {
-    for (const wire of this.#pendingChanges) this.#onRow(decodeChange(wire, this.#parts));
+    for (const wireChange of this.#pendingChanges) this.#onRow(decodeChange(wireChange, this.#parts));
     this.#pendingChanges = [];
     this.#parts = [];
   }

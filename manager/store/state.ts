@@ -47,12 +47,12 @@ export function apply(
   const stamp = createStamper(index, at);
   const authors = findAuthors(entry.changes);
   const applied = entry.changes.map((change) => {
-    const stamped = stamp(change);
-    const before = applyChange(state, stamped);
+    const stampedChange = stamp(change);
+    const before = applyChange(state, stampedChange);
     const by = authors?.get(change.id);
     if (by !== undefined)
-      return before === undefined ? { change: stamped, at, by } : { change: stamped, before, at, by };
-    return before === undefined ? { change: stamped, at } : { change: stamped, before, at };
+      return before === undefined ? { change: stampedChange, at, by } : { change: stampedChange, before, at, by };
+    return before === undefined ? { change: stampedChange, at } : { change: stampedChange, before, at };
   });
   state.index = index;
   return applied;

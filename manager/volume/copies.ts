@@ -71,10 +71,10 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
     const namedMounts = service.removedAt === undefined ? Mounts.filter(({ Type }) => Type === "volume") : [];
     return namedMounts.map(({ Source = "" }) => ({ source: Source, service }));
   });
-  const bySource = Map.groupBy(mounts, ({ source }) => source);
+  const mountsBySource = Map.groupBy(mounts, ({ source }) => source);
   return (copy) => {
-    const byName = (bySource.get(copy.name) ?? []).map(({ service }) => service);
-    if (byName.length > 0) return [...new Set(byName)];
+    const matchingServices = (mountsBySource.get(copy.name) ?? []).map(({ service }) => service);
+    if (matchingServices.length > 0) return [...new Set(matchingServices)];
     // If a mount source is a template, the volume name is known only for existing tasks, so search the tasks.
     const tasks = [...view.tasksOfNode(copy.nodeId)].filter((task) => mountsCopy(view, task, copy));
     const services = [...new Set(tasks.map(({ serviceId }) => serviceId))].flatMap((id) => view.service(id) ?? []);

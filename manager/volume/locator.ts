@@ -44,7 +44,7 @@ interface MountedVolume {
   readonly withData: readonly Volume[];
 }
 
-const anywhere: VolumeLocation = { kind: "anywhere", preferred: [] };
+const anyNodeLocation: VolumeLocation = { kind: "anywhere", preferred: [] };
 
 /**
  * Locates the volume data for the tasks of one service and spec, by the rules in docs/guides/volumes.md. It caches what it reads,
@@ -75,13 +75,13 @@ export class VolumeLocator {
   /** Returns where the slot's next task must run. `lastNodeId` is the node on which the slot last ran. */
   locate(slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
     const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#getMountedVolume(source, slot));
-    if (volumes.length === 0) return anywhere;
-    const onLastNode = lastNodeId === undefined ? undefined : this.#locateOnLastNode(volumes, slot, lastNodeId);
-    if (onLastNode !== undefined) return onLastNode;
-    const unreported = this.#awaitReports();
-    if (unreported !== undefined) return unreported;
-    const exclusive = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
-    if (exclusive.length > 0) return this.#locateExclusiveVolumes(exclusive);
+    if (volumes.length === 0) return anyNodeLocation;
+    const lastNodeLocation = lastNodeId === undefined ? undefined : this.#locateOnLastNode(volumes, slot, lastNodeId);
+    if (lastNodeLocation !== undefined) return lastNodeLocation;
+    const reportWait = this.#awaitReports();
+    if (reportWait !== undefined) return reportWait;
+    const exclusiveVolumes = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
+    if (exclusiveVolumes.length > 0) return this.#locateExclusiveVolumes(exclusiveVolumes);
     if (this.#slotCount <= 1) return this.#locateNewVolumes(volumes);
     return this.#claimCopy(volumes, slot);
   }
@@ -89,7 +89,7 @@ export class VolumeLocator {
   /** Returns the copies that the slot ignores because they belong to another service in the stack. */
   foreignCopies(slot: number): readonly Volume[] {
     const copies = getNodeVolumeSources(this.#spec).flatMap((source) => this.#getCopies(source, slot));
-    return copies.filter((copy) => holdsData(copy) && this.#isForeign(copy));
+    return copies.filter((copy) => holdsData(copy) && this.#belongsToOtherService(copy));
   }
 
   /** Returns undefined if the data is not on the node where the slot last ran. */
@@ -103,7 +103,11 @@ export class VolumeLocator {
       if (!isExclusive || withData.length === 0) return false;
       const copy = copies.find(isOnLastNode);
       if (copy === undefined) return !this.#mayHoldUnreportedVolume(lastNodeId, slot);
-      return copy.content === "empty" && !holdsData(copy) && withData.some((other) => this.#isAllowed(other.nodeId));
+      return (
+        copy.content === "empty" &&
+        !holdsData(copy) &&
+        withData.some((other) => this.#satisfiesNodeConstraints(other.nodeId))
+      );
     };
     return volumes.some(isElsewhere) ? undefined : this.#locateCopies(found);
   }
@@ -140,8 +144,10 @@ export class VolumeLocator {
     const complete = [...Map.groupBy(copies, ({ nodeId }) => nodeId).values()].filter(
       (onNode) => onNode.length === volumes.length,
     );
-    const allowed = complete.filter((onNode) => onNode.every(({ nodeId }) => this.#isAllowed(nodeId)));
-    const candidates = allowed.length > 0 ? allowed : complete;
+    const allowedCopySets = complete.filter((onNode) =>
+      onNode.every(({ nodeId }) => this.#satisfiesNodeConstraints(nodeId)),
+    );
+    const candidates = allowedCopySets.length > 0 ? allowedCopySets : complete;
     const chosen = candidates.filter((onNode) => onNode.some(({ isChosen }) => isChosen === true));
     const [first, second] = chosen.length > 0 ? chosen : candidates;
     if (first === undefined) {
@@ -173,7 +179,9 @@ export class VolumeLocator {
       .flatMap(({ id }) => [...this.#view.tasksOfService(id)])
       .filter((task) => isLive(task) && isAssigned(task) && task.away === undefined)
       .filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)))
-      .flatMap((task) => (task.nodeId !== undefined && this.#isAllowed(task.nodeId) ? [task.nodeId] : []))
+      .flatMap((task) =>
+        task.nodeId !== undefined && this.#satisfiesNodeConstraints(task.nodeId) ? [task.nodeId] : [],
+      )
       .sort();
     if (nodeId !== undefined) return { kind: "node", nodeId };
     const empty = volumes.flatMap(({ copies }) => copies.filter((copy) => this.#isUsable(copy)));
@@ -186,12 +194,13 @@ export class VolumeLocator {
    */
   #claimCopy(volumes: readonly MountedVolume[], slot: number): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
-    if (copies.length === 0) return anywhere;
+    if (copies.length === 0) return anyNodeLocation;
     this.#unclaimedCopies ??= this.#findUnclaimedCopies(copies, slot);
     const claimed = this.#unclaimedCopies.shift();
     if (claimed !== undefined) return this.#locateCopies(copies.filter(({ nodeId }) => nodeId === claimed.nodeId));
     const [first] = copies;
-    if (first === undefined || copies.some(({ nodeId }) => this.#isAllowed(nodeId))) return anywhere;
+    if (first === undefined || copies.some(({ nodeId }) => this.#satisfiesNodeConstraints(nodeId)))
+      return anyNodeLocation;
     const reason = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#formatHosts(copies)})`;
     return { kind: "wait", reason: `${reason}; ${formatAbandonHint([first.name], "NODE")}` };
   }
@@ -204,27 +213,27 @@ export class VolumeLocator {
       ...volumeNodes.map(([, nodeId]) => nodeId),
       ...tasks.flatMap((task) => getClaim(task, isOtherSlot)),
     ]);
-    const unclaimed = copies.filter(
+    const freeCopies = copies.filter(
       ({ nodeId, formerNodeIds = [] }) =>
-        this.#isAllowed(nodeId) && ![nodeId, ...formerNodeIds].some((id) => claimed.has(id)),
+        this.#satisfiesNodeConstraints(nodeId) && ![nodeId, ...formerNodeIds].some((id) => claimed.has(id)),
     );
     const rank = (copy: Volume): number => Number(!this.#isUsable(copy)) + Number(isDetached(this.#view, copy));
-    const byNode = new Map(unclaimed.map((copy) => [copy.nodeId, copy]));
-    return [...byNode.values()].sort((left, right) => rank(left) - rank(right));
+    const copiesByNode = new Map(freeCopies.map((copy) => [copy.nodeId, copy]));
+    return [...copiesByNode.values()].sort((left, right) => rank(left) - rank(right));
   }
 
   /** Returns the node that has these copies, or the reason why no task can be placed there. */
   #locateCopies(copies: readonly Volume[]): VolumeLocation {
-    const detached = copies.filter((copy) => isDetached(this.#view, copy));
-    const copy = detached[0] ?? copies[0];
-    if (copy === undefined) return anywhere;
-    if (detached.length === 0) {
+    const detachedCopies = copies.filter((copy) => isDetached(this.#view, copy));
+    const copy = detachedCopies[0] ?? copies[0];
+    if (copy === undefined) return anyNodeLocation;
+    if (detachedCopies.length === 0) {
       const storeId = getVolumeStoreId(this.#view.node(copy.nodeId));
       const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;
       if (!isCurrent) return waitForReports([copy.hostname]);
       return this.#awaitRemovedService(copies) ?? { kind: "node", nodeId: copy.nodeId };
     }
-    const names = [...new Set(detached.map(({ name }) => name))];
+    const names = [...new Set(detachedCopies.map(({ name }) => name))];
     const hostname = copy.hostname || copy.nodeId;
     const cause =
       getAvailability(this.#view, copy) === "removed"
@@ -257,7 +266,7 @@ export class VolumeLocator {
     const known = isPerSlot ? undefined : this.#mountedVolumes.get(source);
     if (known !== undefined) return known;
     const copies = this.#getCopies(source, slot)
-      .filter((copy) => copy.isStale !== true && !this.#isForeign(copy))
+      .filter((copy) => copy.isStale !== true && !this.#belongsToOtherService(copy))
       .sort((left, right) => (left.id < right.id ? -1 : 1));
     const isExclusive = isPerSlot || this.#slotCount <= 1;
     const mounted = { source, isExclusive, copies, withData: this.#selectCopiesWithData(copies, isExclusive) };
@@ -269,12 +278,12 @@ export class VolumeLocator {
     const copiesWithData = copies.filter(holdsData);
     // If a copy is recorded only as "mounted" and its node is reachable, treat the copy as empty, because the node
     // would have reported any files in it. For example, a global backup agent creates such an empty copy on every node.
-    const isUnwritten = (copy: Volume): boolean =>
+    const isEffectivelyEmpty = (copy: Volume): boolean =>
       copy.content === "mounted" &&
       copy.isChosen !== true &&
       copy.storeId !== undefined &&
       getAvailability(this.#view, copy) === "available";
-    const writtenCopies = isExclusive ? copiesWithData.filter((copy) => !isUnwritten(copy)) : copiesWithData;
+    const writtenCopies = isExclusive ? copiesWithData.filter((copy) => !isEffectivelyEmpty(copy)) : copiesWithData;
     if (writtenCopies.length > 0) return writtenCopies;
     return copiesWithData.length > 0 ? copiesWithData : copies.filter(({ content }) => content === "remote");
   }
@@ -296,16 +305,16 @@ export class VolumeLocator {
    * Whether the copy belongs to another service in the same stack. A compose file may give several services the same
    * volume name, and constrain each service to its own node.
    */
-  #isForeign(copy: Volume): boolean {
+  #belongsToOtherService(copy: Volume): boolean {
     const stack = this.#service.spec.Labels[stackLabel];
-    if (stack === undefined || this.#isAllowed(copy.nodeId)) return false;
+    if (stack === undefined || this.#satisfiesNodeConstraints(copy.nodeId)) return false;
     return findMountingTasks(this.#view, copy).some(
       (task) => task.serviceId !== this.#service.id && isLive(task) && task.serviceLabels[stackLabel] === stack,
     );
   }
 
   /** Whether the node satisfies the service's constraints. A removed node is assumed to satisfy them. */
-  #isAllowed(nodeId: NodeId): boolean {
+  #satisfiesNodeConstraints(nodeId: NodeId): boolean {
     const node = this.#view.node(nodeId);
     return node === undefined || satisfiesConstraints(getConstraints(this.#spec), node);
   }
@@ -316,9 +325,9 @@ export class VolumeLocator {
   }
 
   #formatHosts(copies: readonly Volume[]): string {
-    const byNode = new Map(copies.map((copy) => [copy.nodeId, copy]));
+    const copiesByNode = new Map(copies.map((copy) => [copy.nodeId, copy]));
     const suffix = (copy: Volume): string => (this.#view.node(copy.nodeId) === undefined ? " (removed)" : "");
-    return formatShortList([...byNode.values()].map((copy) => `${copy.hostname || copy.nodeId}${suffix(copy)}`));
+    return formatShortList([...copiesByNode.values()].map((copy) => `${copy.hostname || copy.nodeId}${suffix(copy)}`));
   }
 }
 

@@ -1,4 +1,4 @@
-import { channelToManagers } from "../../manager/io/rpc/trust.ts";
+import { createManagerCredentials } from "../../manager/io/rpc/trust.ts";
 import type { Logger } from "../log.ts";
 import type { KeepContainers, KeptContainers, StartWorker } from "../member/worker-handle.ts";
 import type { LockedIdentity } from "../state/identity.ts";
@@ -25,7 +25,7 @@ export async function startLockedWorker(
   const credentials = memory.read("session");
   if (credentials === undefined) return await keepContainers(identity.nodeId);
   await moveWorkerDirectory(stateDir, "memory", log);
-  const channel = channelToManagers(credentials);
+  const channel = createManagerCredentials(credentials);
   // Role and certificate changes are ignored until the manager is unlocked, because they need the node's private key.
   const ignore = (): void => undefined;
   const worker = await startWorker({

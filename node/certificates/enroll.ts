@@ -6,7 +6,12 @@ import { generateKey } from "../../manager/ca/io/key.ts";
 import { hashRoot, parseJoinToken } from "../../manager/ca/join-token.ts";
 import { JoinConnection } from "../../manager/io/certificates/join-connection.ts";
 import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
-import { type Credentials, channelToManagers, createAnonymousChannel, type Trust } from "../../manager/io/rpc/trust.ts";
+import {
+  type Credentials,
+  createAnonymousChannel,
+  createManagerCredentials,
+  type Trust,
+} from "../../manager/io/rpc/trust.ts";
 import type { Availability, NodeDescription, Role } from "../../model/node/node.ts";
 import { parseDescription } from "../../model/parse/node-message.ts";
 import { fromServiceError, getRedirect } from "../../proto/grpc-error.ts";
@@ -128,7 +133,7 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
     }
   }
   const issued = await reissueExpired(trust.credentials, callSettings);
-  const channel = channelToManagers(issued);
+  const channel = createManagerCredentials(issued);
   // A failure to rotate the key is ignored. The reissued certificate is valid, and the next scheduled renewal rotates
   // the key.
   return await requestWithNewKey({ ...callSettings, credentials: () => channel, leaderWaitMs: shortTimeoutMs }).catch(

@@ -21,7 +21,7 @@ function countAll(clusterIndex: ClusterIndex, state: State) {
   const services = [...state.services()];
   return {
     load: hosts.map((host) => host?.load),
-    ranking: [...clusterIndex.fleet.fewestFirst()].map(({ node }) => node.id),
+    ranking: [...clusterIndex.fleet.hostsByTaskCount()].map(({ node }) => node.id),
     addresses: hosts.map((host) => {
       const addresses = host && clusterIndex.addresses(state, host.node.id);
       return [...state.tasks()].map(({ id }) => addresses?.free("10.200.0.0/16", 1, id));
@@ -34,7 +34,7 @@ function countAll(clusterIndex: ClusterIndex, state: State) {
     failures: services.map(({ id, specVersion }) =>
       [...clusterIndex.serviceLoad(state, id).recentFailures(specVersion, 0)].sort(),
     ),
-    overcommitted: [...clusterIndex.overcommitted].sort(),
+    overcommittedNodes: [...clusterIndex.overcommittedNodes].sort(),
     waiting: clusterIndex.queue.waiting(),
     unaddressed: clusterIndex.missingVirtualIps.inOrder(),
     rosters: services.map(({ id }) => {

@@ -8,7 +8,11 @@ import { ClusterSimulation } from "./simulation.ts";
  * The three planning modes under test. The first mode is the default. The second mode plans each replica slot
  * separately. The third mode is like the second, but also computes and discards an extra plan before each cycle.
  */
-const planningModes: readonly TestLeaderOptions[] = [{}, { wholeMax: 0 }, { wholeMax: 0, rehearse: true }];
+const planningModes: readonly TestLeaderOptions[] = [
+  {},
+  { fullReconcileMaxTasks: 0 },
+  { fullReconcileMaxTasks: 0, rehearse: true },
+];
 
 /**
  * Runs one seed. Returns a description of the invariant violation with a minimized history, or undefined if all

@@ -58,14 +58,14 @@ const searchedOrdersMax = 50;
 /** An ACME client (RFC 8555 and RFC 9773). Each method is one step, so that the caller can commit between steps. */
 export class AcmeClient {
   readonly #options: AcmeClientOptions;
-  readonly #trust: SecureContext;
+  readonly #tlsContext: SecureContext;
   readonly #nonces: string[] = [];
   #directory: Promise<JsonObject> | undefined;
   #account: Promise<Account> | undefined;
 
   constructor(options: AcmeClientOptions) {
     this.#options = options;
-    this.#trust = createTrustContext(options.extraCa);
+    this.#tlsContext = createTrustContext(options.extraCa);
   }
 
   /** Finds or creates the account. Other methods call this as needed. */
@@ -88,8 +88,9 @@ export class AcmeClient {
     } catch (error) {
       // The `replaces` field may have caused the error, so retry without it. The CA may have no record of the old
       // certificate, or an earlier order that was never stored may already have replaced that certificate.
-      const mayBeCause = error instanceof AcmeError && error.status < 500 && error.problem.type !== "rateLimited";
-      if (isReplacing && mayBeCause) return await this.createOrder(host, undefined);
+      const mayBeCausedByReplaces =
+        error instanceof AcmeError && error.status < 500 && error.problem.type !== "rateLimited";
+      if (isReplacing && mayBeCausedByReplaces) return await this.createOrder(host, undefined);
       throw error;
     }
   }
@@ -174,8 +175,9 @@ export class AcmeClient {
     // once.
     const response = await this.#postAs({ jwk }, url, { onlyReturnExisting: true }).catch((error: unknown) => {
       if (!hasType(error, "accountDoesNotExist")) throw error;
-      const external = getExternalAccount();
-      const externalAccountBinding = external && signWithHmac(external.hmacKey, { kid: external.keyId, url }, jwk);
+      const externalAccount = getExternalAccount();
+      const externalAccountBinding =
+        externalAccount && signWithHmac(externalAccount.hmacKey, { kid: externalAccount.keyId, url }, jwk);
       return this.#postAs({ jwk }, url, { termsOfServiceAgreed: true, contact, externalAccountBinding });
     });
     const [kid, account] = [requireLocation(response), parseObject(response)];
@@ -223,7 +225,7 @@ export class AcmeClient {
     if (target?.protocol !== "https:") throw new Error("the CA returned a URL that is not an HTTPS URL");
     const headers = body === "" ? {} : { "content-type": "application/jose+json" };
     try {
-      return await send(method, url, { headers, body, trust: this.#trust, signal });
+      return await send(method, url, { headers, body, trust: this.#tlsContext, signal });
     } catch (error) {
       const fix = "check that the managers can reach the CA, and set --acme-ca if the CA is private";
       throw new Error(`failed to connect to the CA at ${target.host} (${getErrorMessage(error)}): ${fix}`, {

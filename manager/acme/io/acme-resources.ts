@@ -63,6 +63,6 @@ export function parseProblem(value: unknown): Problem | undefined {
   const { type, detail, subproblems } = asObject(value);
   if (typeof type !== "string") return undefined;
   const name = type.replace("urn:ietf:params:acme:error:", "");
-  const specific = name === "compound" ? parseProblem(asList(subproblems)[0]) : undefined;
-  return specific ?? { type: sanitize(name), detail: sanitize(asString(detail)) };
+  const subproblem = name === "compound" ? parseProblem(asList(subproblems)[0]) : undefined;
+  return subproblem ?? { type: sanitize(name), detail: sanitize(asString(detail)) };
 }

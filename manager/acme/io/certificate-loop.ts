@@ -39,7 +39,7 @@ export class CertificateLoop {
   readonly #port: CertificatePort & { readonly tuning: Tuning };
   readonly #proxies: ProxyReadiness;
   readonly #pass = new CoalescedJob(() => this.#runPass());
-  readonly #running = new Map<string, Job>();
+  readonly #runningJobs = new Map<string, Job>();
   readonly #jobs = new Set<Promise<void>>();
   #client: { readonly settings: string; readonly client: AcmeClient } | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -90,7 +90,7 @@ export class CertificateLoop {
       required: listClusterCertificates(view),
       rows: [...view.certificates()],
       isSuspended: view.cluster()?.schedulesSuspendedAt !== undefined,
-      running: this.#running,
+      running: this.#runningJobs,
     });
   }
 
@@ -125,18 +125,18 @@ export class CertificateLoop {
     const { log, signal } = this.#port;
     const { id, host } = job.row;
     const context = this.#createContext(ingress);
-    this.#running.set(id, job);
-    const finished = runJob(job, context)
+    this.#runningJobs.set(id, job);
+    const completion = runJob(job, context)
       .catch(async (error: unknown) => {
         if (!signal.aborted) log("failed to save a certificate; retrying", { host, error: getErrorMessage(error) });
         await wait(commitRetryMs, signal).catch(() => undefined);
       })
       .then(() => {
-        this.#running.delete(id);
-        this.#jobs.delete(finished);
+        this.#runningJobs.delete(id);
+        this.#jobs.delete(completion);
         this.wake();
       });
-    this.#jobs.add(finished);
+    this.#jobs.add(completion);
   }
 
   #createContext(ingress: Ingress): JobContext {

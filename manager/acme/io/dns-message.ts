@@ -36,7 +36,7 @@ export function encodeUpdate(id: number, zone: string, action: "add" | "remove",
     uint16(types.soa, classes.internet),
     encodeName(name),
     uint16(types.txt, recordClass, 0, ttl),
-    withLength(encodeString(value)),
+    withLengthPrefix(encodeString(value)),
   ]);
 }
 
@@ -50,12 +50,18 @@ export function signMessage(
   timers.writeUIntBE(Math.floor(now / 1000), 0, 6);
   const noError = uint16(0, 0);
   const mac = computeMac(key, [message], timers, noError);
-  const data = Buffer.concat([encodeName(key.algorithm), timers, withLength(mac), message.subarray(0, 2), noError]);
+  const data = Buffer.concat([
+    encodeName(key.algorithm),
+    timers,
+    withLengthPrefix(mac),
+    message.subarray(0, 2),
+    noError,
+  ]);
   const signed = Buffer.concat([
     message,
     encodeName(key.name),
     uint16(types.tsig, classes.any, 0, 0),
-    withLength(data),
+    withLengthPrefix(data),
   ]);
   signed.writeUInt16BE(1, additionalCountOffset);
   return { signed, mac };
@@ -76,18 +82,18 @@ export function decodeResponse(message: Buffer, key: TsigKey, requestMac: Buffer
   const response = { code: message.readUInt8(3) & 0x0f, hasSoaAnswer: answers > 0 && records[0]?.type === types.soa };
   const tsig = records.at(-1);
   if (additionals === 0 || tsig?.type !== types.tsig) return { ...response, isAuthentic: false };
-  const timersAt = skipName(tsig.data, 0);
-  const macEnd = timersAt + 10 + tsig.data.readUInt16BE(timersAt + 8);
-  const mac = tsig.data.subarray(timersAt + 10, macEnd);
-  const unsigned = Buffer.from(message.subarray(0, tsig.start));
-  unsigned.writeUInt16BE(additionals - 1, additionalCountOffset);
-  const [timers, errorFields] = [tsig.data.subarray(timersAt, timersAt + 8), tsig.data.subarray(macEnd + 2)];
-  const expected = computeMac(key, [withLength(requestMac), unsigned], timers, errorFields);
-  const isAuthentic = mac.length === expected.length && timingSafeEqual(mac, expected);
+  const timersOffset = skipName(tsig.data, 0);
+  const macEnd = timersOffset + 10 + tsig.data.readUInt16BE(timersOffset + 8);
+  const mac = tsig.data.subarray(timersOffset + 10, macEnd);
+  const unsignedMessage = Buffer.from(message.subarray(0, tsig.start));
+  unsignedMessage.writeUInt16BE(additionals - 1, additionalCountOffset);
+  const [timers, errorFields] = [tsig.data.subarray(timersOffset, timersOffset + 8), tsig.data.subarray(macEnd + 2)];
+  const expectedMac = computeMac(key, [withLengthPrefix(requestMac), unsignedMessage], timers, errorFields);
+  const isAuthentic = mac.length === expectedMac.length && timingSafeEqual(mac, expectedMac);
   return { ...response, code: errorFields.readUInt16BE(0) || response.code, isAuthentic };
 }
 
-export function withLength(data: Buffer): Buffer {
+export function withLengthPrefix(data: Buffer): Buffer {
   return Buffer.concat([uint16(data.length), data]);
 }
 

@@ -32,8 +32,8 @@ export async function checkHttpChallenge(context: JobContext, host: string): Pro
     token: Buffer.from(random.bytes(16)).toString("base64url"),
     thumbprint,
   };
-  const probed = addresses.toSorted().slice(0, probedAddressesMax);
-  const probes = await Promise.all(probed.map((address) => probeAddress(address, request, signal)));
+  const probedAddresses = addresses.toSorted().slice(0, probedAddressesMax);
+  const probes = await Promise.all(probedAddresses.map((address) => probeAddress(address, request, signal)));
   const nodeAddresses = listIngressNodes(view()).flatMap(({ dataPathAddress, status }) => [
     dataPathAddress,
     status.address ?? "",

@@ -28,7 +28,7 @@ export class OrderJob {
   readonly #directory: string;
   readonly #challengeType: ChallengeType;
   /** The diagnosis from Skein's own check of the challenge, if that check failed. */
-  #check: Diagnosis | undefined;
+  #selfCheckFailure: Diagnosis | undefined;
 
   constructor(context: JobContext, writer: RowWriter) {
     this.#context = context;
@@ -44,10 +44,10 @@ export class OrderJob {
   async run(): Promise<void> {
     const { ingress, clock, log, signal } = this.#context;
     try {
-      await this.#obtain();
+      await this.#obtainCertificate();
     } catch (error) {
       signal.throwIfAborted();
-      const setback = this.#classify(error);
+      const setback = this.#classifyError(error);
       if (setback.message !== this.#writer.row.failure?.message)
         log("failed to obtain a certificate", { host: this.#host, error: setback.message });
       await this.#writer.save(recordSetback(this.#writer.row, setback, ingress, clock.now()));
@@ -55,11 +55,11 @@ export class OrderJob {
     if (!isValidating(this.#writer.row)) await removeChallenge(this.#context, this.#writer);
   }
 
-  async #obtain(): Promise<void> {
+  async #obtainCertificate(): Promise<void> {
     const { client, ingress, clock, tuning } = this.#context;
-    if (this.#challengeType === "http-01") this.#check = await checkHttpChallenge(this.#context, this.#host);
-    if (this.#check !== undefined && isDelayedByProbe(this.#writer.row, ingress, clock.now()))
-      throw new SetbackError({ kind: "probe", ...this.#check });
+    if (this.#challengeType === "http-01") this.#selfCheckFailure = await checkHttpChallenge(this.#context, this.#host);
+    if (this.#selfCheckFailure !== undefined && isDelayedByProbe(this.#writer.row, ingress, clock.now()))
+      throw new SetbackError({ kind: "probe", ...this.#selfCheckFailure });
     let order = await this.#openOrder();
     const { url } = order;
     const waitWhile = (status: string): Promise<Order> =>
@@ -79,7 +79,7 @@ export class OrderJob {
     }
     if (order.status === "processing") order = await waitWhile("processing");
     if (order.status === "valid") return await this.#store(await client.downloadCertificate(order));
-    throw new SetbackError(await this.#explain(order));
+    throw new SetbackError(await this.#explainFailure(order));
   }
 
   /** Returns the order of an earlier attempt, or places a new order. */
@@ -137,7 +137,7 @@ export class OrderJob {
         reject(`the CA offers no ${this.#challengeType} challenge for ${this.#host}: change --acme-challenge`),
       );
     if (this.#challengeType === "dns-01")
-      this.#check = await publishChallenge(this.#context, this.#writer, challenge.token);
+      this.#selfCheckFailure = await publishChallenge(this.#context, this.#writer, challenge.token);
     if (challenge.status !== "pending") return;
     await this.#recordAttempt("validation");
     try {
@@ -156,13 +156,13 @@ export class OrderJob {
     if (certificate === undefined)
       throw new SetbackError(reject(`the CA returned a certificate that does not match ${this.#host} and its key`));
     const { attempts = [], ...row } = omit(this.#writer.row, ["order", "failure", "backoff", "renewal"]);
-    const succeeded = recorded.includes("validation")
+    const validationIndex = recorded.includes("validation")
       ? attempts.findLastIndex(({ kind }) => kind === "validation")
       : -1;
     await this.#writer.save({
       ...row,
       issued: { ...certificate, directory: this.#directory, obtainedAt: clock.now() },
-      attempts: attempts.filter((_, index) => index !== succeeded),
+      attempts: attempts.filter((_, index) => index !== validationIndex),
     });
     log("obtained a certificate", { host: this.#host, expires: new Date(certificate.notAfter).toISOString() });
   }
@@ -189,7 +189,7 @@ export class OrderJob {
     return challenges.find(({ type }) => type === this.#challengeType);
   }
 
-  async #explain(order: Order): Promise<Setback> {
+  async #explainFailure(order: Order): Promise<Setback> {
     if (["pending", "ready", "processing"].includes(order.status)) return this.#describeDelay(order);
     for (const url of order.authorizations) {
       const authorization = await this.#context.client.getAuthorization(url);
@@ -205,11 +205,11 @@ export class OrderJob {
     if (problem === undefined)
       return reject(`the CA's authorization for ${this.#host} is ${status}; Skein places a new order`);
     const isProbeFailing =
-      this.#challengeType === "http-01" && this.#check !== undefined && isValidationProblem(problem);
+      this.#challengeType === "http-01" && this.#selfCheckFailure !== undefined && isValidationProblem(problem);
     return {
       kind: "rejection",
       isProbeFailing,
-      ...diagnoseValidation(this.#host, this.#challengeType, problem, this.#check),
+      ...diagnoseValidation(this.#host, this.#challengeType, problem, this.#selfCheckFailure),
     };
   }
 
@@ -218,7 +218,7 @@ export class OrderJob {
     return { kind: "error", code: "other", message, retryAfterMs };
   }
 
-  #classify(error: unknown): Setback {
+  #classifyError(error: unknown): Setback {
     if (error instanceof SetbackError) return error.setback;
     if (!(error instanceof AcmeError)) return { kind: "error", code: "other", message: getErrorMessage(error) };
     const { problem, retryAfterMs } = error;
@@ -236,6 +236,6 @@ function reject(message: string): Setback {
 
 /** Whether the error is permanent, so that retrying the request for the same order cannot succeed. */
 function isPermanent(error: unknown): boolean {
-  const temporary = ["rateLimited", "badNonce", "orderNotReady", "accountDoesNotExist"];
-  return error instanceof AcmeError && error.status < 500 && !temporary.includes(error.problem.type);
+  const temporaryErrorTypes = ["rateLimited", "badNonce", "orderNotReady", "accountDoesNotExist"];
+  return error instanceof AcmeError && error.status < 500 && !temporaryErrorTypes.includes(error.problem.type);
 }

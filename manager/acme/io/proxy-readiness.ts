@@ -33,10 +33,11 @@ export class ProxyReadiness {
 
   async #poll(thumbprint: string): Promise<boolean> {
     const { view, clock, tuning } = this.#port;
-    const confirmed = new Set<string>();
+    const confirmedNodeIds = new Set<string>();
     const check = async (node: Node): Promise<boolean> => {
-      if (confirmed.has(node.id) || (await this.#readThumbprint(node)) === thumbprint) confirmed.add(node.id);
-      return confirmed.has(node.id);
+      if (confirmedNodeIds.has(node.id) || (await this.#readThumbprint(node)) === thumbprint)
+        confirmedNodeIds.add(node.id);
+      return confirmedNodeIds.has(node.id);
     };
     await poll(this.#port, {
       // After a leader change, a node's state is unknown until it reconnects.
@@ -44,8 +45,8 @@ export class ProxyReadiness {
       isDone: (results) => results.length > 0 && results.every(Boolean),
       timeoutMs: tuning.proxyTimeoutMs,
     });
-    if (confirmed.size > 0) this.#readyUntil = clock.monotonic() + cacheMs;
-    return confirmed.size > 0;
+    if (confirmedNodeIds.size > 0) this.#readyUntil = clock.monotonic() + cacheMs;
+    return confirmedNodeIds.size > 0;
   }
 
   async #readThumbprint({ id }: Node): Promise<unknown> {

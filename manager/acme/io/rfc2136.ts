@@ -12,7 +12,7 @@ import {
   encodeUpdate,
   signMessage,
   type TsigKey,
-  withLength,
+  withLengthPrefix,
 } from "./dns-message.ts";
 import type { DnsProvider, TxtRecord } from "./dns-provider.ts";
 
@@ -83,11 +83,12 @@ export class Rfc2136Provider implements DnsProvider {
 
 async function sendOverTcp(server: ServerAddress, message: Buffer, signal: AbortSignal): Promise<Buffer> {
   const socket = connect({ ...server, signal });
-  socket.write(withLength(message));
-  let received = Buffer.alloc(0);
+  socket.write(withLengthPrefix(message));
+  let receivedBytes = Buffer.alloc(0);
   for await (const part of socket as AsyncIterable<Buffer>) {
-    received = Buffer.concat([received, part]);
-    if (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0)) return received.subarray(2);
+    receivedBytes = Buffer.concat([receivedBytes, part]);
+    if (receivedBytes.length >= 2 && receivedBytes.length >= 2 + receivedBytes.readUInt16BE(0))
+      return receivedBytes.subarray(2);
   }
   throw new Error("the connection was closed");
 }

@@ -59,10 +59,10 @@ async function withRedactedErrors<Result>(
     return await work();
   } catch (error) {
     if (!(error instanceof SkeinError) || caller.stacks === undefined) throw error;
-    const redacted = createNameRedactor(caller, unrestrictedView)(error.message);
-    throw redacted === error.message
+    const redactedMessage = createNameRedactor(caller, unrestrictedView)(error.message);
+    throw redactedMessage === error.message
       ? error
-      : new SkeinError(errorCodesByStatus[error.http] ?? "PRECONDITION", { reason: redacted });
+      : new SkeinError(errorCodesByStatus[error.http] ?? "PRECONDITION", { reason: redactedMessage });
   }
 }
 

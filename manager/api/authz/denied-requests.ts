@@ -22,17 +22,17 @@ export const deniedRequestsRoute: ClusterRoute = {
 
 const flushIntervalMs = 5_000;
 /**
- * The limits for one batch of denied requests. For each caller, the first `maxKindsPerCaller` distinct requests get
- * separate audit entries. Further requests are merged into one entry per denial reason, up to `maxLinesPerCaller`
+ * The limits for one batch of denied requests. For each caller, the first `maxDistinctRequestsPerCaller` distinct requests get
+ * separate audit entries. Further requests are merged into one entry per denial reason, up to `maxEntriesPerCaller`
  * entries in total.
  */
 const maxCallers = 20;
-const maxKindsPerCaller = 5;
-const maxLinesPerCaller = 25;
+const maxDistinctRequestsPerCaller = 5;
+const maxEntriesPerCaller = 25;
 
-type Line = Pick<DeniedRequest, "asked" | "reason">;
+type DenialEntry = Pick<DeniedRequest, "asked" | "reason">;
 
-function getKey({ asked: requested, reason }: Line): string {
+function getKey({ asked: requested, reason }: DenialEntry): string {
   return `${requested}\n${reason}`;
 }
 
@@ -40,10 +40,10 @@ function getKey({ asked: requested, reason }: Line): string {
  * Returns the audit entry under which a denied request is counted. If requests with different denial reasons must share
  * an entry, that entry gives a generic reason.
  */
-function selectLine(lines: ReadonlyMap<string, unknown>, line: Line): Line {
-  if (lines.has(getKey(line)) || lines.size < maxKindsPerCaller) return line;
-  const byReason = { asked: "other requests", reason: line.reason };
-  if (lines.has(getKey(byReason)) || lines.size < maxLinesPerCaller) return byReason;
+function selectEntry(lines: ReadonlyMap<string, unknown>, line: DenialEntry): DenialEntry {
+  if (lines.has(getKey(line)) || lines.size < maxDistinctRequestsPerCaller) return line;
+  const entryForReason = { asked: "other requests", reason: line.reason };
+  if (lines.has(getKey(entryForReason)) || lines.size < maxEntriesPerCaller) return entryForReason;
   return { asked: "other requests", reason: "too many different denials to list their reasons" };
 }
 
@@ -72,13 +72,13 @@ export class DeniedRequestRecorder {
   record({ name, from }: Caller, { method, url = "/" }: Request, error: unknown): void {
     if (!(error instanceof PermissionDeniedError)) return;
     const by = this.#pending.has(name) || this.#pending.size < maxCallers ? name : "other callers";
-    const kinds = this.#pending.get(by) ?? new Map<string, DeniedRequest>();
+    const callerEntries = this.#pending.get(by) ?? new Map<string, DeniedRequest>();
     // Omit the query string, because some clients put the whole request content in it.
     const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
     const reason = error.message.slice(0, limits.auditedTextMax);
-    const line = selectLine(kinds, { asked: route, reason });
-    const count = (kinds.get(getKey(line))?.count ?? 0) + 1;
-    this.#pending.set(by, kinds.set(getKey(line), { by, ...(from !== undefined && { from }), ...line, count }));
+    const line = selectEntry(callerEntries, { asked: route, reason });
+    const count = (callerEntries.get(getKey(line))?.count ?? 0) + 1;
+    this.#pending.set(by, callerEntries.set(getKey(line), { by, ...(from !== undefined && { from }), ...line, count }));
     if (!this.#isThrottled) void this.#flush();
   }
 
@@ -96,7 +96,7 @@ export class DeniedRequestRecorder {
   }
 
   #takePending(): readonly DeniedRequest[] {
-    const requests = [...this.#pending.values()].flatMap((kinds) => [...kinds.values()]);
+    const requests = [...this.#pending.values()].flatMap((callerEntries) => [...callerEntries.values()]);
     this.#pending.clear();
     return requests;
   }

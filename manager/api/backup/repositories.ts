@@ -101,6 +101,10 @@ export function toBackupSummary(backup: StoredBackup, { target, service }: Backu
 }
 
 /** Submits a command with the usual request timeout. For use in streaming routes, which have no overall timeout. */
-export function submitInTime(manager: ManagerBackend, command: Command, signal: AbortSignal): Promise<CommandResult> {
+export function submitWithTimeout(
+  manager: ManagerBackend,
+  command: Command,
+  signal: AbortSignal,
+): Promise<CommandResult> {
   return withTimeout(times.requestMs, signal, (within) => manager.submit(command, within));
 }

@@ -25,7 +25,7 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts
 import { findByIdOrName } from "../find.ts";
 import { readJson } from "../http/body.ts";
 import { findNode, findService } from "../rows.ts";
-import { listBackups, selectTarget, submitInTime, supportsBackups, toBackupSummary } from "./repositories.ts";
+import { listBackups, selectTarget, submitWithTimeout, supportsBackups, toBackupSummary } from "./repositories.ts";
 
 /**
  * Returns the routes that start backup, verify and restore runs. Routes that read a repository are exempt from the
@@ -63,11 +63,16 @@ async function verify(manager: ManagerBackend, call: Call): Promise<ApiResponse>
   const { verifyCommand } = requireBackupPolicy(service.spec);
   const target = selectTarget(manager.view(), service, request.Target);
   const slots = selectSlots(manager.view(), service, request.Slot);
-  const stored = await listBackups(manager, { target, service, slot: slots[0] ?? 1 }, call.signal);
+  const storedBackups = await listBackups(manager, { target, service, slot: slots[0] ?? 1 }, call.signal);
   const now = manager.now();
-  const selected = slots.map((slot) => selectBackup(stored, { service, slot }, { request, now }));
-  const command = { kind: "verifyBackup", id: service.id, target: target.id, backups: [...new Set(selected)] } as const;
-  const result = await submitInTime(manager, command, call.signal);
+  const selectedBackups = slots.map((slot) => selectBackup(storedBackups, { service, slot }, { request, now }));
+  const command = {
+    kind: "verifyBackup",
+    id: service.id,
+    target: target.id,
+    backups: [...new Set(selectedBackups)],
+  } as const;
+  const result = await submitWithTimeout(manager, command, call.signal);
   const warnings =
     verifyCommand === undefined ? ["without skein.backup.verify-command, only the restore is tested"] : [];
   return json(200, toRunResponse({ ...result, warnings }));
@@ -80,25 +85,25 @@ async function restore(kind: "restore" | "recover", manager: ManagerBackend, cal
   const replica = { service, slot: selectSlot(manager.view(), service, request.Slot) };
   const target = selectTarget(manager.view(), service, request.Target);
   const nodeId = selectDestination(manager, replica, { kind, requested: request.Node });
-  const stored = await listBackups(manager, { target, service, nodeId }, call.signal);
+  const storedBackups = await listBackups(manager, { target, service, nodeId }, call.signal);
   const [view, now] = [manager.view(), manager.now()];
-  const backup = selectBackup(stored, replica, { request, now });
+  const backup = selectBackup(storedBackups, replica, { request, now });
   const input = { ...replica, kind, backup, nodeId };
   const { job, warnings } = planRestoreJob(view, input, "");
-  const abandoned = checkDestination(view, input, job);
+  const abandonedCopies = checkDestination(view, input, job);
   const Plan: RunResponse["Plan"] = {
     Backup: toBackupSummary(backup, { target, service }),
     AgeSeconds: Math.max(0, Math.round((now - backup.time) / 1_000)),
     NodeID: nodeId,
     Hostname: getNodeName(view, nodeId),
     Volumes: job.volumes.map(({ name }) => name),
-    Abandons: [...new Set(abandoned.map(({ hostname }) => hostname))],
+    Abandons: [...new Set(abandonedCopies.map(({ hostname }) => hostname))],
   };
   const command = { id: service.id, target: target.id, backup, slot: replica.slot, nodeId };
   const result =
     request.DryRun === true
       ? { warnings }
-      : await submitInTime(manager, { ...command, kind: `${kind}Service` }, call.signal);
+      : await submitWithTimeout(manager, { ...command, kind: `${kind}Service` }, call.signal);
   const Warnings = [...result.warnings, ...describeRisks(manager, replica, backup)];
   return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
 }
@@ -139,13 +144,13 @@ function selectDestination(
   if (kind === "recover") findLostCopies(view, replica);
   const dataNodeId = kind === "restore" ? findRestoreNode(view, replica) : undefined;
   if (dataNodeId !== undefined) return dataNodeId;
-  const unfit = new Map(
+  const rejectionReasons = new Map(
     manager.explain(replica.service, { ignoresVolumes: true }).map(({ nodeId, reasons }) => [nodeId, reasons[0]]),
   );
   const findObstacle = (node: Node): string | undefined =>
     findNodeObstacle(view, replica, node) ??
     (supportsBackups(manager, node.id)
-      ? unfit.get(node.id)
+      ? rejectionReasons.get(node.id)
       : "it is not connected, or its skeind does not support backups");
   const countTasks = ({ id }: Node): number => [...view.tasksOfNode(id)].filter(isLive).length;
   const nodes = requested === undefined ? [...view.nodes()] : [findNode(view, requested)];

@@ -8,7 +8,7 @@ import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { listVisibleServices } from "../rows.ts";
-import { findManagerNode, findTarget, submitInTime } from "./repositories.ts";
+import { findManagerNode, findTarget, submitWithTimeout } from "./repositories.ts";
 
 const path = "/skein/v1/backups/targets";
 
@@ -24,7 +24,7 @@ export function backupTargetRoutes(): readonly ClusterRoute[] {
 
 async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
   const view = rows.view();
-  const byTarget = Map.groupBy(listVisibleServices(view), ({ spec }) => spec.Labels[backupLabel.to]);
+  const servicesByTarget = Map.groupBy(listVisibleServices(view), ({ spec }) => spec.Labels[backupLabel.to]);
   const targets = [...view.backupTargets()].map(
     ({ id, url, clusterState, meta }): TargetSummary => ({
       Name: id,
@@ -32,7 +32,7 @@ async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
       URL: url,
       ...(clusterState && { ClusterSchedule: clusterState.schedule }),
       ...(clusterState?.keep !== undefined && { ClusterKeep: clusterState.keep }),
-      Services: (byTarget.get(id) ?? []).map(({ spec }) => spec.Name).sort(),
+      Services: (servicesByTarget.get(id) ?? []).map(({ spec }) => spec.Name).sort(),
       CreatedAt: new Date(meta.createdAt).toISOString(),
     }),
   );
@@ -50,7 +50,7 @@ async function addTarget(manager: ManagerBackend, call: Call): Promise<ApiRespon
   await (await import("./archive.ts")).getRecipient(target.key);
   const isNew = manager.view().backupTarget(id) === undefined;
   if (isNew && request.SkipCheck !== true) await checkTarget(manager, target, call.signal);
-  const { warnings } = await submitInTime(manager, { kind: "addBackupTarget", id, target }, call.signal);
+  const { warnings } = await submitWithTimeout(manager, { kind: "addBackupTarget", id, target }, call.signal);
   return json(200, { Warnings: [...warnings, ...getWarnings(manager, target)] });
 }
 
@@ -61,7 +61,7 @@ async function updateTarget(manager: ManagerBackend, call: Call): Promise<ApiRes
   if ((request.URL ?? request.Credentials) !== undefined && request.SkipCheck !== true)
     await checkTarget(manager, target, call.signal);
   const command = { kind: "updateBackupTarget", id: before.id, version: before.meta.version, target } as const;
-  return json(200, { Warnings: (await submitInTime(manager, command, call.signal)).warnings });
+  return json(200, { Warnings: (await submitWithTimeout(manager, command, call.signal)).warnings });
 }
 
 async function removeTarget(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {

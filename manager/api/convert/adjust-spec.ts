@@ -15,7 +15,7 @@ export function adjustSpec(spec: ServiceSpec, minor: number): ServiceSpec {
   ];
   return steps
     .filter((step) => minor < step.before)
-    .reduce((adjusted, step) => step.apply(adjusted), withTaskNetworks(spec));
+    .reduce((adjustedSpec, step) => step.apply(adjustedSpec), withTaskNetworks(spec));
 }
 
 /**
@@ -29,7 +29,7 @@ export function withTaskNetworks({ Networks, ...spec }: ServiceSpec): ServiceSpe
 
 function withoutApi140Fields(spec: ServiceSpec): ServiceSpec {
   const { Placement: placement } = spec.TaskTemplate;
-  const adjusted = mapContainerSpec(spec, (container) => {
+  const adjustedSpec = mapContainerSpec(spec, (container) => {
     const { CredentialSpec: credentials, ...privileges } = container.Privileges ?? {};
     const { Config: _config, ...rest } = credentials ?? {};
     return {
@@ -39,17 +39,22 @@ function withoutApi140Fields(spec: ServiceSpec): ServiceSpec {
     };
   });
   return placement === undefined
-    ? adjusted
-    : mapTaskSpec(adjusted, (task) => ({ ...task, Placement: omit(placement, ["MaxReplicas"]) }));
+    ? adjustedSpec
+    : mapTaskSpec(adjustedSpec, (task) => ({ ...task, Placement: omit(placement, ["MaxReplicas"]) }));
 }
 
 function withoutApi141Fields(spec: ServiceSpec): ServiceSpec {
   const { Resources: resources } = spec.TaskTemplate;
-  const modern = mapContainerSpec(spec, (container) => omit(container, ["CapabilityAdd", "CapabilityDrop", "Ulimits"]));
-  const adjusted = { ...modern, Mode: withModeDefaults(omit(spec.Mode, ["ReplicatedJob", "GlobalJob"])) };
-  if (resources?.Limits === undefined) return adjusted;
+  const withoutContainerFields = mapContainerSpec(spec, (container) =>
+    omit(container, ["CapabilityAdd", "CapabilityDrop", "Ulimits"]),
+  );
+  const adjustedSpec = {
+    ...withoutContainerFields,
+    Mode: withModeDefaults(omit(spec.Mode, ["ReplicatedJob", "GlobalJob"])),
+  };
+  if (resources?.Limits === undefined) return adjustedSpec;
   const Limits = omit(resources.Limits, ["Pids"]);
-  return mapTaskSpec(adjusted, (task) => ({ ...task, Resources: { ...resources, Limits } }));
+  return mapTaskSpec(adjustedSpec, (task) => ({ ...task, Resources: { ...resources, Limits } }));
 }
 
 function withoutApi144Fields(spec: ServiceSpec): ServiceSpec {

@@ -7,9 +7,12 @@ import { formatRfc3339, vniOption } from "./meta.ts";
 /** Converts a swarm network to Docker's API format. `containers` comes from the receiving node's engine. */
 export function convertNetwork(network: Network, containers: unknown = {}): answer.Network {
   const { spec } = network;
-  const requested = [...getIpv4Pools(network).map((_, at) => getIpamConfigs(spec, 4)[at]), ...getIpamConfigs(spec, 6)];
+  const requestedConfigs = [
+    ...getIpv4Pools(network).map((_, at) => getIpamConfigs(spec, 4)[at]),
+    ...getIpamConfigs(spec, 6),
+  ];
   const config = getPools(network).map((pool, at) => ({
-    ...requested[at],
+    ...requestedConfigs[at],
     Subnet: pool.subnet,
     Gateway: pool.gateway,
   }));

@@ -5,8 +5,8 @@ import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "./meta.ts";
 
 /** Returns the runs of a scheduled job, oldest first. A queued run comes last. */
 export function convertRuns({ runs }: Service): readonly answer.JobRun[] {
-  const past = (runs?.history ?? []).map(convertRun);
-  return runs?.queued === undefined ? past : [...past, { Due: formatRfc3339(runs.queued), Outcome: "queued" }];
+  const pastRuns = (runs?.history ?? []).map(convertRun);
+  return runs?.queued === undefined ? pastRuns : [...pastRuns, { Due: formatRfc3339(runs.queued), Outcome: "queued" }];
 }
 
 function convertRun({ due, iteration, startedAt, endedAt, outcome, error }: JobRun): answer.JobRun {

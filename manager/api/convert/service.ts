@@ -24,8 +24,8 @@ export interface ServiceOptions {
 /** Converts a service to Docker's API format. */
 export function convertService(service: Service, options: ServiceOptions = {}): answer.Service {
   const formatSpec = (spec: ServiceSpec): ServiceSpec => {
-    const moved = withTaskNetworks(spec);
-    const formattedSpec = { ...moved, TaskTemplate: convertTaskSpec(moved.TaskTemplate) };
+    const normalizedSpec = withTaskNetworks(spec);
+    const formattedSpec = { ...normalizedSpec, TaskTemplate: convertTaskSpec(normalizedSpec.TaskTemplate) };
     return options.insertDefaults ? withDefaults(formattedSpec) : formattedSpec;
   };
   const { endpoint } = service;
@@ -97,9 +97,9 @@ function convertJob(service: Service): answer.JobStatus | undefined {
 function getIdleUpdateStatus({ spec, runs }: Service): answer.UpdateStatus | undefined {
   if (isStopped(spec)) return { State: "completed", Message: "the service is stopped" };
   if (runs === undefined || findActiveRun(runs) !== undefined) return undefined;
-  const next = runs.due === undefined ? "" : ` at ${formatRfc3339(runs.due)}`;
+  const nextRunText = runs.due === undefined ? "" : ` at ${formatRfc3339(runs.due)}`;
   const isSuspended = parseSchedule(spec.Labels)?.suspend === true;
-  const Message = isSuspended ? "the schedule is suspended" : `waiting for its next run${next}`;
+  const Message = isSuspended ? "the schedule is suspended" : `waiting for its next run${nextRunText}`;
   return { State: "completed", Message };
 }
 
@@ -115,7 +115,7 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
     isJob ? task.jobIteration === service.jobIteration : task.release === undefined,
   );
   const count = (accepts: (task: Task) => boolean): number => countedTasks.filter(accepts).length;
-  const desired = (): number => {
+  const countDesiredTasks = (): number => {
     switch (mode.kind) {
       case "replicated":
         return mode.replicas;
@@ -130,14 +130,14 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
     }
   };
   // Count each slot or node only once, because a task on a failed node and its replacement may both have completed.
-  const completed = (): number => {
-    const complete = isJob ? countedTasks.filter((task) => task.status.state === "complete") : [];
-    return new Set(complete.map((task) => getCompletionKey(mode.kind, task))).size;
+  const countCompletedTasks = (): number => {
+    const completedTasks = isJob ? countedTasks.filter((task) => task.status.state === "complete") : [];
+    return new Set(completedTasks.map((task) => getCompletionKey(mode.kind, task))).size;
   };
   return {
     RunningTasks: count((task) => task.status.state === "running" && task.away === undefined),
-    DesiredTasks: desired(),
-    CompletedTasks: completed(),
+    DesiredTasks: countDesiredTasks(),
+    CompletedTasks: countCompletedTasks(),
   };
 }
 

@@ -51,7 +51,7 @@ function evaluatePair(
   { isMeshUnencrypted, needsDataPort }: DataPortRequirements,
   report: Report,
 ): void {
-  const reversed: Pair = [pair[1], pair[0]];
+  const reversedPair: Pair = [pair[1], pair[0]];
   const findResult = (kind: ProbeKind, [from, to]: Pair = pair): ProbeResult | undefined =>
     results.get(from)?.find((result) => result.kind === kind && result.peer === to.id);
   const findPortProblem = (port: "Data" | "Encrypted", [from, to]: Pair): Problem | undefined =>
@@ -72,12 +72,12 @@ function evaluatePair(
   const wireguard = findResult("wireguard");
   const tunnelProblem = describeProbeFailure(wireguard, getNodeName(pair[1]));
   const encryptedPortProblem = tunnelProblem && findPortProblem("Encrypted", pair);
-  const isPeerFault = tunnelProblem && !encryptedPortProblem && findPortProblem("Encrypted", reversed);
+  const isPeerFault = tunnelProblem && !encryptedPortProblem && findPortProblem("Encrypted", reversedPair);
   if (wireguard !== undefined && !isPeerFault)
     report.add("encryption-port", pair, encryptedPortProblem ?? tunnelProblem);
 
   const isTunnelWorking = isMeshUnencrypted
-    ? !data && !findPortProblem("Data", reversed)
+    ? !data && !findPortProblem("Data", reversedPair)
     : wireguard !== undefined && !tunnelProblem;
   if (!isTunnelWorking) return;
   for (const result of [findResult("mesh"), findResult("fullPacket")]) {

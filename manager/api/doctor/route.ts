@@ -19,14 +19,14 @@ const body = objectSchema<{ Nodes?: readonly string[]; Egress?: string }>(
 /** `POST /skein/v1/doctor`: runs network tests on the nodes and reports the problems found. */
 export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRoute[] {
   // Runs are serialized, because a node can take part in only one run at a time.
-  let last: Promise<unknown> = Promise.resolve();
+  let previousRun: Promise<unknown> = Promise.resolve();
   const handle = async (manager: ManagerBackend, call: Call): Promise<ApiResponse> => {
     const { Nodes = [], Egress } = call.body.length === 0 ? {} : readDocument(body, readJson(call));
     const egress = Egress === undefined ? undefined : parseDestination(Egress);
     const nodes = selectNodes(manager.view(), Nodes);
     const { runDoctor: examine } = await import("./run.ts");
-    const report = last.then(() => examine(nodes, { manager, egress, clock, random, signal: call.signal }));
-    last = report.catch(() => undefined); // The error reaches this run's caller through `report`.
+    const report = previousRun.then(() => examine(nodes, { manager, egress, clock, random, signal: call.signal }));
+    previousRun = report.catch(() => undefined); // The error reaches this run's caller through `report`.
     return json(200, await report);
   };
   // Exempt from the request timeout, because a large swarm takes longer. Each step has its own timeout.

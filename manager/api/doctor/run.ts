@@ -38,11 +38,11 @@ const result = objectSchema<ProbeResult>(
   { kind, peer: shortString, subject: shortString, failure: shortString },
   { defaults: { kind: "mesh", subject: "" } },
 );
-const reply = objectSchema<{ results: readonly ProbeResult[] }>(
+const replySchema = objectSchema<{ results: readonly ProbeResult[] }>(
   { results: list(result, 500) },
   { defaults: { results: [] } },
 );
-const time = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
+const timeSchema = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
 
 /** Runs connectivity tests between the given nodes. */
 export async function runDoctor(nodes: readonly Node[], options: DoctorOptions): Promise<DoctorReport> {
@@ -64,10 +64,12 @@ export async function runDoctor(nodes: readonly Node[], options: DoctorOptions):
 /** Splits the nodes into random groups, so that each run tests different pairs. */
 function splitIntoGroups(nodes: readonly Node[], random: Random): readonly (readonly Node[])[] {
   const count = Math.ceil(nodes.length / maxDoctorGroupSize);
-  const shuffled = nodes.map((node) => ({ node, lot: random.fraction() })).sort((left, right) => left.lot - right.lot);
+  const shuffledNodes = nodes
+    .map((node) => ({ node, lot: random.fraction() }))
+    .sort((left, right) => left.lot - right.lot);
   return [
     ...Map.groupBy(
-      shuffled.map(({ node }) => node),
+      shuffledNodes.map(({ node }) => node),
       (_, at) => at % count,
     ).values(),
   ];
@@ -148,13 +150,13 @@ class DoctorRun {
   async #readClock(node: Node): Promise<void> {
     const { clock } = this.#options;
     const before = clock.now();
-    const { now } = readDocument(time, await this.#request(node, "clock", null, stepTimeoutsMs.clock));
+    const { now } = readDocument(timeSchema, await this.#request(node, "clock", null, stepTimeoutsMs.clock));
     const errorMs = (clock.now() - before) / 2;
     this.clocks.push({ node, aheadMs: now - before - errorMs, errorMs });
   }
 
   async #runStep(node: Node, step: DoctorStep): Promise<readonly ProbeResult[]> {
-    return readDocument(reply, await this.#request(node, "doctor", step, stepTimeoutsMs[step.step])).results;
+    return readDocument(replySchema, await this.#request(node, "doctor", step, stepTimeoutsMs[step.step])).results;
   }
 
   /**

@@ -62,7 +62,7 @@ export function createEngine(connect: () => Duplex): Engine {
       oldest: parseMinor(getStringField(response, "MinAPIVersion")) ?? 0,
     };
   };
-  const versions = (): Promise<ApiVersionRange> => {
+  const getVersions = (): Promise<ApiVersionRange> => {
     // Expire the cached API versions, because the engine may have been upgraded. Resetting the cache after connection
     // errors is not enough, because errors on raw connections are not detected here.
     if (performance.now() > cachedUntil) cachedVersions = undefined;
@@ -75,7 +75,7 @@ export function createEngine(connect: () => Duplex): Engine {
   };
   const translatePath = async (url: string): Promise<string> => {
     const match = /^\/v1\.(\d+)(?=[/?]|$)/.exec(url);
-    const { newest, oldest } = await versions();
+    const { newest, oldest } = await getVersions();
     // A request without a version prefix uses Skein's newest API version, even if the engine supports a newer version.
     if (match === null) return newest > maxApiMinor ? `/v1.${maxApiMinor}${url}` : url;
     const clientMinor = Number(match[1]);
@@ -89,7 +89,7 @@ export function createEngine(connect: () => Duplex): Engine {
     connect,
     request,
     translatePath,
-    getApiMinor: async () => (await versions()).newest,
+    getApiMinor: async () => (await getVersions()).newest,
     async get(path, signal) {
       const reply = await send({ method: "GET", path, headers: {}, signal });
       const text = await readText(reply);
@@ -187,8 +187,8 @@ function parseMinor(version: string | undefined): number | undefined {
 
 function getStringField(value: unknown, key: string): string | undefined {
   if (typeof value !== "object" || value === null) return undefined;
-  const member: unknown = Reflect.get(value, key);
-  return typeof member === "string" ? member : undefined;
+  const fieldValue: unknown = Reflect.get(value, key);
+  return typeof fieldValue === "string" ? fieldValue : undefined;
 }
 
 const hopByHopHeaders: ReadonlySet<string> = new Set([

@@ -49,15 +49,17 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
     throw badRequest(formatEngineTooOld("GET /images/{name}/attestations", { minor: 55, spoken: engineMinor }));
   if (query === "") return url;
   const params = new URLSearchParams(query);
-  const unknown = parameters.find(
+  const unsupportedParameter = parameters.find(
     (parameter) =>
       engineMinor < parameter.minor &&
       parameter.path.test(path) &&
       params.has(parameter.name) &&
       (parameter.isNew?.(params.getAll(parameter.name)) ?? true),
   );
-  if (unknown !== undefined)
-    throw badRequest(formatEngineTooOld(unknown.name, { minor: unknown.minor, spoken: engineMinor }));
+  if (unsupportedParameter !== undefined)
+    throw badRequest(
+      formatEngineTooOld(unsupportedParameter.name, { minor: unsupportedParameter.minor, spoken: engineMinor }),
+    );
   const isRenamed = path === "/build/prune" && engineMinor < 48;
   return isRenamed ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
 }

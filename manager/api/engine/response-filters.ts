@@ -38,18 +38,20 @@ function withoutHiddenNetworks(container: unknown, objects: VisibleObjects): unk
 }
 
 export const filterNetworks: ResponseFilter = async (list, objects, fetchDocument) => {
-  const shown = await Promise.all(asArray(list).map((network) => filterNetwork(network, objects, fetchDocument)));
-  return shown.filter((network) => network !== undefined);
+  const filteredNetworks = await Promise.all(
+    asArray(list).map((network) => filterNetwork(network, objects, fetchDocument)),
+  );
+  return filteredNetworks.filter((network) => network !== undefined);
 };
 
 export const filterNetwork: ResponseFilter = async (network, objects, fetchDocument) => {
   if (!objects.hasNetwork(network)) return undefined;
-  const members = Object.entries(asObject(getField(network, "Containers")));
-  if (members.length === 0) return network;
+  const attachedContainers = Object.entries(asObject(getField(network, "Containers")));
+  if (attachedContainers.length === 0) return network;
   const visible = new Set(
     asArray(await filterContainers(await fetchDocument(allContainersPath), objects, fetchDocument)).map(getId),
   );
-  return { ...asObject(network), Containers: Object.fromEntries(members.filter(([id]) => visible.has(id))) };
+  return { ...asObject(network), Containers: Object.fromEntries(attachedContainers.filter(([id]) => visible.has(id))) };
 };
 
 const allContainersPath = "/containers/json?all=1";

@@ -36,9 +36,9 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
   const relay = async (call: EngineRequest, requested = call.url): Promise<ApiResponse> => {
     const url = normalizeUrl(requested);
     const { path } = splitVersion(splitUrl(url).path);
-    const found = routes.find(({ pattern }) => pattern.test(`${call.method} ${path}`));
+    const matchedRoute = routes.find(({ pattern }) => pattern.test(`${call.method} ${path}`));
     const hasPathTraversal = /\/\.{1,2}(?:\/|$)/.test(decodeURIComponent(path)); // Detects path traversal such as "/images/../containers/web/json".
-    if (found === undefined || hasPathTraversal) throw createDeniedError(objects, call.method, path);
+    if (matchedRoute === undefined || hasPathTraversal) throw createDeniedError(objects, call.method, path);
     const fetchDocument = async (other: string): Promise<unknown> => (await engine.get(other, call.signal)).value;
     const uncompressedCall = { ...call, headers: withoutEncoding(call.headers) };
     if (path === "/events") return filterEvents(await engine.relay(uncompressedCall, url), objects);
@@ -49,12 +49,12 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
       if (filterImage(image, objects, fetchDocument) === undefined) return notFoundResponse(path);
     }
     const response = await engine.relay(uncompressedCall, url);
-    if (found.show === undefined || response.status !== 200) return response;
+    if (matchedRoute.show === undefined || response.status !== 200) return response;
     const value = parseRedacted(await readBody(response), objects);
     return toFilteredResponse(
       response,
       path,
-      objects.isPartial ? await found.show(value, objects, fetchDocument) : value,
+      objects.isPartial ? await matchedRoute.show(value, objects, fetchDocument) : value,
     );
   };
   return {

@@ -78,10 +78,12 @@ export class EngineRouter {
     const [nodeId, id] = [getField(found.value, "NodeID") as NodeId, asString(getField(found.value, "ID"))];
     if (found.unreachableError !== undefined) throw found.unreachableError;
     if (found.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
-    const named = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
+    const containerTarget = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
     // The container may still be on this node. That happens if the client used a task name, which Docker Engine does
     // not recognize.
-    return nodeId === this.#context.node.state().nodeId ? named : { ...named, engine: this.#getEngine(nodeId), nodeId };
+    return nodeId === this.#context.node.state().nodeId
+      ? containerTarget
+      : { ...containerTarget, engine: this.#getEngine(nodeId), nodeId };
   }
 
   /** Records the node of an exec session and marks the session as recently used. */

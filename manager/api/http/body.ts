@@ -29,11 +29,11 @@ function isNestedTooDeeply(text: string): boolean {
   let isInString = false;
   for (let at = 0; at < text.length && depth <= limits.jsonDepthMax; at += 1) {
     const character = text.charCodeAt(at);
-    if (character === code.quote) isInString = !isInString;
-    else if (character === code.backslash) at += 1;
+    if (character === charCodes.quote) isInString = !isInString;
+    else if (character === charCodes.backslash) at += 1;
     else if (isInString) continue;
-    else if (character === code.list || character === code.object) depth += 1;
-    else if (character === code.listEnd || character === code.objectEnd) depth -= 1;
+    else if (character === charCodes.list || character === charCodes.object) depth += 1;
+    else if (character === charCodes.listEnd || character === charCodes.objectEnd) depth -= 1;
   }
   return depth > limits.jsonDepthMax;
 }
@@ -42,7 +42,7 @@ function isNestedTooDeeply(text: string): boolean {
  * The character codes of JSON punctuation. Comparing codes is fast, which matters because the depth check runs for
  * every request.
  */
-const code = { quote: 34, list: 91, backslash: 92, listEnd: 93, object: 123, objectEnd: 125 } as const;
+const charCodes = { quote: 34, list: 91, backslash: 92, listEnd: 93, object: 123, objectEnd: 125 } as const;
 
 function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });

@@ -17,15 +17,15 @@ export type RouteMatcher<Route> = (method: string, path: string) => RouteMatch<R
 
 /** Precompiles the routes, because the matcher runs for every request. */
 export function createMatcher<Route extends Pattern>(routes: readonly Route[]): RouteMatcher<Route> {
-  const byMethod = new Map<string, { readonly route: Route; readonly patternSegments: readonly string[] }[]>();
+  const routesByMethod = new Map<string, { readonly route: Route; readonly patternSegments: readonly string[] }[]>();
   for (const route of routes) {
-    const methodRoutes = byMethod.get(route.method) ?? [];
+    const methodRoutes = routesByMethod.get(route.method) ?? [];
     methodRoutes.push({ route, patternSegments: route.path.split("/") });
-    byMethod.set(route.method, methodRoutes);
+    routesByMethod.set(route.method, methodRoutes);
   }
   return (method, path) => {
     const segments = path.split("/");
-    for (const { route, patternSegments } of byMethod.get(method) ?? []) {
+    for (const { route, patternSegments } of routesByMethod.get(method) ?? []) {
       if (matchesPattern(patternSegments, segments)) return { route, params: extractParams(patternSegments, segments) };
     }
     return undefined;

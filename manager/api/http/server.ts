@@ -137,12 +137,14 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const serve = (server: Server, listenerOptions: ListenerOptions): void => {
     servers.set(server, listenerOptions);
     server.on("clientError", (error, socket) => {
-      const plain = isPlaintextRequestError(error) ? listenerOptions.unauthenticated?.getTcpSocket(socket) : undefined;
+      const plaintextSocket = isPlaintextRequestError(error)
+        ? listenerOptions.unauthenticated?.getTcpSocket(socket)
+        : undefined;
       // Destroy the socket once the response is sent. The server cannot wait for the client to close the connection,
       // because the TLS layer consumes the incoming bytes and the server would never see the close.
-      plain?.once("finish", () => plain.destroy());
-      if (plain === undefined) innerServer.emit("clientError", error, socket);
-      else writeRawError(plain, tlsRequiredResponse);
+      plaintextSocket?.once("finish", () => plaintextSocket.destroy());
+      if (plaintextSocket === undefined) innerServer.emit("clientError", error, socket);
+      else writeRawError(plaintextSocket, tlsRequiredResponse);
     });
     server.on("request", (request, response) => {
       const writeError: ErrorWriter = (apiResponse) => writeResponse(response, apiResponse, request.method ?? "GET");
@@ -364,9 +366,9 @@ async function listenOnUnixSocket(server: Server, path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await removeStaleSocket(path);
   const before = process.umask(0o117); // Setting the umask creates the socket with its final permissions, so the socket is never world-accessible, even briefly.
-  const bound = startListening(server, path);
+  const listening = startListening(server, path);
   process.umask(before);
-  await bound;
+  await listening;
   await chmod(path, 0o660);
 }
 

@@ -8,17 +8,17 @@ type Result<Item> = IteratorResult<Item> | { readonly error: unknown };
 export async function* mergeStreams<Item>(main: AsyncIterable<Item>, side: AsyncIterable<Item>): AsyncGenerator<Item> {
   const mainItems = main[Symbol.asyncIterator]();
   /** Holds at most one result per stream. */
-  const arrived: { readonly from: AsyncIterator<Item>; readonly result: Result<Item> }[] = [];
+  const pendingResults: { readonly from: AsyncIterator<Item>; readonly result: Result<Item> }[] = [];
   let wake = (): void => undefined;
   const request = async (from: AsyncIterator<Item>): Promise<void> => {
     const result = await from.next().catch((error: unknown) => ({ error }));
-    arrived.push({ from, result });
+    pendingResults.push({ from, result });
     wake();
   };
   void request(mainItems);
   void request(side[Symbol.asyncIterator]());
   for (;;) {
-    const next = arrived.shift();
+    const next = pendingResults.shift();
     if (next === undefined) {
       await new Promise<void>((resolve) => {
         wake = resolve;

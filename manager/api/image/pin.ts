@@ -38,9 +38,9 @@ export function pinStoredImage(view: View, spec: ServiceSpec, service: Service |
   const { Image: current = "" } = before?.TaskTemplate.ContainerSpec ?? {};
   // If the tag still points to the same image, keep the current image reference and platforms, so that the update
   // restarts no tasks.
-  const isUnmoved = isSameImage && isUnpinnedFormOf(reference, current);
-  const Image = isUnmoved ? current : `${normalizeTag(reference)}@${image.id}`;
-  const Platforms = isUnmoved ? before?.TaskTemplate.Placement?.Platforms : getPlacementPlatforms(image);
+  const isTagUnchanged = isSameImage && isUnpinnedFormOf(reference, current);
+  const Image = isTagUnchanged ? current : `${normalizeTag(reference)}@${image.id}`;
+  const Platforms = isTagUnchanged ? before?.TaskTemplate.Placement?.Platforms : getPlacementPlatforms(image);
   const { ContainerSpec, Placement } = spec.TaskTemplate;
   const TaskTemplate = {
     ...spec.TaskTemplate,
@@ -57,18 +57,20 @@ function findRequestedImage(view: View, spec: ServiceSpec, service: Service | un
   const { TaskTemplate, Labels } = service.spec;
   const { Image: current } = TaskTemplate.ContainerSpec;
   const currentImage = findTaskImage(view, { spec: TaskTemplate, serviceLabels: Labels });
-  const running = currentImage && resolveStoredImage(view, stack, current);
+  const runningImage = currentImage && resolveStoredImage(view, stack, current);
   // A client that cannot resolve a tag in a registry sends the tag without a digest. Keep the running image in that
   // case, because it may exist only in the cluster's image store.
   if (!isSameReference(reference, current))
-    return resolveStoredImage(view, stack, reference) ?? (isUnpinnedFormOf(reference, current) ? running : undefined);
+    return (
+      resolveStoredImage(view, stack, reference) ?? (isUnpinnedFormOf(reference, current) ? runningImage : undefined)
+    );
   // The reference is unchanged, so the caller did not choose this image. Resolve it without using the caller's access.
   // Otherwise an admin who scales a deployer's service, for example, could unintentionally make an image available to
   // that stack.
-  if (getReferenceDigest(reference) !== undefined) return running;
+  if (getReferenceDigest(reference) !== undefined) return runningImage;
   const isRunning = [...view.tasksOfService(service.id)].some(({ status }) => status.state === "running");
-  const tagged = resolveStoredTag(view, stack, reference);
-  return tagged !== undefined && isRunning && hasSameTasks(service.spec, spec) ? undefined : tagged;
+  const taggedImage = resolveStoredTag(view, stack, reference);
+  return taggedImage !== undefined && isRunning && hasSameTasks(service.spec, spec) ? undefined : taggedImage;
 }
 
 /**
@@ -87,11 +89,11 @@ export function getUnusedPushWarnings(view: View, { Labels, TaskTemplate }: Serv
   const { Image: reference } = TaskTemplate.ContainerSpec;
   const [stack, digest] = [getStackName(Labels), getReferenceDigest(reference)];
   if (digest === undefined || !hasTag(reference) || resolveStoredImage(view, stack, reference) !== undefined) return [];
-  const pushed = resolveStoredTag(view, stack, reference);
-  if (pushed === undefined) return [];
+  const pushedImage = resolveStoredTag(view, stack, reference);
+  if (pushedImage === undefined) return [];
   const name = normalizeTag(reference);
   return [
-    `the service uses ${name} from a registry, and not the pushed image with that name: to use the pushed image, specify ${name}@${pushed.id}`,
+    `the service uses ${name} from a registry, and not the pushed image with that name: to use the pushed image, specify ${name}@${pushedImage.id}`,
   ];
 }
 
@@ -127,7 +129,7 @@ export function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: 
   ];
   if (privilege === undefined) return;
   const name = normalizeTag(reference);
-  const pinned = `${name.slice(0, name.lastIndexOf(":"))}@${image.id}`;
-  const reason = `service ${spec.Name} uses ${privilege}, but a user without that permission pushed image ${name}: push the image as a privileged user, or confirm it by using ${pinned}`;
+  const pinnedReference = `${name.slice(0, name.lastIndexOf(":"))}@${image.id}`;
+  const reason = `service ${spec.Name} uses ${privilege}, but a user without that permission pushed image ${name}: push the image as a privileged user, or confirm it by using ${pinnedReference}`;
   throw new SkeinError("FORBIDDEN", { reason });
 }

@@ -27,10 +27,10 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
   const stack = parseStack(call);
   const push = parsePush(call);
   const { name } = push;
-  const staged = findPushedImage(manager.view(), push) ?? (await storeDocuments(manager, push, stack, signal));
-  const { digest } = staged;
-  await manager.submit({ kind: "stageImage", stack, ...staged, ...getPrivilege(caller) }, signal);
-  const { holders, failure } = await waitForCopies(manager, { stack, name, ...staged }, signal);
+  const stagedImage = findPushedImage(manager.view(), push) ?? (await storeDocuments(manager, push, stack, signal));
+  const { digest } = stagedImage;
+  await manager.submit({ kind: "stageImage", stack, ...stagedImage, ...getPrivilege(caller) }, signal);
+  const { holders, failure } = await waitForCopies(manager, { stack, name, ...stagedImage }, signal);
   if (failure !== undefined) {
     // Discard the uploaded layers, because they may have caused the failure. The next push uploads them again.
     await manager.submit(
@@ -44,7 +44,7 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
   const response: PushImageResponse = {
     Reference: `${name}@${digest}`,
     Digest: digest,
-    Platforms: staged.content.platforms.map(convertPlatform),
+    Platforms: stagedImage.content.platforms.map(convertPlatform),
     Nodes: holders.map((id) => getNodeName(view, id)),
     Warnings: listPushWarnings(view, name, holders),
   };
@@ -60,10 +60,14 @@ export function listPushWarnings(view: View, name: string, [first, ...others]: r
       `only node ${getNodeName(view, first)} has image ${name}, because ${cause}; a second copy is made when a node becomes available`,
     );
   }
-  const older = nodes.find(({ manager, description }) => manager !== undefined && description?.hasImageStore !== true);
-  if (older !== undefined) {
+  const outdatedManager = nodes.find(
+    ({ manager, description }) => manager !== undefined && description?.hasImageStore !== true,
+  );
+  if (outdatedManager !== undefined) {
     const effect = "nodes cannot pull pushed images while that manager is the leader";
-    warnings.push(`manager ${getNodeName(view, older.id)} runs an older version of Skein, and ${effect}: upgrade it`);
+    warnings.push(
+      `manager ${getNodeName(view, outdatedManager.id)} runs an older version of Skein, and ${effect}: upgrade it`,
+    );
   }
   return warnings;
 }
@@ -83,10 +87,11 @@ interface StagedImage {
  * layers were uploaded again with different compression.
  */
 function findPushedImage(view: View, { configs }: Push): StagedImage | undefined {
-  const wanted = configs.map(({ bytes }) => getDigest(bytes)).join();
+  const configDigests = configs.map(({ bytes }) => getDigest(bytes)).join();
   for (const image of view.images()) {
     const { id, mediaType, blobs, platforms, owners } = image;
-    if (listConfigDigests(image).join() !== wanted || owners.every(({ source }) => source !== undefined)) continue;
+    if (listConfigDigests(image).join() !== configDigests || owners.every(({ source }) => source !== undefined))
+      continue;
     if (listAvailableHolders(view, image).length > 0)
       return { digest: id, content: { mediaType, blobs, platforms }, seeds: [] };
   }
@@ -104,13 +109,13 @@ async function storeDocuments(
   const node = selectUploadNode(manager);
   const seeds = new Set([node.id]);
   const { digest, content, documents } = assembleImage(push.configs, (diffId) => {
-    const available = layers.get(diffId);
-    if (available === undefined) {
+    const availableLayer = layers.get(diffId);
+    if (availableLayer === undefined) {
       const reason = `failed to push image ${push.name}: the cluster does not have layer ${diffId}; push the image again`;
       throw new SkeinError("CONFLICT", { reason });
     }
-    for (const id of available.nodes) seeds.add(id);
-    return available.layer;
+    for (const id of availableLayer.nodes) seeds.add(id);
+    return availableLayer.layer;
   });
   await Promise.all(documents.map((source) => uploadBlob(manager, { node, request: {}, source, signal })));
   return { digest, content, seeds: [...seeds] };
@@ -133,14 +138,14 @@ interface CopyResult {
 async function waitForCopies(
   manager: ManagerBackend,
   { stack, digest, name, seeds }: PushTarget,
-  outer: AbortSignal,
+  requestSignal: AbortSignal,
 ): Promise<CopyResult> {
-  const done = new AbortController();
-  const changes = manager.watch(AbortSignal.any([outer, done.signal]))[Symbol.asyncIterator]();
+  const watchController = new AbortController();
+  const changes = manager.watch(AbortSignal.any([requestSignal, watchController.signal]))[Symbol.asyncIterator]();
   let failureTimer: NodeJS.Timeout | undefined;
   try {
     for (let isWatching = true; ; isWatching = await waitForRelevantChange(changes)) {
-      outer.throwIfAborted();
+      requestSignal.throwIfAborted();
       const view = manager.view();
       const image = view.image(digest);
       if (image === undefined || getImageOwner(image, stack) === undefined)
@@ -159,11 +164,11 @@ async function waitForCopies(
       if (!isWatching) return { holders, failure: failure ?? "the nodes did not store the image" };
       if (failure === undefined) clearTimeout(failureTimer);
       failureTimer =
-        failure === undefined ? undefined : (failureTimer ?? setTimeout(() => done.abort(), failureGraceMs));
+        failure === undefined ? undefined : (failureTimer ?? setTimeout(() => watchController.abort(), failureGraceMs));
     }
   } finally {
     clearTimeout(failureTimer);
-    done.abort();
+    watchController.abort();
   }
 }
 

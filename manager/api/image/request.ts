@@ -79,11 +79,11 @@ export function parsePush(call: Call): Push {
     throw badRequest(`invalid Name ${quote(Name)}: use an image name in lower case without a digest, such as app:v2`);
   if (Configs.length === 0) throw badRequest("Configs is empty: send the image's config file for each platform");
   const configs = Configs.map((encoded, index) => parseConfig(encoded, `Configs[${index}]`));
-  const byPlatform = [...Map.groupBy(configs, ({ platform }) => formatPlatform(platform))];
-  const [duplicate] = byPlatform.find(([, group]) => group.length > 1) ?? [];
+  const configsByPlatform = [...Map.groupBy(configs, ({ platform }) => formatPlatform(platform))];
+  const [duplicate] = configsByPlatform.find(([, group]) => group.length > 1) ?? [];
   if (duplicate !== undefined)
     throw badRequest(`Configs has platform ${duplicate} twice: send one config per platform`);
-  const sorted = byPlatform.sort(([left], [right]) => (left < right ? -1 : 1)).flatMap(([, group]) => group);
+  const sorted = configsByPlatform.sort(([left], [right]) => (left < right ? -1 : 1)).flatMap(([, group]) => group);
   return { name: normalizeTag(Name), configs: sorted };
 }
 
@@ -99,16 +99,16 @@ function parseConfig(encoded: string, field: string): ImageConfig {
   } catch {
     throw badRequest(`invalid ${field}: send the image's JSON config file in base64`);
   }
-  const readWord = (key: string): string => {
-    const word = asString(getField(config, key));
-    if (/^[a-z0-9_.]{1,32}$/.test(word)) return word;
-    throw badRequest(`invalid ${field}: ${key} must be a name such as linux, arm64 or v8, not ${quote(word)}`);
+  const readPlatformField = (key: string): string => {
+    const fieldValue = asString(getField(config, key));
+    if (/^[a-z0-9_.]{1,32}$/.test(fieldValue)) return fieldValue;
+    throw badRequest(`invalid ${field}: ${key} must be a name such as linux, arm64 or v8, not ${quote(fieldValue)}`);
   };
   const hasVariant = (getField(config, "variant") ?? "") !== "";
   const platform = {
-    os: readWord("os"),
-    architecture: readWord("architecture"),
-    ...(hasVariant && { variant: readWord("variant") }),
+    os: readPlatformField("os"),
+    architecture: readPlatformField("architecture"),
+    ...(hasVariant && { variant: readPlatformField("variant") }),
   };
   const diffIds = getField(getField(config, "rootfs"), "diff_ids");
   if (!Array.isArray(diffIds) || diffIds.length === 0 || diffIds.length > imageLimits.layersMax)

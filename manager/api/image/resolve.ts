@@ -30,8 +30,8 @@ export async function inspectDistribution(
   const { "x-registry-auth": sent = "", ...headers } = call.headers;
   const attempts = async (signal: AbortSignal): Promise<BufferedResponse> => {
     const relay = (auth: string): Promise<BufferedResponse> => {
-      const withAuth = auth === "" ? headers : { ...headers, "x-registry-auth": toPaddedBase64Url(auth) };
-      return bufferResponse(context.engine.relay({ ...call, headers: withAuth, signal }));
+      const authHeaders = auth === "" ? headers : { ...headers, "x-registry-auth": toPaddedBase64Url(auth) };
+      return bufferResponse(context.engine.relay({ ...call, headers: authHeaders, signal }));
     };
     let response = await relay(sent);
     if (response.status === 200 || !/^(e30=*)?$/.test(sent)) return response;

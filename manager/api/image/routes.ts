@@ -44,8 +44,9 @@ async function removeImage(manager: ManagerBackend, call: Call): Promise<ApiResp
   const { image, owner, tags } = findImageToRemove(manager.view(), call);
   const { id: digest } = image;
   await manager.submit({ kind: "removeImage", stack: owner.stack, digest, tags, force }, call.signal);
-  const remaining = manager.view().image(digest);
-  const isKept = remaining !== undefined && (owner.stack === "" || getImageOwner(remaining, owner.stack) !== undefined);
+  const remainingImage = manager.view().image(digest);
+  const isKept =
+    remainingImage !== undefined && (owner.stack === "" || getImageOwner(remainingImage, owner.stack) !== undefined);
   const response: RemoveImageResponse = { Untagged: tags, ...(!isKept && { Deleted: digest }) };
   return json(200, response);
 }
@@ -68,14 +69,14 @@ function findImageToRemove(view: View, call: Call): Removal {
     .flatMap((image) => image.owners.map((owner) => ({ image, owner, tags: owner.tags })))
     .filter(({ owner }) => (stack === undefined ? coversStack(call.caller, owner.stack) : owner.stack === stack));
   const tag = name.includes("@") ? "" : normalizeTag(name);
-  const tagged = entries.filter(({ tags }) => tags.includes(tag)).map((entry) => ({ ...entry, tags: [tag] }));
+  const tagMatches = entries.filter(({ tags }) => tags.includes(tag)).map((entry) => ({ ...entry, tags: [tag] }));
   const [, prefix] = /^(?:sha256:)?([0-9a-f]{4,64})$/.exec(getReferenceDigest(name) ?? name) ?? [];
   const matches =
-    tagged.length > 0 || prefix === undefined
-      ? tagged
+    tagMatches.length > 0 || prefix === undefined
+      ? tagMatches
       : entries.filter(({ image }) => image.id.startsWith(`sha256:${prefix}`));
   const images = new Set(matches.map(({ image }) => image.id));
-  if (tagged.length === 0 && images.size > 1)
+  if (tagMatches.length === 0 && images.size > 1)
     throw new SkeinError("AMBIGUOUS", { kind: "image", name, matches: String(images.size) });
   const match = matches.length === 1 ? matches[0] : matches.find(({ owner }) => owner.stack === "");
   if (match !== undefined) return match;

@@ -13,12 +13,12 @@ export async function fetchAccessLog(manager: ManagerBackend, request: AccessLog
     parseAccessLog(await client.sendQuery(accessLogTopic, request, signal)),
   );
   const prefix = `${request.serviceId}/`;
-  const getEnd = ({ entry }: { readonly entry: AccessLogEntry }): number => entry.time + entry.durationMs;
-  const merged = replies
+  const getEndTime = ({ entry }: { readonly entry: AccessLogEntry }): number => entry.time + entry.durationMs;
+  const mergedEntries = replies
     .flatMap(({ node, reply }) => reply.map((entry) => ({ node, entry })))
     .filter(({ entry }) => entry.routeId.startsWith(prefix) && entry.time >= request.since)
-    .sort((left, right) => getEnd(left) - getEnd(right));
-  const newest = merged.slice(Math.max(0, merged.length - request.limit));
+    .sort((left, right) => getEndTime(left) - getEndTime(right));
+  const newest = mergedEntries.slice(Math.max(0, mergedEntries.length - request.limit));
   const tasks = [...manager.view().tasksOfService(asId(request.serviceId))];
   const tasksByAddress = Map.groupBy(
     tasks.sort((left, right) => right.meta.createdAt - left.meta.createdAt),

@@ -6,7 +6,7 @@ import type { ManagerBackend, NodeClient } from "../backend.ts";
 import { queryIngressNodes } from "./query-nodes.ts";
 
 /** A sample is reused for this long, so that the load on the nodes does not grow with the number of clients. */
-const reuseMs = 2_000;
+const sampleReuseMs = 2_000;
 /**
  * The maximum interval over which a rate is computed. An average over a longer interval would not reflect the current
  * traffic.
@@ -45,15 +45,20 @@ export class TrafficSampler {
   }
 
   async #sample(client: NodeClient, now: () => Instant, signal: AbortSignal): Promise<Samples> {
-    const getRecent = (): Samples | undefined => {
-      const known = this.#samples.get(client);
-      return known !== undefined && Math.abs(now() - known.latest.at) < reuseMs ? known : undefined;
+    const getRecentSamples = (): Samples | undefined => {
+      const cachedSamples = this.#samples.get(client);
+      return cachedSamples !== undefined && Math.abs(now() - cachedSamples.latest.at) < sampleReuseMs
+        ? cachedSamples
+        : undefined;
     };
-    const recent = getRecent();
-    if (recent !== undefined) return recent;
+    const recentSamples = getRecentSamples();
+    if (recentSamples !== undefined) return recentSamples;
     const routes = await fetchRouteStatistics(client, signal);
     // A concurrent request may have stored a sample in the meantime.
-    const samples = getRecent() ?? { latest: { at: now(), routes }, previous: this.#samples.get(client)?.latest };
+    const samples = getRecentSamples() ?? {
+      latest: { at: now(), routes },
+      previous: this.#samples.get(client)?.latest,
+    };
     this.#samples.set(client, samples);
     return samples;
   }

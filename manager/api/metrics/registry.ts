@@ -132,9 +132,9 @@ export class Metrics {
     if (service.updateStatus !== undefined)
       update.set({ ...name, state: getReportedUpdateState(service.updateStatus) }, 1);
     if (!["replicated", "global"].includes(getMode(service.spec.Mode).kind)) return;
-    const counted = countRunning(view, service, [...view.tasksOfService(service.id)]);
-    running.set(name, counted.running);
-    desired.set(name, isStopped(service.spec) ? 0 : counted.desired);
+    const taskCounts = countRunning(view, service, [...view.tasksOfService(service.id)]);
+    running.set(name, taskCounts.running);
+    desired.set(name, isStopped(service.spec) ? 0 : taskCounts.desired);
   }
 
   #gauge<Label extends string>(name: string, help: string, labelNames: readonly Label[] = []): Gauge<Label> {

@@ -3,13 +3,13 @@
  * and there can be tens of thousands of lines.
  */
 
-export type MetricFamily<Of> = readonly [name: string, help: string, value: (sample: Of) => number];
+export type MetricFamily<Sample> = readonly [name: string, help: string, value: (sample: Sample) => number];
 export type Labelled = { readonly labels: string };
 
-export function renderFamilies<Of extends Labelled>(
+export function renderFamilies<Sample extends Labelled>(
   prefix: string,
-  families: readonly MetricFamily<Of>[],
-  all: readonly Of[],
+  families: readonly MetricFamily<Sample>[],
+  all: readonly Sample[],
 ): string {
   const parts = families.map(([suffix, help, value]) => {
     const name = `${prefix}_${suffix}`;

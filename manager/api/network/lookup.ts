@@ -83,8 +83,9 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
   if (local.status === 200 && isSwarmNetwork(local.value)) {
     // The engine matched the key as an ID prefix, but the key may also be the name of a different swarm network, which
     // takes precedence.
-    const named = getRank(local.value, key) === ranks.start ? await requestSwarmNetwork(context, call, key) : undefined;
-    if (named?.status === 200) return toFoundNetwork(named, key);
+    const nameMatch =
+      getRank(local.value, key) === ranks.start ? await requestSwarmNetwork(context, call, key) : undefined;
+    if (nameMatch?.status === 200) return toFoundNetwork(nameMatch, key);
     const swarm = await requestSwarmNetwork(context, call, getSwarmId(local.value));
     // The engine's copy may be outdated. The engine removes a network slightly later than the swarm does, so a new
     // swarm network may already have the same name.
@@ -114,9 +115,9 @@ export async function rejectDuplicateName(
   const isNameMatch = lookup.status === 200 && getField(lookup.value, "Name") === name;
   // Predefined networks exist in both scopes. The engine may also still have a network that the swarm is removing.
   const isShared = predefinedNetworks.includes(name) || (other === "engine" && isSwarmNetwork(lookup.value));
-  const isTakenOver =
+  const isTakeoverRequest =
     other === "engine" && isDockerSwarmNetwork(lookup.value) && getLabel(readJson(call), takeoverLabel) !== "";
-  if (isNameMatch && !isShared && !isTakenOver) throw new SkeinError("NETWORK_EXISTS", { name });
+  if (isNameMatch && !isShared && !isTakeoverRequest) throw new SkeinError("NETWORK_EXISTS", { name });
 }
 
 /** The networks that every engine creates. */

@@ -61,9 +61,10 @@ async function updateService(context: LocalContext, call: Call, failures: Failed
     return updateWithUnresolvedTag(context, call, { service, tag, reason: resolution.failure });
   // If the tag still points to the same digest, keep the stored image reference and platforms, so that the update is a
   // no-op.
-  const isUnmoved = isUnpinnedFormOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
+  const isTagUnchanged =
+    isUnpinnedFormOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
   return context.cluster(
-    isUnmoved
+    isTagUnchanged
       ? withImage(call, getImage(service), service.Spec.TaskTemplate.Placement?.Platforms)
       : withImage(call, `${tag}@${resolution.digest}`, resolution.platforms),
   );
@@ -80,10 +81,10 @@ async function updateUnpinnedService(
   lookupError?: string,
 ): Promise<ApiResponse> {
   const response = await context.cluster(call);
-  const isRepeated = isServiceUpdateCommand(call) && isUnchanged(call, service);
-  if (response.status !== 200 || (lookupError === undefined && !isRepeated)) return response;
-  const updated = await readUpdatedService(context, call, service);
-  if (!isDeepStrictEqual(updated.Spec.TaskTemplate, service.Spec.TaskTemplate)) return response;
+  const isNoOpUpdate = isServiceUpdateCommand(call) && isUnchanged(call, service);
+  if (response.status !== 200 || (lookupError === undefined && !isNoOpUpdate)) return response;
+  const updatedService = await readUpdatedService(context, call, service);
+  if (!isDeepStrictEqual(updatedService.Spec.TaskTemplate, service.Spec.TaskTemplate)) return response;
   const [image, name] = [getImage(service), service.Spec.Name];
   const cause =
     lookupError === undefined ? `image ${image} is not pinned to a digest` : describeFailure(image, lookupError);
@@ -122,9 +123,9 @@ async function updateWithUnresolvedTag(
   if (response.status !== 200) return response;
   // The leader keeps the old digest, unless other changes in the update replace the tasks. Read the service again to
   // find out which happened.
-  const updated = await readUpdatedService(context, call, service);
-  if (isUnpinnedFormOf(tag, getImage(updated)))
-    return withWarning(response, keptImageWarning, { KeptImage: getImage(updated) });
+  const updatedService = await readUpdatedService(context, call, service);
+  if (isUnpinnedFormOf(tag, getImage(updatedService)))
+    return withWarning(response, keptImageWarning, { KeptImage: getImage(updatedService) });
   const unpinnedWarning = `Service ${service.Spec.Name} is no longer pinned to a digest: each node pulls the tag, or uses its cached image`;
   return withWarning(response, `${failure}. ${unpinnedWarning}`);
 }

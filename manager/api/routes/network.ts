@@ -111,12 +111,16 @@ function matchesRegex(name: string, value: string): boolean {
 /** Returns the networks that are in use by a live task or by a service, even a service without tasks. */
 function findUsedNetworks(view: View): Set<string> {
   const tasks = [...view.tasks()].filter(isLive);
-  const stopped = new Set(
+  const stoppedServiceIds = new Set(
     tasks.filter((task) => isStoppedContainer(view.service(task.serviceId), task)).map(({ serviceId }) => serviceId),
   );
-  const services = [...view.services()].filter(({ id, removedAt }) => removedAt === undefined && !stopped.has(id));
+  const services = [...view.services()].filter(
+    ({ id, removedAt }) => removedAt === undefined && !stoppedServiceIds.has(id),
+  );
   const requested = services.flatMap(({ spec }) => [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])]);
-  const taskAttachments = tasks.filter(({ serviceId }) => !stopped.has(serviceId)).flatMap((task) => task.attachments);
+  const taskAttachments = tasks
+    .filter(({ serviceId }) => !stoppedServiceIds.has(serviceId))
+    .flatMap((task) => task.attachments);
   return new Set([...requested.map(({ Target }) => Target), ...taskAttachments.map(({ networkId }) => networkId)]);
 }
 
@@ -165,8 +169,8 @@ function withoutTrailingSlash(call: Call): Call {
  */
 async function listAllNetworks(context: LocalContext, call: Call): Promise<ApiResponse> {
   const scopes = parseFilters(call.query.get("filters") ?? "").get("scope") ?? [];
-  const wantsSwarm = scopes.length === 0 || scopes.includes("swarm");
-  const isSwarmOnly = wantsSwarm && scopes.length === 1;
+  const includesSwarmScope = scopes.length === 0 || scopes.includes("swarm");
+  const isSwarmOnly = includesSwarmScope && scopes.length === 1;
   if (isSwarmOnly) return context.cluster(call);
   const engine = await context.engine.relay(call);
   if (engine.status !== 200) return engine;
@@ -174,7 +178,7 @@ async function listAllNetworks(context: LocalContext, call: Call): Promise<ApiRe
   const localNetworks = all.filter(
     (network) => !isPrivateGateway(network) && !isSwarmNetwork(network) && !isDockerSwarmNetwork(network),
   );
-  if (!wantsSwarm) return json(200, localNetworks);
+  if (!includesSwarmScope) return json(200, localNetworks);
   const cluster = await tryClusterUnparsed(context, call);
   if (cluster.unreachableError !== undefined)
     return json(200, [...localNetworks, ...all.filter(isSwarmNetwork).map(toSwarmNetwork)]);

@@ -55,8 +55,8 @@ function matches(service: Service, filters: Filters): boolean {
 }
 
 async function createService(manager: ManagerBackend, call: Call, random: Random): Promise<ApiResponse> {
-  const parsed = parseSpec(call);
-  const spec = parsed.Name === "" ? { ...parsed, Name: generateServiceName(random) } : parsed;
+  const parsedSpec = parseSpec(call);
+  const spec = parsedSpec.Name === "" ? { ...parsedSpec, Name: generateServiceName(random) } : parsedSpec;
   validateServiceSpec(spec);
   const registryAuth = parseRegistryAuth(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };

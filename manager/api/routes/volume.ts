@@ -29,7 +29,7 @@ async function pruneVolumes(context: LocalContext, call: Call): Promise<ApiRespo
     const query = new URLSearchParams({ filters: JSON.stringify(rest) });
     return context.engine.relay(call, `/v1.${call.minor}/volumes/prune?${query}`);
   }
-  const removed = await removeAnonymous(context, call, new Map(Object.entries(rest)));
+  const removed = await removeAnonymousVolumes(context, call, new Map(Object.entries(rest)));
   const SpaceReclaimed = removed.reduce((sum, { size }) => sum + size, 0);
   return json(200, { VolumesDeleted: removed.map(({ name }) => name), SpaceReclaimed });
 }
@@ -39,12 +39,12 @@ interface Volume {
   readonly size: number;
 }
 
-async function removeAnonymous(context: LocalContext, call: Call, filters: Filters): Promise<readonly Volume[]> {
+async function removeAnonymousVolumes(context: LocalContext, call: Call, filters: Filters): Promise<readonly Volume[]> {
   const usage = await context.engine.get("/system/df", call.signal);
   if (usage.status !== 200) throw new SkeinError("UNKNOWN", { reason: asString(getField(usage.value, "message")) });
-  const unused = asArray(getField(usage.value, "Volumes")).filter((volume) => shouldPrune(volume, filters));
+  const unusedVolumes = asArray(getField(usage.value, "Volumes")).filter((volume) => shouldPrune(volume, filters));
   const removed: Volume[] = [];
-  for (const volume of unused) {
+  for (const volume of unusedVolumes) {
     const name = asString(getField(volume, "Name"));
     const path = `/volumes/${name}`;
     const response = await context.engine.relay({ ...call, method: "DELETE", body: new Uint8Array() }, path);

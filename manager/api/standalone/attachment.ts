@@ -64,8 +64,8 @@ async function updateAttachment(
   await manager.submit(command, signal);
   const view = manager.view();
   const [task] = view.tasksOfService(id);
-  const assigned = view.service(id)?.spec.TaskTemplate.Networks ?? [];
-  const exhausted = networks.find(({ Target }) => !assigned.some((candidate) => candidate.Target === Target));
+  const assignedNetworks = view.service(id)?.spec.TaskTemplate.Networks ?? [];
+  const exhausted = networks.find(({ Target }) => !assignedNetworks.some((candidate) => candidate.Target === Target));
   if (task !== undefined && exhausted === undefined) return { id, taskId: task.id };
   const name = view.network(asId(exhausted?.Target ?? ""))?.spec.Name ?? "";
   throw new SkeinError("BAD_REQUEST", { reason: `no free address on network ${name}` });

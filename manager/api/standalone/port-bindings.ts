@@ -38,10 +38,10 @@ export function parseBindings(
   exposedPorts?: unknown,
 ): readonly PortBinding[] {
   const portBindings = asObject(PortBindings);
-  const exposed = PublishAllPorts === true ? Object.keys(asObject(exposedPorts)) : [];
-  const bindings = [...new Set([...Object.keys(portBindings), ...exposed])].flatMap((key) => {
+  const exposedPortKeys = PublishAllPorts === true ? Object.keys(asObject(exposedPorts)) : [];
+  const bindings = [...new Set([...Object.keys(portBindings), ...exposedPortKeys])].flatMap((key) => {
     const hostPorts = asArray(portBindings[key]);
-    const requested = hostPorts.length === 0 && exposed.includes(key) ? [{}] : hostPorts;
+    const requested = hostPorts.length === 0 && exposedPortKeys.includes(key) ? [{}] : hostPorts;
     return [...Map.groupBy(requested, (binding) => asString(getField(binding, "HostPort")))].map(([hostPort, same]) =>
       toBinding(
         key,

@@ -13,11 +13,11 @@ export type HostPorts = ReadonlyMap<string, readonly PortConfig[]>;
 /** Adds the published ports to a `GET /containers/ID/json` response. */
 export function withInspectedPorts(container: Document, hostPorts: HostPorts): Document {
   const [host, network] = [asObject(container["HostConfig"]), asObject(container["NetworkSettings"])];
-  const published = Map.groupBy(
+  const publishedPorts = Map.groupBy(
     listPublishedPorts(container, hostPorts),
     ({ PrivatePort, Type }) => `${PrivatePort}/${Type}`,
   );
-  const Ports = [...published].map(([key, ports]) => [
+  const Ports = [...publishedPorts].map(([key, ports]) => [
     key,
     ports.map(({ IP, PublicPort }) => ({ HostIp: IP, HostPort: `${PublicPort}` })),
   ]);
@@ -26,7 +26,7 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
   const isEnginePublishing = Object.keys(asObject(host["PortBindings"])).length > 0;
   const requested = isEnginePublishing
     ? undefined
-    : (parsePortsLabel(asObject(getField(container["Config"], "Labels"))) ?? getTaskBindings(published));
+    : (parsePortsLabel(asObject(getField(container["Config"], "Labels"))) ?? getTaskBindings(publishedPorts));
   return {
     ...container,
     ...(requested && { HostConfig: { ...host, ...requested } }),
@@ -40,9 +40,9 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
  * Derives the port bindings of a task's container, which has no `skein.ports` label. As in Swarm, each host-mode port
  * is bound to all addresses.
  */
-function getTaskBindings(published: ReadonlyMap<string, readonly ListedPort[]>): Document | undefined {
-  if (published.size === 0) return undefined;
-  const bindings = [...published].map(([key, ports]) => [
+function getTaskBindings(publishedPorts: ReadonlyMap<string, readonly ListedPort[]>): Document | undefined {
+  if (publishedPorts.size === 0) return undefined;
+  const bindings = [...publishedPorts].map(([key, ports]) => [
     key,
     [...new Set(ports.map(({ PublicPort }) => PublicPort))].map((port) => ({ HostIp: "", HostPort: `${port}` })),
   ]);
@@ -51,15 +51,15 @@ function getTaskBindings(published: ReadonlyMap<string, readonly ListedPort[]>):
 
 /** Adds the published ports to an entry of a `GET /containers/json` response. */
 export function withListedPorts(container: Document, hostPorts: HostPorts): Document {
-  const published = listPublishedPorts(container, hostPorts);
-  if (published.length === 0) return container;
+  const publishedPorts = listPublishedPorts(container, hostPorts);
+  if (publishedPorts.length === 0) return container;
   const enginePorts = asArray(container["Ports"]).filter(
     (port) =>
-      !published.some(
+      !publishedPorts.some(
         ({ PrivatePort, Type }) => getField(port, "PrivatePort") === PrivatePort && getField(port, "Type") === Type,
       ),
   );
-  return { ...container, Ports: [...enginePorts, ...published] };
+  return { ...container, Ports: [...enginePorts, ...publishedPorts] };
 }
 
 interface ListedPort {

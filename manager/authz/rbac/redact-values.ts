@@ -91,10 +91,10 @@ function redactEnvValue(variable: string): string {
 }
 
 function memoize<Row extends object>(convert: (row: Row) => Row): (row: Row) => Row {
-  const converted = new WeakMap<Row, Row>();
+  const cache = new WeakMap<Row, Row>();
   return (row) => {
-    const known = converted.get(row) ?? convert(row);
-    converted.set(row, known);
+    const known = cache.get(row) ?? convert(row);
+    cache.set(row, known);
     return known;
   };
 }

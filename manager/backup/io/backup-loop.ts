@@ -58,8 +58,8 @@ export class BackupLoop {
 
   #superviseSteps(): void {
     const runs = this.#port.view().find("backupRun", "state", "unfinished");
-    const active = runs.filter(({ step }) => step !== undefined && step !== "stopping");
-    const current = new Map(active.map((run) => [getStepKey(run), run]));
+    const activeRuns = runs.filter(({ step }) => step !== undefined && step !== "stopping");
+    const current = new Map(activeRuns.map((run) => [getStepKey(run), run]));
     for (const [key, controller] of this.#steps) {
       if (current.has(key)) continue;
       controller.abort();

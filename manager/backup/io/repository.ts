@@ -7,13 +7,13 @@ import type { BackupTarget, RepositoryAccess } from "../../../model/backup/targe
 import { parseSnapshotList } from "../../../model/parse/backup/messages.ts";
 import type { ManagerBackend, SnapshotRequest } from "../../api/backend.ts";
 
-type Location = Pick<BackupTarget, "url" | "key" | "credentials">;
+type RepositoryLocation = Pick<BackupTarget, "url" | "key" | "credentials">;
 
 /**
  * Returns the location and credentials of one repository. The result does not reveal the target's key or the passwords
  * of other repositories.
  */
-export function getRepositoryAccess({ url, key, credentials }: Location, path: string): RepositoryAccess {
+export function getRepositoryAccess({ url, key, credentials }: RepositoryLocation, path: string): RepositoryAccess {
   return { targetUrl: url, path, password: createHmac("sha256", key).update(path).digest("hex"), credentials };
 }
 
@@ -44,7 +44,7 @@ const concurrentListingsMax = 16;
 export class SnapshotLister {
   readonly #manager: Pick<ManagerBackend, "view" | "queryClientOf">;
   readonly #shutdown: AbortSignal;
-  #active = 0;
+  #activeCount = 0;
 
   constructor(manager: Pick<ManagerBackend, "view" | "queryClientOf">, shutdown: AbortSignal) {
     this.#manager = manager;
@@ -52,12 +52,12 @@ export class SnapshotLister {
   }
 
   async list(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]> {
-    if (this.#active >= concurrentListingsMax)
+    if (this.#activeCount >= concurrentListingsMax)
       throw new SkeinError("BUSY", { queue: "the queue of backup listings", limit: String(concurrentListingsMax) });
-    this.#active += 1;
+    this.#activeCount += 1;
     // The restic process keeps running if the client disconnects, so it counts toward the limit until the node replies.
     const listing = listSnapshots(this.#manager, request, this.#shutdown).finally(() => {
-      this.#active -= 1;
+      this.#activeCount -= 1;
     });
     return await abortable(listing, signal);
   }

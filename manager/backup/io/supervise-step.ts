@@ -55,7 +55,7 @@ class StepPoller {
    * The node session over which the cluster state was last sent. If the node restarts, it has a new session and the
    * state must be sent again.
    */
-  #stateReceiver: NodeClient | undefined;
+  #stateSentTo: NodeClient | undefined;
 
   constructor(port: BackupPort, run: BackupRun) {
     this.#port = port;
@@ -93,23 +93,23 @@ class StepPoller {
       const query = { target, path, tags: getFilterTags(service?.name), nodeId: this.#nodeId };
       return { kind: "reportSnapshots", id, result: { snapshots: await listSnapshots(this.#port, query, signal) } };
     }
-    if (job.spec.kind === "state" && this.#stateReceiver !== client) {
+    if (job.spec.kind === "state" && this.#stateSentTo !== client) {
       // The job was assigned to the previous leader. Do nothing, because it is about to be restarted on this leader's
       // node.
       if (this.#nodeId !== this.#port.self) return undefined;
       await sendClusterState(this.#port, client, { jobId: job.id, key: this.#getTarget().key });
-      this.#stateReceiver = client;
+      this.#stateSentTo = client;
     }
     const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs };
     const report = parseJobReport(await client.sendQuery(backupJobTopic, poll, signal));
-    return this.#isWorthStoring(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
+    return this.#shouldStoreProgress(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
   }
 
   /**
    * Whether to store the job's progress. The progress of a scheduled backup is not stored, because no client is waiting
    * for it and each update costs a Raft entry.
    */
-  #isWorthStoring({ state, message }: JobReport): boolean {
+  #shouldStoreProgress({ state, message }: JobReport): boolean {
     const { id, isScheduled } = this.#run;
     return (
       state !== "running" || isScheduled !== true || message !== this.#port.view().get("backupRun", id)?.waitingFor

@@ -57,10 +57,11 @@ export function printable(text: string): Asn1 {
 /** Encodes a non-negative integer from big-endian bytes. */
 export function integer(bytes: Uint8Array): Asn1 {
   const start = bytes.findIndex((byte) => byte !== 0);
-  const significant = start === -1 ? new Uint8Array(1) : bytes.subarray(start);
+  const significantBytes = start === -1 ? new Uint8Array(1) : bytes.subarray(start);
   // Without a leading zero byte, a set top bit would make the number negative.
-  const padded = (significant[0] ?? 0) >= 0x80 ? Buffer.concat([Buffer.of(0), significant]) : significant;
-  return primitive(Type.INTEGER, latin1(padded));
+  const paddedBytes =
+    (significantBytes[0] ?? 0) >= 0x80 ? Buffer.concat([Buffer.of(0), significantBytes]) : significantBytes;
+  return primitive(Type.INTEGER, latin1(paddedBytes));
 }
 
 export function boolean(value: boolean): Asn1 {
@@ -95,8 +96,8 @@ export function tagged(tag: number, content: readonly Asn1[] | string): Asn1 {
   // The cast is needed because node-forge's type lists only universal tags, but a context-specific tag can be any
   // number.
   const type = tag as forge.asn1.Type;
-  const constructed = typeof content !== "string";
-  return asn1.create(Class.CONTEXT_SPECIFIC, type, constructed, constructed ? [...content] : content);
+  const isConstructed = typeof content !== "string";
+  return asn1.create(Class.CONTEXT_SPECIFIC, type, isConstructed, isConstructed ? [...content] : content);
 }
 
 export function encode(item: Asn1): Buffer {

@@ -31,8 +31,8 @@ export async function prepareCa(
   const config = withRootCertificates(rest, rootCa.certificate);
   const isForced = (requested.ForceRotate ?? 0) !== (spec.CAConfig.ForceRotate ?? 0);
   if (userRoot === undefined && !isForced) {
-    const isSame = JSON.stringify(config.ExternalCAs) === JSON.stringify(spec.CAConfig.ExternalCAs);
-    if (!isSame) await requireSigner(nextRoot ?? rootCa, config, options);
+    const hasSameExternalCas = JSON.stringify(config.ExternalCAs) === JSON.stringify(spec.CAConfig.ExternalCAs);
+    if (!hasSameExternalCas) await requireSigner(nextRoot ?? rootCa, config, options);
     return { config };
   }
   const root = userRoot ?? createRoot(options.clock.now(), options.random);
@@ -103,9 +103,10 @@ function parseRoot(certificate: string, key: string, { clock }: SignerOptions): 
   const rootWithKey = { ...root, key: secret.export({ type: "pkcs8", format: "pem" }).toString() };
   // Signs a test certificate, so that an unusable key is rejected now rather than later.
   const validity = getNodeValidity(now, 0);
-  const trial = { names: ["skein"], addresses: [], publicKey: getPublicKey(generateKey()), validity };
+  const testRequest = { names: ["skein"], addresses: [], publicKey: getPublicKey(generateKey()), validity };
   mapError(
-    () => new Issuer(rootWithKey).signServer(trial, { bytes: (count) => new Uint8Array(count), fraction: () => 0 }),
+    () =>
+      new Issuer(rootWithKey).signServer(testRequest, { bytes: (count) => new Uint8Array(count), fraction: () => 0 }),
     invalidRoot,
   );
   return rootWithKey;
@@ -128,10 +129,10 @@ async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: S
     throw invalid(`no signer is available for this root certificate: ${hint}`);
   }
   const testIdentity = { nodeId: asId<"node">("trial"), clusterId: asId<"cluster">("trial"), role: "worker" } as const;
-  const trial = { ...testIdentity, request: createRequest(generateKey()), validity: getNodeValidity(0, 0) };
+  const testRequest = { ...testIdentity, request: createRequest(generateKey()), validity: getNodeValidity(0, 0) };
   // Tests every external CA, because any of them may later be the only one available.
   for (const service of services) {
-    await new ExternalSigner([service], root.certificate, options).sign(trial).catch(rethrowAsInvalid);
+    await new ExternalSigner([service], root.certificate, options).sign(testRequest).catch(rethrowAsInvalid);
   }
 }
 

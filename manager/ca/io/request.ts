@@ -51,7 +51,8 @@ export function readRequestKey(requestPem: string): Buffer {
     const publicItem = readItems(info)[2];
     if (info === undefined || publicItem === undefined) throw new Error("it is incomplete");
     const [algorithm] = readItems(publicItem);
-    if (algorithm === undefined || !encode(algorithm).equals(p256)) throw new Error("its key is not ECDSA P-256");
+    if (algorithm === undefined || !encode(algorithm).equals(p256Algorithm))
+      throw new Error("its key is not ECDSA P-256");
     const key = encode(publicItem);
     const isSigned = verify("sha256", encode(info), { key, type: "spki", format: "der" }, readBitString(signature));
     if (!isSigned) throw new Error("its signature is invalid");
@@ -62,7 +63,7 @@ export function readRequestKey(requestPem: string): Buffer {
   }
 }
 
-const p256 = encode(sequence(oid(oids.ecPublicKey), oid(oids.prime256v1)));
+const p256Algorithm = encode(sequence(oid(oids.ecPublicKey), oid(oids.prime256v1)));
 
 /** Converts DER to PEM with 64 characters in each line. */
 export function toPem(label: string, der: Buffer): string {

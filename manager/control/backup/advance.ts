@@ -49,15 +49,15 @@ function tryStart(draft: Draft, run: BackupRun, context: AdvanceContext): Instan
   const { now, leaderId } = context;
   const error = findFatalError(draft, run);
   if (error !== undefined) return end(draft, run, now, error);
-  const blocking = findBlockingRun(draft, run);
-  if (blocking !== undefined) return wait(draft, run, `${blocking.kind} ${blocking.id} has not ended yet`);
+  const blockingRun = findBlockingRun(draft, run);
+  if (blockingRun !== undefined) return wait(draft, run, `${blockingRun.kind} ${blockingRun.id} has not ended yet`);
   const node = selectNode(draft, run, leaderId);
   if (typeof node === "string" && isNodeBusy(draft, run, node)) return wait(draft, run, "the node runs other backups");
-  const blocked = typeof node === "string" ? startRun(draft, run, node, context) : node;
-  if (blocked === undefined) return never;
+  const startObstacle = typeof node === "string" ? startRun(draft, run, node, context) : node;
+  if (startObstacle === undefined) return never;
   const blockedSince = Math.min(run.blockedSince ?? now, now);
-  if (now >= blockedSince + blockedMsMax) return end(draft, run, now, blocked.obstacle);
-  update(draft, { ...run, waitingFor: blocked.obstacle, blockedSince });
+  if (now >= blockedSince + blockedMsMax) return end(draft, run, now, startObstacle.obstacle);
+  update(draft, { ...run, waitingFor: startObstacle.obstacle, blockedSince });
   return blockedSince + blockedMsMax;
 }
 

@@ -73,9 +73,9 @@ function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void 
  * for as long as its node is down.
  */
 export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Instant): void {
-  const isStranded = (task: Task): boolean =>
+  const isReleaseOnLostNode = (task: Task): boolean =>
     task.release !== undefined && !isTerminal(task) && task.nodeId !== undefined && isLost(draft, task.nodeId);
-  abandonTasks(draft, draft.tasksOfService(service.id).filter(isStranded), now);
+  abandonTasks(draft, draft.tasksOfService(service.id).filter(isReleaseOnLostNode), now);
 }
 
 /**

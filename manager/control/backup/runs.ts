@@ -65,9 +65,9 @@ export function assignJob(draft: Draft, run: BackupRun & { nodeId: NodeId }, ste
 
 /** Ends the run, and marks it as failed if `error` is set. If the run stopped a task, that task is restarted. */
 export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: Instant; error?: string }): void {
-  const released = releaseRun(draft, run, now);
+  const releasedRun = releaseRun(draft, run, now);
   const finished: BackupRun = {
-    ...omit(released, ["step", "job", "backup", "waitingFor", "blockedSince"]),
+    ...omit(releasedRun, ["step", "job", "backup", "waitingFor", "blockedSince"]),
     state: error === undefined ? "complete" : "failed",
     endedAt: now,
     ...(error !== undefined && { error }),
@@ -115,13 +115,13 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
  * client may be waiting for its result.
  */
 function trimHistory(draft: Draft, ended: BackupRun): void {
-  const others = [...draft.backupRuns()]
+  const otherRuns = [...draft.backupRuns()]
     .filter((run) => !isUnfinished(run) && run.id !== ended.id)
     .sort((left, right) => right.number - left.number);
   const key = getHistoryKey(ended);
-  const surplus = new Set(others.filter((run) => getHistoryKey(run) === key).slice(historyPerReplicaMax - 1));
-  const overflow = others.filter((run) => !surplus.has(run)).slice(historyMax - 1);
-  for (const { id } of [...surplus, ...overflow]) draft.drop("backupRun", id);
+  const surplus = new Set(otherRuns.filter((run) => getHistoryKey(run) === key).slice(historyPerReplicaMax - 1));
+  const excessRuns = otherRuns.filter((run) => !surplus.has(run)).slice(historyMax - 1);
+  for (const { id } of [...surplus, ...excessRuns]) draft.drop("backupRun", id);
 }
 
 /**

@@ -52,11 +52,11 @@ export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undef
     if (other.id === run.id) return false;
     // A queued restore takes priority over other runs, because the service is usually unavailable until the restore
     // ends.
-    return (other.state === "running" || (replacesData(other) && !replacesData(run))) && conflicts(run, other);
+    return (other.state === "running" || (replacesData(other) && !replacesData(run))) && areConflicting(run, other);
   });
 }
 
-function conflicts(run: BackupRun, other: BackupRun): boolean {
+function areConflicting(run: BackupRun, other: BackupRun): boolean {
   const kinds = [run.kind, other.kind];
   const isSameRepository = run.target === other.target && run.repository === other.repository;
   // Two backups of one repository cannot run concurrently, because their commit steps need restic's exclusive lock.

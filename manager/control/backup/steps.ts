@@ -21,10 +21,10 @@ import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
 
 /** Runs `change`. If it throws SkeinError, its writes are discarded and the run fails with that message. */
 export function failOnError(draft: Draft, run: BackupRun, { now }: RunContext, change: (draft: Draft) => void): void {
-  const nested = createDraft(draft);
+  const nestedDraft = createDraft(draft);
   try {
-    change(nested);
-    mergeDraft(draft, nested);
+    change(nestedDraft);
+    mergeDraft(draft, nestedDraft);
   } catch (error) {
     if (!(error instanceof SkeinError)) throw error;
     finishRun(draft, run, { now, error: error.message.replace(/^rpc error: code = \w+ desc = /, "") });
@@ -42,7 +42,7 @@ export function applyJobReport(
   const run = { ...withProgress(stored, report), nodeId: stored.nodeId };
   if (report.state === "failed") finishRun(draft, run, { ...context, error: report.error ?? "the job failed" });
   else if (report.state === "complete")
-    failOnError(draft, run, context, (nested) => completeJob(nested, run, { spec, report }, context));
+    failOnError(draft, run, context, (nestedDraft) => completeJob(nestedDraft, run, { spec, report }, context));
   else if (!isSame(run, stored)) draft.put("backupRun", run);
 }
 
@@ -173,10 +173,10 @@ export function applySnapshotList(
   const stored = draft.get("backupRun", id);
   if (stored?.step !== "list" || stored.nodeId === undefined) return;
   const run = { ...stored, nodeId: stored.nodeId };
-  failOnError(draft, run, context, (nested) => {
+  failOnError(draft, run, context, (nestedDraft) => {
     if ("error" in result) throw fail(result.error);
-    if (run.kind === "prune") forgetExpired(nested, run, result.snapshots, context.now);
-    else verifyNewest(nested, run, result.snapshots, context.now);
+    if (run.kind === "prune") forgetExpiredSnapshots(nestedDraft, run, result.snapshots, context.now);
+    else verifyNewestBackup(nestedDraft, run, result.snapshots, context.now);
   });
 }
 
@@ -186,7 +186,7 @@ export function applySnapshotList(
  */
 const forgottenSnapshotsMax = 500;
 
-function forgetExpired(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
+function forgetExpiredSnapshots(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
   const snapshotIds = selectExpiredSnapshots(snapshots, {
     clusterId: draft.cluster()?.id ?? "",
     service: run.service?.name,
@@ -211,7 +211,7 @@ function getRetention(draft: Draft, run: BackupRun): Retention | undefined {
   return policy?.target === run.target ? policy.keep : undefined;
 }
 
-function verifyNewest(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
+function verifyNewestBackup(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
   const backup = findNewest(findBackups(snapshots, run.service?.name), run.slot, now);
   if (backup === undefined) throw fail(`target ${run.target} has no backup of the service`);
   startRestoreJob(draft, { ...run, backup, backupId: backup.id }, requireReplica(draft, run));

@@ -43,10 +43,12 @@ export function updateTarget(
 /** Removes a backup target from the cluster state. The backups stored on the target are not deleted. */
 export function removeTarget(draft: Draft, id: string): CommandResult {
   requireTarget(draft, id);
-  const user = draft.find("service", "trait", "backedUp").find(({ spec }) => spec.Labels[backupLabel.to] === id);
-  if (user !== undefined)
+  const dependentService = draft
+    .find("service", "trait", "backedUp")
+    .find(({ spec }) => spec.Labels[backupLabel.to] === id);
+  if (dependentService !== undefined)
     throw precondition(
-      `backup target ${id} is in use by service ${user.spec.Name}: change its ${backupLabel.to} label`,
+      `backup target ${id} is in use by service ${dependentService.spec.Name}: change its ${backupLabel.to} label`,
     );
   rejectUnfinishedRuns(draft, id);
   draft.drop("backupTarget", id);

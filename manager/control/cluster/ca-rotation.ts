@@ -79,7 +79,7 @@ function requireRotationSupport(draft: Draft): void {
   );
   if (outdatedNodes.length === 0) return;
   const names = outdatedNodes.slice(0, 5).map((node) => getHostname(node) || node.id);
-  const more = outdatedNodes.length > names.length ? ` and ${outdatedNodes.length - names.length} more` : "";
-  const reason = `nodes running an older version of Skein do not support CA rotation: ${names.join(", ")}${more}`;
+  const moreNodesSuffix = outdatedNodes.length > names.length ? ` and ${outdatedNodes.length - names.length} more` : "";
+  const reason = `nodes running an older version of Skein do not support CA rotation: ${names.join(", ")}${moreNodesSuffix}`;
   throw precondition(`${reason}. Upgrade or remove them first`);
 }

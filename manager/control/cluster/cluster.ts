@@ -45,7 +45,8 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
     taken: [meshPool],
     avoided: hostNetworks,
   });
-  for (const [name, driver] of Object.entries(predefined)) seedPredefinedNetwork(draft, context, name, driver);
+  for (const [name, driver] of Object.entries(predefinedNetworkDrivers))
+    seedPredefinedNetwork(draft, context, name, driver);
   joinNode(draft, node, context);
   setManager(draft, { kind: "setManager", nodeId: node.nodeId, manager: node.manager });
   updateEncryption(draft, context);
@@ -77,7 +78,7 @@ export function updateCluster(
 }
 
 /** The networks that every engine has, and that services can refer to by name. */
-const predefined = { bridge: "bridge", host: "host", none: "null" } as const;
+const predefinedNetworkDrivers = { bridge: "bridge", host: "host", none: "null" } as const;
 
 function seedIngress(draft: Draft, context: Context, request: SubnetRequest): void {
   const subnet = allocateSubnet(request);

@@ -17,14 +17,16 @@ export function addDerivedToken(
   { now, mint }: Context,
 ): CommandResult {
   const cluster = getCluster(draft);
-  const valid = (cluster.derivedTokens ?? []).filter(({ expiresAt }) => expiresAt === undefined || expiresAt > now);
-  if (valid.length >= maxTokens) {
+  const unexpiredTokens = (cluster.derivedTokens ?? []).filter(
+    ({ expiresAt }) => expiresAt === undefined || expiresAt > now,
+  );
+  if (unexpiredTokens.length >= maxTokens) {
     const fix = "wait for some to expire, or revoke them with `skein swarm join-token --rotate`";
     throw invalid(`the limit of ${maxTokens} join tokens with labels or an expiry has been reached: ${fix}`);
   }
   const id = mint<"cluster">();
   const token = { id, role, labels, ...(lifetimeMs !== undefined && { expiresAt: now + lifetimeMs }) };
-  draft.put("cluster", { ...cluster, derivedTokens: [...valid, token] });
+  draft.put("cluster", { ...cluster, derivedTokens: [...unexpiredTokens, token] });
   return { id, warnings: [] };
 }
 

@@ -192,8 +192,8 @@ function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
   // A node that has already left Raft has no vote.
   if (node.manager === undefined) return;
   // Also count recently demoted nodes as leaving. They may still be Raft voters, but will soon lose their vote.
-  const leaving = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");
-  if (!keepsQuorum(voters, new Set(leaving.flatMap(({ manager }) => manager?.raftId ?? [])))) {
+  const leavingNodes = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");
+  if (!keepsQuorum(voters, new Set(leavingNodes.flatMap(({ manager }) => manager?.raftId ?? [])))) {
     throw precondition("can't remove member from the raft: this would result in a loss of quorum");
   }
 }

@@ -57,12 +57,12 @@ export function removeImage(
   // because a caller limited to certain stacks cannot remove such a tag.
   const users = references.filter((reference) => reference.stack === stack || stack === "");
   const current = users.find(({ isCurrent }) => isCurrent);
-  const blocker = removed.length === 0 ? (current ?? users[0]) : force ? undefined : current;
-  if (tags.length === 0 && blocker !== undefined) {
-    const cause = blocker.isCurrent ? "uses it" : "has it in its history or in a task that is still running";
+  const blockingReference = removed.length === 0 ? (current ?? users[0]) : force ? undefined : current;
+  if (tags.length === 0 && blockingReference !== undefined) {
+    const cause = blockingReference.isCurrent ? "uses it" : "has it in its history or in a task that is still running";
     const fix =
       removed.length === 0 ? "it is deleted automatically when it is unused" : "use --force to remove only the tag";
-    const reason = `failed to remove image ${name}: service ${blocker.service} ${cause}; ${fix}`;
+    const reason = `failed to remove image ${name}: service ${blockingReference.service} ${cause}; ${fix}`;
     throw new SkeinError("CONFLICT", { reason });
   }
   const isNeeded = (other: ImageOwner): boolean =>

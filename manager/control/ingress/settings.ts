@@ -27,9 +27,9 @@ export function updateIngress(draft: Draft, update: IngressUpdate, { now }: Cont
   }
   if (JSON.stringify(settings) !== JSON.stringify(row.settings))
     draft.put("ingress", { ...row, settings, settingsChangedAt: now });
-  const trustsAll = update.addedProxies.some((block) => block.endsWith("/0"));
+  const trustsAllClients = update.addedProxies.some((block) => block.endsWith("/0"));
   const warning = "every client is now a trusted proxy, so any client can forge its address in X-Forwarded-For";
-  return { id: ingressId, warnings: [...(trustsAll ? [warning] : []), ...listExposedSecrets(draft, update)] };
+  return { id: ingressId, warnings: [...(trustsAllClients ? [warning] : []), ...listExposedSecrets(draft, update)] };
 }
 
 /**
@@ -70,25 +70,25 @@ function applyUpdate(before: IngressSettings, update: IngressUpdate): IngressSet
     throw invalid(`at most ${trustedProxiesMax} trusted proxies are allowed: combine addresses into subnets`);
   // If the DNS provider changes, reset the options of the previous provider.
   const replacesProvider = values.dnsProvider !== undefined && values.dnsProvider !== before.dnsProvider;
-  const resets = replacesProvider ? ["dnsSecret", ...rfc2136Settings].map((name) => [name, ""]) : [];
-  const merged = { ...before, ...Object.fromEntries(resets), ...values, trustedProxies: proxies };
+  const resetSettings = replacesProvider ? ["dnsSecret", ...rfc2136Settings].map((name) => [name, ""]) : [];
+  const merged = { ...before, ...Object.fromEntries(resetSettings), ...values, trustedProxies: proxies };
   const entries = Object.entries<string | readonly string[]>(merged);
   return Object.fromEntries(entries.filter(([, value]) => value.length > 0));
 }
 
 function validateCombination(settings: IngressSettings): void {
-  const require = (name: ScalarSetting, by: string): void => {
+  const requireSetting = (name: ScalarSetting, by: string): void => {
     if (settings[name] === undefined) throw invalid(`${by} requires ${describeSetting(name)}`);
   };
   const { acmeEabKeyId, acmeEabSecret, acmeChallenge, dnsProvider, dnsSecret } = settings;
-  if (acmeEabKeyId !== undefined) require("acmeEabSecret", describeSetting("acmeEabKeyId"));
-  if (acmeEabSecret !== undefined) require("acmeEabKeyId", describeSetting("acmeEabSecret"));
-  if (acmeChallenge === "dns-01") require("dnsProvider", "the dns-01 challenge");
-  if (dnsSecret !== undefined) require("dnsProvider", describeSetting("dnsSecret"));
-  if (dnsProvider !== undefined) require("dnsSecret", `the DNS provider ${dnsProvider}`);
+  if (acmeEabKeyId !== undefined) requireSetting("acmeEabSecret", describeSetting("acmeEabKeyId"));
+  if (acmeEabSecret !== undefined) requireSetting("acmeEabKeyId", describeSetting("acmeEabSecret"));
+  if (acmeChallenge === "dns-01") requireSetting("dnsProvider", "the dns-01 challenge");
+  if (dnsSecret !== undefined) requireSetting("dnsProvider", describeSetting("dnsSecret"));
+  if (dnsProvider !== undefined) requireSetting("dnsSecret", `the DNS provider ${dnsProvider}`);
   if (dnsProvider === "rfc2136") {
-    require("dnsServer", "the DNS provider rfc2136");
-    require("dnsTsigKey", "the DNS provider rfc2136");
+    requireSetting("dnsServer", "the DNS provider rfc2136");
+    requireSetting("dnsTsigKey", "the DNS provider rfc2136");
     return;
   }
   const unused = rfc2136Settings.find((name) => settings[name] !== undefined);

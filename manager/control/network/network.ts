@@ -75,8 +75,8 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
     const owner = draft.service(task.serviceId);
     // If an older version created the container, this is the only record of the container's ports. In that case, delete
     // the record only if the container has no ports.
-    const losesNothing = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
-    if (isStoppedContainer(owner, task) && losesNothing) releaseContainer(draft, task);
+    const isSafeToDelete = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
+    if (isStoppedContainer(owner, task) && isSafeToDelete) releaseContainer(draft, task);
   }
   const service = draft.find("service", "network", id).find((user) => user.removedAt === undefined);
   if (service?.attachedTo !== undefined) {
@@ -166,11 +166,11 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
     };
   }
   const { meshPool, subnetSize: size } = getCluster(draft);
-  const mesh = getBlocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
+  const meshSubnets = getBlocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
   const subnet = allocateSubnet({
     pools: [],
     size,
-    taken: [...mesh, ...getNetworkSubnets(listActiveNetworks(draft))],
+    taken: [...meshSubnets, ...getNetworkSubnets(listActiveNetworks(draft))],
     requested: Subnet,
   });
   if (spec.Driver === "bridge") rejectHostNetworkOverlap(draft, subnet);
@@ -204,8 +204,10 @@ function getIgnoredOptionWarnings({ Ingress, Options }: NetworkSpec): readonly s
       (option) => `${option} has no effect on the ingress network: the routing mesh sets this value automatically`,
     );
   }
-  const isList = Options[vniOption]?.includes(",") === true;
-  return isList ? ["vxlanid_list: each network uses a single VXLAN, so only the first identifier is used"] : [];
+  const hasMultipleVnis = Options[vniOption]?.includes(",") === true;
+  return hasMultipleVnis
+    ? ["vxlanid_list: each network uses a single VXLAN, so only the first identifier is used"]
+    : [];
 }
 
 /** Returns the requested VNI, or the next free VNI. */
@@ -214,8 +216,9 @@ function chooseVni(draft: Draft, spec: NetworkSpec): number {
   if (spec.Ingress) return ingressVni;
   if (requested === undefined || requested === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
   const vni = Number.parseInt(requested, 10);
-  const usable = requested.split(",").every((candidate) => /^\d+$/.test(candidate)) && vni >= 1 && vni < 2 ** 24;
-  if (!usable) throw invalid(`vxlanid_list "${requested}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
+  const isValidVni = requested.split(",").every((candidate) => /^\d+$/.test(candidate)) && vni >= 1 && vni < 2 ** 24;
+  if (!isValidVni)
+    throw invalid(`vxlanid_list "${requested}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
   if (vni === meshVni || vni === ingressVni || listActiveNetworks(draft).some((network) => getVni(network) === vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;

@@ -18,7 +18,7 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   if (current !== undefined && current.owner !== hold.owner)
     throw precondition(`${Name}.${hold.slot} is stopped for ${current.reason}: retry when that has finished`);
   // A hold does not stop a running release command, which uses the slot's volumes, so check for such a command first.
-  const isReleasing = draft
+  const isReleaseCommandRunning = draft
     .tasksOfService(id)
     .some(
       (task) =>
@@ -28,7 +28,7 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
         task.neverStarted !== true &&
         !isTerminal(task),
     );
-  if (isReleasing && current === undefined)
+  if (isReleaseCommandRunning && current === undefined)
     throw precondition(`the release command of service ${Name} is running: retry when it has finished`);
   draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), hold] });
 }

@@ -60,23 +60,25 @@ function requireMatchingCertificates(draft: Draft, spec: ServiceSpec, { service,
 }
 
 function listNodeWarnings(draft: Draft): readonly string[] {
-  const older = [...draft.nodes()].filter(({ manager, description }) => manager && description && !description.proxy);
+  const outdatedManagers = [...draft.nodes()].filter(
+    ({ manager, description }) => manager && description && !description.proxy,
+  );
   const nodes = listIngressNodes(draft);
   // Check for port conflicts only before the first route is created. After that, the proxies themselves use the ports,
   // and each proxy reports if it cannot bind them.
-  const occupied = hasRoutes(draft)
+  const nodesWithPortConflict = hasRoutes(draft)
     ? []
     : nodes.filter((node) => Object.values(proxyPorts).some((port) => isListening(node, port)));
   const warnings: string[] = [];
-  if (older.length > 0)
+  if (outdatedManagers.length > 0)
     warnings.push(
-      `routes are not served while a manager of an older version is the leader: upgrade ${formatNames(older)}`,
+      `routes are not served while a manager of an older version is the leader: upgrade ${formatNames(outdatedManagers)}`,
     );
   if (nodes.length === 0)
     warnings.push(`no node serves routes: upgrade the nodes, or check their ${ingressLabel} labels`);
-  if (occupied.length > 0) {
+  if (nodesWithPortConflict.length > 0) {
     warnings.push(
-      `a host process on ${formatNames(occupied)} uses port ${proxyPorts.http} or ${proxyPorts.https}, so routes are not served there: stop the process, or set the node label ${ingressLabel}=false`,
+      `a host process on ${formatNames(nodesWithPortConflict)} uses port ${proxyPorts.http} or ${proxyPorts.https}, so routes are not served there: stop the process, or set the node label ${ingressLabel}=false`,
     );
   }
   return warnings;

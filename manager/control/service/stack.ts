@@ -16,13 +16,13 @@ import type { Draft } from "../../store/draft.ts";
  */
 const imageLabel = "com.docker.stack.image";
 
-interface Named {
+interface NamedObject {
   readonly Name: string;
   readonly Labels: Labels;
 }
 
 /** Whether an existing object and a requested object have the same name and stack. */
-export function isSameStackObject(existing: Named, requested: Named): boolean {
+export function isSameStackObject(existing: NamedObject, requested: NamedObject): boolean {
   const stack = requested.Labels[stackLabel];
   return stack !== undefined && stack === existing.Labels[stackLabel] && requested.Name === existing.Name;
 }
@@ -40,8 +40,8 @@ export function asComposeSpec(
   if (!isSameStackObject(existing, requested) || !isFromComposeFile(draft, requested)) return undefined;
   const { ForceUpdate } = requested.TaskTemplate;
   // Keep the higher ForceUpdate counter, so that a restart requested after the deploy read the service is not undone.
-  const newest = Math.max(ForceUpdate, existing.TaskTemplate.ForceUpdate);
-  return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: newest } };
+  const highestForceUpdate = Math.max(ForceUpdate, existing.TaskTemplate.ForceUpdate);
+  return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: highestForceUpdate } };
 }
 
 /** Whether `stack deploy` has sent the spec. See `asComposeSpec`. */

@@ -24,12 +24,12 @@ import type { Context } from "../context.ts";
 import { holdSlot, releaseSlots } from "../service/hold.ts";
 import { createCopy, switchVolumes } from "./switch.ts";
 
-type Of<Kind> = MoveCommand & { readonly kind: Kind };
+type CommandOf<Kind> = MoveCommand & { readonly kind: Kind };
 
 /**
  * Starts a volume move. Reserves the volume names on the destination node, so that no task mounts an incomplete copy.
  */
-export function moveService(draft: Draft, command: Of<"moveService">, context: Context): CommandResult {
+export function moveService(draft: Draft, command: CommandOf<"moveService">, context: Context): CommandResult {
   const service = requireRow(draft, "service", command.id);
   const target = requireRow(draft, "node", command.nodeId);
   const reject = (cause: string): SkeinError => precondition(`failed to move service ${service.spec.Name}: ${cause}`);
@@ -62,7 +62,7 @@ export function moveService(draft: Draft, command: Of<"moveService">, context: C
   return { id: service.id, warnings: [] };
 }
 
-export function cancelMove(draft: Draft, { id }: Of<"cancelMove">, { now }: Context): CommandResult {
+export function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, { now }: Context): CommandResult {
   const service = requireRow(draft, "service", id);
   if (!isMoveActive(service.move)) throw precondition(`service ${service.spec.Name} has no move in progress`);
   failMove(draft, service, service.move, { error: "the move was canceled", now });
@@ -73,7 +73,11 @@ export function cancelMove(draft: Draft, { id }: Of<"cancelMove">, { now }: Cont
  * Applies the next step of a volume move. Throws PRECONDITION if the move has ended, or if the cluster state no longer
  * allows the step.
  */
-export function advanceMove(draft: Draft, { id, moveId, step }: Of<"advanceMove">, { now }: Context): CommandResult {
+export function advanceMove(
+  draft: Draft,
+  { id, moveId, step }: CommandOf<"advanceMove">,
+  { now }: Context,
+): CommandResult {
   const service = draft.service(id);
   const move = service?.move;
   if (service === undefined || !isMoveActive(move) || move.id !== moveId) {
@@ -133,7 +137,7 @@ function failMove(
 
 export function noteBlockedMove(
   draft: Draft,
-  { id, slot, error }: Of<"noteBlockedMove">,
+  { id, slot, error }: CommandOf<"noteBlockedMove">,
   context: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", id);
@@ -145,7 +149,7 @@ export function noteBlockedMove(
   return done;
 }
 
-export function releaseVolume(draft: Draft, { id, moveId, outcome }: Of<"releaseVolume">): CommandResult {
+export function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"releaseVolume">): CommandResult {
   const copy = draft.volume(id);
   // Do nothing if, while the node was cleaning up, a user selected this copy for use or another move reserved it.
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;

@@ -45,8 +45,8 @@ export async function issueCertificate(
   call: AuthenticatedCall,
   signal: AbortSignal,
 ): Promise<IssueResponse> {
-  const reissued = await issueWithoutLeader(port, request, call);
-  if (reissued !== undefined) return reissued;
+  const reissuedResponse = await issueWithoutLeader(port, request, call);
+  if (reissuedResponse !== undefined) return reissuedResponse;
   const leader = port.leader();
   const cluster = leader.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});

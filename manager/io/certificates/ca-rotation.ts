@@ -25,12 +25,12 @@ export interface CaRotationState {
 /** Returns the next step, or undefined if nodes are still rotating or the rotation is complete. */
 export function nextCaRotationStep({ cluster, nodes, reachable }: CaRotationState): CaRotationStep | undefined {
   const roots = getTrustedRoots(cluster);
-  const unreachable: NodeId[] = [];
+  const unreachableNodeIds: NodeId[] = [];
   for (const { id, status, description } of nodes) {
     if (description?.tls?.trustRoot === roots) continue;
     if (!isDownOrLocked({ status }) || reachable.has(id)) return undefined;
-    if (description !== undefined) unreachable.push(id);
+    if (description !== undefined) unreachableNodeIds.push(id);
   }
   if (cluster.nextRoot !== undefined) return { kind: "finish" };
-  return unreachable.length === 0 ? undefined : { kind: "expect", nodes: unreachable };
+  return unreachableNodeIds.length === 0 ? undefined : { kind: "expect", nodes: unreachableNodeIds };
 }

@@ -26,7 +26,7 @@ const proofBytes = 32;
 export class PreviousKeyHandler {
   readonly #options: PreviousKeyOptions;
   /** Callers that sent a wrong proof and are waiting for the delayed response. */
-  readonly #throttled = new Set<string>();
+  readonly #throttledCallers = new Set<string>();
 
   constructor(options: PreviousKeyOptions) {
     this.#options = options;
@@ -39,7 +39,7 @@ export class PreviousKeyHandler {
       throw new SkeinError("BAD_REQUEST", { reason: "node ID, key name, nonce and proof are required" });
     }
     const caller = call.getPeer().replace(/:\d+$/, "");
-    if (this.#throttled.has(caller))
+    if (this.#throttledCallers.has(caller))
       throw new SkeinError("BUSY", { queue: `the request queue for ${caller}`, limit: "1" });
     const { keys, isRemoved } = this.#options;
     const [current] = keys();
@@ -60,9 +60,9 @@ export class PreviousKeyHandler {
    * reconnect.
    */
   async #rejectAfterDelay(caller: string): Promise<never> {
-    this.#throttled.add(caller);
+    this.#throttledCallers.add(caller);
     await wait(this.#options.delayMs ?? 1_000, new AbortController().signal);
-    this.#throttled.delete(caller);
+    this.#throttledCallers.delete(caller);
     throw new SkeinError("FORBIDDEN", { reason: "incorrect unlock key for this swarm" });
   }
 }

@@ -11,10 +11,10 @@ export function findCertificateProblem(pem: string, hosts: readonly string[]): s
   const { leaf, key } = parsed;
   if (!leaf.checkPrivateKey(key))
     return "contains a private key that does not match the first certificate; put the host's certificate first, and add its own key";
-  const uncovered = hosts.find((host) => !covers(leaf, host));
+  const uncoveredHost = hosts.find((host) => !coversHost(leaf, host));
   return (
-    uncovered &&
-    `contains a certificate that is not valid for ${uncovered}; use a certificate with that subject alternative name`
+    uncoveredHost &&
+    `contains a certificate that is not valid for ${uncoveredHost}; use a certificate with that subject alternative name`
   );
 }
 
@@ -30,7 +30,7 @@ function parsePem(pem: string): { readonly leaf: X509Certificate; readonly key: 
  * Whether the certificate is valid for the host. Like browsers, this ignores the common name and partial wildcards such
  * as "w*.example.com".
  */
-function covers(leaf: X509Certificate, host: string): boolean {
+function coversHost(leaf: X509Certificate, host: string): boolean {
   if (host.startsWith("*.")) return (leaf.subjectAltName ?? "").toLowerCase().split(", ").includes(`dns:${host}`);
   return leaf.checkHost(host, { subject: "never", partialWildcards: false }) !== undefined;
 }

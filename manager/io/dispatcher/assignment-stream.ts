@@ -141,7 +141,7 @@ export class AssignmentStream {
   #isOnWorker(key: string, item: AssignmentItem): boolean {
     if (!hasDedicatedBucket(item)) return false;
     if (this.#sentNodeAssignments !== undefined)
-      return this.#isIncremental && !differs(this.#sentNodeAssignments.get(key), item);
+      return this.#isIncremental && !hasItemChanged(this.#sentNodeAssignments.get(key), item);
     return this.#workerDigests.has(key) && this.#workerDigests.get(key) === digestJson(item);
   }
 
@@ -186,13 +186,13 @@ export class AssignmentStream {
       for (const key of [...part.keys(), ...changed]) keys.add(key);
     }
     if (own === before) return { groups, keys, kept: [] };
-    for (const [key, item] of own) if (differs(before.get(key), item)) keys.add(key);
+    for (const [key, item] of own) if (hasItemChanged(before.get(key), item)) keys.add(key);
     for (const key of before.keys()) if (!own.has(key)) keys.add(key);
     return { groups, keys, kept: [] };
   }
 }
 
-function differs(before: AssignmentItem | undefined, after: AssignmentItem): boolean {
+function hasItemChanged(before: AssignmentItem | undefined, after: AssignmentItem): boolean {
   if (before === undefined) return true;
   return before !== after && !isShallowCopy(before, after) && JSON.stringify(before) !== JSON.stringify(after);
 }

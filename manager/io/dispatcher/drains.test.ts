@@ -70,7 +70,7 @@ function createCluster(webOptions = "") {
   let drains = new DrainCoordinator({ assigner, queryClientOf, update });
   script.world.onApplied = (changes) => {
     assigner.onCommit(changes);
-    drains.committed(changes);
+    drains.onCommit(changes);
   };
   const changeLeader = (): void => {
     drains.close();

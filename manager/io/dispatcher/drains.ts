@@ -34,14 +34,14 @@ const tasksPerRequest = 2_000;
 export class DrainCoordinator {
   readonly #options: DrainsOptions;
   readonly #pending = new Set<PendingDrain>();
-  readonly #inFlight = new Set<NodeId>();
-  readonly #rounds: Broadcast;
+  readonly #nodesWithPendingRequest = new Set<NodeId>();
+  readonly #broadcast: Broadcast;
   readonly #proxies: ProxyDrainCoordinator;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: DrainsOptions) {
     this.#options = options;
-    this.#rounds = new Broadcast(
+    this.#broadcast = new Broadcast(
       () => [...new Set([...this.#pending].flatMap(({ unconfirmed }) => [...unconfirmed]))],
       (node) => this.#request(node),
     );
@@ -50,37 +50,37 @@ export class DrainCoordinator {
       queryClientOf: (node) => options.queryClientOf(node),
       onEnd: (drain) => this.#release(drain),
     });
-    this.#begin(options.assigner.beginDrains()); // Drain all stopping tasks, because the previous leader may not have finished draining them.
+    this.#beginDrains(options.assigner.beginDrains()); // Drain all stopping tasks, because the previous leader may not have finished draining them.
   }
 
   /**
    * Starts connection drains for the tasks that these changes stop. Must be called before the resulting assignments are
    * sent to the nodes.
    */
-  committed(changes: readonly AppliedChange[]): void {
-    this.#begin(this.#options.assigner.beginDrains(changes));
+  onCommit(changes: readonly AppliedChange[]): void {
+    this.#beginDrains(this.#options.assigner.beginDrains(changes));
   }
 
   close(): void {
     this.#pending.clear();
     this.#proxies.close();
-    this.#rounds.stop();
+    this.#broadcast.stop();
     clearInterval(this.#timer);
   }
 
-  #begin(all: readonly Drain[]): void {
+  #beginDrains(all: readonly Drain[]): void {
     this.#proxies.begin(all.filter(({ isProxy }) => isProxy === true));
     const drains = all.filter(({ isProxy }) => isProxy !== true);
     if (drains.length === 0) return;
     const startedAt = performance.now();
     for (const drain of drains) this.#pending.add({ drain, startedAt, unconfirmed: new Set(drain.callers) });
-    this.#rounds.request("soon");
+    this.#broadcast.request("soon");
     this.#timer ??= setInterval(() => this.#retry(), retryMs);
   }
 
   #retry(): void {
     for (const pending of this.#pending) if (getAge(pending) >= drainTimeoutMs) this.#end(pending);
-    if (this.#pending.size > 0) this.#rounds.request("soon");
+    if (this.#pending.size > 0) this.#broadcast.request("soon");
     else {
       clearInterval(this.#timer);
       this.#timer = undefined;
@@ -88,11 +88,12 @@ export class DrainCoordinator {
   }
 
   #request(node: NodeId): void {
-    const waiting = this.#getDrainsWaitingFor(node);
+    const waitingDrains = this.#getDrainsWaitingFor(node);
     const queries = this.#options.queryClientOf(node);
-    if (this.#options.assigner.isDown(node)) this.#confirm(node, waiting);
-    else if (queries?.supports(drainTopic) === true) void this.#sendRequest(node, queries, firstBatch(waiting));
-    else if (queries !== undefined) this.#confirm(node, waiting.filter(hasLegacyDelayElapsed));
+    if (this.#options.assigner.isDown(node)) this.#confirm(node, waitingDrains);
+    else if (queries?.supports(drainTopic) === true)
+      void this.#sendRequest(node, queries, takeFirstBatch(waitingDrains));
+    else if (queries !== undefined) this.#confirm(node, waitingDrains.filter(hasLegacyDelayElapsed));
   }
 
   async #sendRequest(
@@ -100,18 +101,18 @@ export class DrainCoordinator {
     queries: Pick<NodeQueryClient, "sendQuery">,
     batch: readonly PendingDrain[],
   ): Promise<void> {
-    if (batch.length === 0 || this.#inFlight.has(node)) return;
+    if (batch.length === 0 || this.#nodesWithPendingRequest.has(node)) return;
     const request: DrainRequest = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
-    this.#inFlight.add(node);
+    this.#nodesWithPendingRequest.add(node);
     try {
       await queries.sendQuery(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
       return; // Ignore the error. The request is sent again at the next retry.
     } finally {
-      this.#inFlight.delete(node);
+      this.#nodesWithPendingRequest.delete(node);
     }
     this.#confirm(node, batch);
-    if (this.#getDrainsWaitingFor(node).length > 0) this.#rounds.request("soon");
+    if (this.#getDrainsWaitingFor(node).length > 0) this.#broadcast.request("soon");
   }
 
   #getDrainsWaitingFor(node: NodeId): readonly PendingDrain[] {
@@ -142,11 +143,11 @@ function hasLegacyDelayElapsed(pending: PendingDrain): boolean {
   return getAge(pending) >= drainOlderNodeMs;
 }
 
-function firstBatch(waiting: readonly PendingDrain[]): readonly PendingDrain[] {
+function takeFirstBatch(waitingDrains: readonly PendingDrain[]): readonly PendingDrain[] {
   let count = 0;
-  return waiting.filter(({ drain }) => {
-    const fits = count < tasksPerRequest;
+  return waitingDrains.filter(({ drain }) => {
+    const isBelowLimit = count < tasksPerRequest;
     count += drain.tasks.length;
-    return fits;
+    return isBelowLimit;
   });
 }

@@ -26,7 +26,7 @@ function stopTasks(reply: Reply, options = route("a.test"), { replicas = 3, chan
   const drains = new DrainCoordinator({ assigner, queryClientOf, update: () => undefined });
   scenario.world.onApplied = (changes) => {
     assigner.onCommit(changes);
-    drains.committed(changes);
+    drains.onCommit(changes);
   };
   scenario.run(change);
   const countDrainingAfter = async (ms: number): Promise<number> => {

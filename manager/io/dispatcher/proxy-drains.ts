@@ -89,10 +89,11 @@ export class ProxyDrainCoordinator {
       return;
     }
     const batch = waiting.slice(0, tasksPerRequest);
-    const busy = batch.length === 0 ? undefined : await this.#queryBusyTasks(node, batch);
-    if (busy === undefined) return;
+    const busyTaskIds = batch.length === 0 ? undefined : await this.#queryBusyTasks(node, batch);
+    if (busyTaskIds === undefined) return;
     for (const pending of waiting) if (pending.unconfirmed.has(node)) pending.unconfirmed.set(node, performance.now());
-    for (const pending of batch) if (!pending.drain.tasks.some(({ id }) => busy.has(id))) this.#confirm(node, pending);
+    for (const pending of batch)
+      if (!pending.drain.tasks.some(({ id }) => busyTaskIds.has(id))) this.#confirm(node, pending);
   }
 
   /**

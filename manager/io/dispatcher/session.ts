@@ -65,15 +65,15 @@ export class Session {
    */
   #sender: FragmentSender | undefined;
   /** True if the worker needs another update once the in-flight assignments have been sent. */
-  #isBehind = false;
+  #needsUpdate = false;
   /** The heartbeat period last sent to the worker. */
   #periodMs: number;
   /** Resolves when the changes caused by the worker's last message are committed. */
   #lastCommit: Promise<void> = Promise.resolve();
-  #welcomed = false;
+  #isHelloAccepted = false;
   #isBufferFull = false;
-  #ended = false;
-  #managersSent: ManagerAddresses = [];
+  #hasEnded = false;
+  #lastSentManagers: ManagerAddresses = [];
 
   constructor(node: NodeId, call: SessionCall, port: SessionPort, onEnd: (session: Session) => void) {
     this.node = node;
@@ -81,8 +81,8 @@ export class Session {
     this.#port = port;
     this.#periodMs = port.heartbeatMs();
     const onClosed = (): void => {
-      if (this.#ended) return;
-      this.#ended = true;
+      if (this.#hasEnded) return;
+      this.#hasEnded = true;
       this.queryClient.close();
       onEnd(this);
     };
@@ -112,10 +112,16 @@ export class Session {
   /** Sends the worker its changed assignments. Called after every entry that may affect the worker. */
   update(): void {
     const stream = this.#stream;
-    if (stream === undefined || !this.#welcomed || this.#isBufferFull || this.#ended || !this.#port.isCaughtUp())
+    if (
+      stream === undefined ||
+      !this.#isHelloAccepted ||
+      this.#isBufferFull ||
+      this.#hasEnded ||
+      !this.#port.isCaughtUp()
+    )
       return;
-    this.#isBehind = this.#sender?.isIdle === false;
-    if (this.#isBehind) return;
+    this.#needsUpdate = this.#sender?.isIdle === false;
+    if (this.#needsUpdate) return;
     const desired = this.#port.getAssignments(this.node);
     if (desired === undefined) {
       this.end(new SkeinError("FORBIDDEN", { reason: `node ${this.node} is not part of this swarm` }));
@@ -125,11 +131,11 @@ export class Session {
     // Withhold the proxy's assignments from a node that was just downgraded. Its stored description still claims proxy
     // support until the new description is committed, and the older version would write the proxy's private keys to
     // disk.
-    const isUnsupported = desired.proxy !== undefined && !this.queryClient.supports(proxyDrainTopic);
+    const isProxyUnsupported = desired.proxy !== undefined && !this.queryClient.supports(proxyDrainTopic);
     const parts = stream.next(
-      isUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,
+      isProxyUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,
     );
-    this.#isBehind = stream.payloadsFollow;
+    this.#needsUpdate = stream.payloadsFollow;
     for (const assignments of parts) {
       if (this.#sender === undefined) this.send({ assignments });
       else this.#sender.send(dispatcher.session.responseSerialize({ assignments }));
@@ -140,18 +146,18 @@ export class Session {
   send(message: ManagerMessage, done?: (error?: Error | null) => void): void {
     // Write even if the buffer is full, because unlike assignments, this message cannot be recomputed later. Assignment
     // updates wait for the buffer to drain.
-    if (!this.#ended && !this.#call.write(message, done)) this.#isBufferFull = true;
+    if (!this.#hasEnded && !this.#call.write(message, done)) this.#isBufferFull = true;
   }
 
   /** Ends the stream with this error as its status, so that the worker connects to another manager or leaves the swarm. */
   end(error: unknown): void {
-    if (this.#ended) return;
+    if (this.#hasEnded) return;
     // Emit "error" instead of calling destroy(), because grpc-js sends the status only for an "error" event.
     this.#call.emit("error", toServiceError(error));
   }
 
   #receive(message: WorkerMessage): void {
-    if (this.#ended) return;
+    if (this.#hasEnded) return;
     const bytes = message.fragment == null ? undefined : this.#fragments.add(message.fragment);
     if (bytes !== undefined) this.#dispatch(dispatcher.session.requestDeserialize(bytes));
     else this.#dispatch(message);
@@ -165,7 +171,8 @@ export class Session {
     // heartbeat messages carry a new period.
     this.#port.recordHeartbeat(this.node, restarting != null ? times.restartingHeartbeatMs : this.#periodMs);
     if (hello != null) this.#handleHello(hello);
-    else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
+    else if (!this.#isHelloAccepted)
+      this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
     else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));
     else if (reports != null) this.#handleReports(reports);
     else if (reply != null) this.queryClient.handleReply(reply);
@@ -177,13 +184,13 @@ export class Session {
   }
 
   #handleHello(hello: NonNullable<WorkerMessage["hello"]>): void {
-    this.#welcomed = !hello.unable; // A worker that cannot run tasks disconnects immediately, so it gets no assignments.
+    this.#isHelloAccepted = !hello.unable; // A worker that cannot run tasks disconnects immediately, so it gets no assignments.
     this.#stream = undefined;
     if (hello.incremental) {
       this.#sender ??= new FragmentSender({
         write: (fragment, done) => this.send({ fragment }, done),
         onIdle: () => {
-          if (this.#isBehind) this.update();
+          if (this.#needsUpdate) this.update();
         },
       });
     }
@@ -244,8 +251,8 @@ export class Session {
 
   #sendManagers(): void {
     const managers = this.#port.managers();
-    if (managers === this.#managersSent) return;
-    this.#managersSent = managers;
+    if (managers === this.#lastSentManagers) return;
+    this.#lastSentManagers = managers;
     this.send({ managers: { managers: managers.map(({ nodeId, address }) => ({ nodeId, address })) } });
   }
 }

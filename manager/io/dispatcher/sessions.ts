@@ -80,7 +80,7 @@ export class Sessions {
       affectsAll: affectsAllNodes,
       canWait,
     } = this.#assigner.onCommit(changes);
-    this.#drains.committed(changes);
+    this.#drains.onCommit(changes);
     for (const node of nodes) (deferrableNodes.has(node) ? this.#deferredNodes : this.#urgentNodes).add(node);
     if (this.#urgentNodes.size > 0) this.#urgentFlush ??= setImmediate(() => this.#flushUrgent());
     if (this.#deferredNodes.size > 0)

@@ -61,9 +61,10 @@ export class FollowerReads {
   }
 
   async #request(): Promise<ReadBackend | undefined> {
-    const point = await this.#options.requestReadIndex();
-    if (point === undefined || !(await this.#waitUntilApplied(point.index ?? 0))) return undefined;
-    return new FollowerReadView(this.#options.view, point);
+    const readIndexResponse = await this.#options.requestReadIndex();
+    if (readIndexResponse === undefined || !(await this.#waitUntilApplied(readIndexResponse.index ?? 0)))
+      return undefined;
+    return new FollowerReadView(this.#options.view, readIndexResponse);
   }
 
   async #waitUntilApplied(index: number): Promise<boolean> {

@@ -13,13 +13,13 @@ import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
 import { isRead } from "../../api/forwarding/idempotency.ts";
 
 type ForwardCall = grpc.ServerWritableStream<skein.v1.ForwardRequest.$Properties, skein.v1.ForwardResponse.$Properties>;
-type Handle = (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
+type RequestHandler = (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
 
 /** The maximum body bytes per message, well below gRPC's limit. */
 const partBytes = 256 * 1024;
 
 /** Runs on the leader: handles a client request that a follower forwarded. */
-export function serveForward(call: ForwardCall, handle: Handle): void {
+export function serveForward(call: ForwardCall, handle: RequestHandler): void {
   const cancellation = new AbortController();
   call.on("cancelled", () => cancellation.abort(new SkeinError("UNAVAILABLE", { reason: "the client disconnected" })));
   respond(call, handle, cancellation.signal).then(
@@ -38,7 +38,7 @@ function toRedirectError(error: unknown): unknown {
   return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeaderError(undefined) : error;
 }
 
-async function respond(call: ForwardCall, handle: Handle, signal: AbortSignal): Promise<void> {
+async function respond(call: ForwardCall, handle: RequestHandler, signal: AbortSignal): Promise<void> {
   const { method, path, headers, body } = call.request;
   const headerEntries = (headers ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
   const request = {
@@ -120,10 +120,10 @@ export async function forwardOnce(
     combinedSignal.removeEventListener("abort", abort);
     if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
     if (signal.aborted) throw signal.reason;
-    const decoded = fromServiceError(error);
+    const decodedError = fromServiceError(error);
     // The target manager is still starting, so it did not process the request.
-    if (decoded instanceof SkeinError && decoded.code === "MANAGER_STARTING") return { kind: "notDone" };
-    if (!isConnectionLost(error)) throw decoded;
+    if (decodedError instanceof SkeinError && decodedError.code === "MANAGER_STARTING") return { kind: "notDone" };
+    if (!isConnectionLost(error)) throw decodedError;
     if (isRead(request)) return { kind: "notDone" };
     throw new SkeinError("OUTCOME_UNKNOWN", {}, error);
   }

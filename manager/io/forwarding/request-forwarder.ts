@@ -60,7 +60,7 @@ export class RequestForwarder {
     const { id: raftId, term } = this.#options.raft.status();
     if (address === undefined || term === this.#termWithoutReadIndex) return undefined;
     try {
-      return await this.#whileLeading(address, 0, (deposed) => {
+      return await this.#runWhileLeader(address, 0, (deposed) => {
         const signal = AbortSignal.any([deposed, this.#options.stopped]);
         return callWithClient(this.#getClient(address), managers.readPoint, { raftId, term }, { signal });
       });
@@ -99,7 +99,7 @@ export class RequestForwarder {
   openTunnel(address: string, node: NodeId): Duplex {
     const { path, requestSerialize, responseDeserialize } = managers.tunnel;
     const call = this.#getClient(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-    return new Tunnel(call, { first: { id: node }, convertError: leaderError });
+    return new Tunnel(call, { first: { id: node }, convertError: toLeaderError });
   }
 
   /** Opens a channel to a node through the remote leader. The stream fails if that manager loses leadership. */
@@ -139,13 +139,13 @@ export class RequestForwarder {
    * briefly for its outcome.
    */
   #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<ForwardResult> {
-    return this.#whileLeading(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
+    return this.#runWhileLeader(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
       forwardOnce(this.#getClient(address), request, { signal, deposed }),
     );
   }
 
   /** Runs the callback with a signal that aborts `graceMs` after the manager at this address loses leadership. */
-  async #whileLeading<Result>(
+  async #runWhileLeader<Result>(
     address: string,
     graceMs: number,
     call: (deposed: AbortSignal) => Promise<Result>,
@@ -176,7 +176,7 @@ export class RequestForwarder {
 }
 
 /** Converts a tunnel error to a SkeinError. A redirect means that the target manager is no longer the leader. */
-function leaderError(error: Error): Error {
+function toLeaderError(error: Error): Error {
   if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
   const decoded = fromServiceError(error);
   return decoded instanceof SkeinError ? decoded : new SkeinError("UNAVAILABLE", { reason: error.message }, error);

@@ -88,7 +88,7 @@ export interface LeaderOptions {
  * The maximum number of changes queued for an event stream client. If the client reads too slowly, the stream ends with
  * an error and the client must reconnect.
  */
-const watchMax = 10_000;
+const maxQueuedWatchChanges = 10_000;
 const reconcileIntervalMs = 2_000;
 
 /**
@@ -104,7 +104,7 @@ export class Leader implements ManagerBackend {
   readonly usage: UsageCollector;
   readonly imageCache: ImageCacheCoordinator;
   /** Raft IDs of the managers that are currently joining. */
-  readonly joining = new Set<number>();
+  readonly joiningRaftIds = new Set<number>();
   readonly #options: LeaderOptions;
   readonly #shutdown = new AbortController();
   readonly #snapshots = new SnapshotLister(this, this.#shutdown.signal);
@@ -357,13 +357,13 @@ export class Leader implements ManagerBackend {
   }
 
   watch(signal: AbortSignal): AsyncIterable<CommittedChange> {
-    const forget = (): void => {
+    const removeWatcher = (): void => {
       this.#watchers.delete(channel);
     };
-    const channel = new AsyncQueue<CommittedChange>({ onClosed: forget });
+    const channel = new AsyncQueue<CommittedChange>({ onClosed: removeWatcher });
     const abort = (): void => {
       channel.close();
-      forget();
+      removeWatcher();
     };
     if (signal.aborted) abort();
     else this.#watchers.add(channel);
@@ -388,8 +388,8 @@ export class Leader implements ManagerBackend {
     this.#images.onCommit(changes);
     for (const watcher of this.#watchers) {
       for (const change of changes) watcher.push(change);
-      if (watcher.weight <= watchMax) continue;
-      watcher.close(new SkeinError("BUSY", { queue: "the event stream queue", limit: String(watchMax) }));
+      if (watcher.weight <= maxQueuedWatchChanges) continue;
+      watcher.close(new SkeinError("BUSY", { queue: "the event stream queue", limit: String(maxQueuedWatchChanges) }));
       this.#watchers.delete(watcher);
     }
     for (const { change, before } of nodes) if (before === undefined) this.loop.expect(asId(change.id));
@@ -474,14 +474,14 @@ export class Leader implements ManagerBackend {
 
   #startAutoscaler(): void {
     const { engineOf, clock, log } = this.#options;
-    const scaling = new AutoscaleLoop({
+    const autoscaleLoop = new AutoscaleLoop({
       view: () => this.view(),
       clock,
       log,
       usageOf: createUsageReader(engineOf),
       submit: (command, signal) => this.submit(command, signal),
     });
-    scaling.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
+    autoscaleLoop.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
   }
 
   #startFollowingTags(): void {
@@ -539,7 +539,7 @@ export class Leader implements ManagerBackend {
       const { id: raftId, members, role } = raft.status();
       if (role !== "leader" || store.state.cluster() === undefined) return;
       const nodes = [...store.state.nodes()];
-      const expiredIds = this.#unknownMembers.forgotten({ nodes, members }, this.joining, clock.monotonic());
+      const expiredIds = this.#unknownMembers.findExpired({ nodes, members }, this.joiningRaftIds, clock.monotonic());
       const action = nextMembershipAction({ self, raftId, nodes, members, forgotten: expiredIds });
       if (action === undefined) return;
       this.#options.log("changing Raft membership", { ...action });
@@ -554,8 +554,10 @@ export class Leader implements ManagerBackend {
     const cluster = store.state.cluster();
     if (cluster?.rootMoveMs === undefined || !this.loop.isCaughtUp || signal.aborted) return;
     // A manager with a full disk is still a member, and needs a certificate from the new root CA.
-    const responding = raft.status().members.flatMap(({ id, reachable }) => (reachable === true ? [id] : []));
-    const managers = [...store.state.nodes()].filter(({ manager }) => manager && responding.includes(manager.raftId));
+    const reachableRaftIds = raft.status().members.flatMap(({ id, reachable }) => (reachable === true ? [id] : []));
+    const managers = [...store.state.nodes()].filter(
+      ({ manager }) => manager && reachableRaftIds.includes(manager.raftId),
+    );
     const reachable = new Set(managers.map(({ id }) => id));
     const step = nextCaRotationStep({ cluster, nodes: store.state.nodes(), reachable });
     if (step?.kind === "finish" && cluster.nextRoot !== undefined) {

@@ -38,9 +38,12 @@ export class Leases {
   recordHeartbeat(node: NodeId, now: number, periodMs: number): void {
     const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new DelayTracker() };
     if (dueAt !== undefined && now > dueAt) delays.add(now - dueAt, now);
-    const usualMs = periodMs * times.heartbeatGrace;
-    const neededMs = Math.min(periodMs + delayMultiplier * delays.getRecentDelay(now), usualMs * maxExtensionFactor);
-    this.#set(node, { until: now + Math.max(usualMs, neededMs), dueAt: now + periodMs, delays });
+    const defaultTimeoutMs = periodMs * times.heartbeatGrace;
+    const adaptiveTimeoutMs = Math.min(
+      periodMs + delayMultiplier * delays.getRecentDelay(now),
+      defaultTimeoutMs * maxExtensionFactor,
+    );
+    this.#set(node, { until: now + Math.max(defaultTimeoutMs, adaptiveTimeoutMs), dueAt: now + periodMs, delays });
   }
 
   has(node: NodeId): boolean {
@@ -55,14 +58,14 @@ export class Leases {
   /** Removes the expired leases and returns their nodes. */
   takeExpired(now: number): readonly NodeId[] {
     if (now < this.#earliestExpiry) return [];
-    const expired: NodeId[] = [];
+    const expiredNodeIds: NodeId[] = [];
     this.#earliestExpiry = Number.POSITIVE_INFINITY;
     for (const [node, { until }] of this.#leases) {
-      if (until <= now) expired.push(node);
+      if (until <= now) expiredNodeIds.push(node);
       else this.#earliestExpiry = Math.min(this.#earliestExpiry, until);
     }
-    for (const node of expired) this.#leases.delete(node);
-    return expired;
+    for (const node of expiredNodeIds) this.#leases.delete(node);
+    return expiredNodeIds;
   }
 
   /** Extends all leases after this process was stalled for `ms` and could not receive heartbeats. */

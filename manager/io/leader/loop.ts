@@ -96,8 +96,8 @@ export class LeaderLoop {
     this.#shutdown.signal.addEventListener("abort", () => clearInterval(stallTimer), { once: true });
     while (!this.#shutdown.signal.aborted) {
       this.#expireNodes();
-      const taken = this.#dequeueInputs();
-      if (taken.length > 0 || this.#wakeAt <= this.#time.now()) await this.#runCycle(taken);
+      const dequeuedInputs = this.#dequeueInputs();
+      if (dequeuedInputs.length > 0 || this.#wakeAt <= this.#time.now()) await this.#runCycle(dequeuedInputs);
       else await this.#sleep();
     }
   }
@@ -134,7 +134,7 @@ export class LeaderLoop {
    * before it opens its first session.
    */
   expect(node: NodeId): void {
-    this.#leases.renew(node, this.#options.clock.monotonic() + firstSessionMs);
+    this.#leases.renew(node, this.#options.clock.monotonic() + firstSessionTimeoutMs);
   }
 
   /** The time that a planning cycle would use now. */
@@ -164,26 +164,26 @@ export class LeaderLoop {
   /** Marks all nodes that are not down as unknown. Each node must connect to this leader before it is ready again. */
   #startReconnectGrace(): void {
     const { store, clock } = this.#options;
-    const unknown: QueuedInput[] = [];
-    const expected: NodeId[] = [];
-    let isLate = this.#options.leaderlessMs > times.leaderlessBackoffAfterMs;
+    const unknownStatusInputs: QueuedInput[] = [];
+    const expectedNodeIds: NodeId[] = [];
+    let needsLongerGrace = this.#options.leaderlessMs > times.leaderlessBackoffAfterMs;
     for (const { id, status } of store.state.nodes()) {
       if (status?.state === "down") continue; // A node stored by an older version may lack any field.
       const isNew = status?.address === "";
       // A node that has already connected to this leader has a lease, which must not be replaced.
       if (isNew && !this.#leases.has(id)) this.expect(id);
-      if (!this.#leases.has(id)) expected.push(id);
+      if (!this.#leases.has(id)) expectedNodeIds.push(id);
       // A node that is already "unknown" never connected to the previous leader either, so allow a longer grace period.
-      if (status?.state === "unknown" && !isNew) isLate = true;
+      if (status?.state === "unknown" && !isNew) needsLongerGrace = true;
       if (status?.state === "unknown") continue;
       const message = 'Node moved to "unknown" state due to leadership change in cluster';
-      unknown.push(ownInput({ kind: "nodeStatus", nodeId: id, state: "unknown", message }));
+      unknownStatusInputs.push(createInternalInput({ kind: "nodeStatus", nodeId: id, state: "unknown", message }));
     }
-    const timeoutMs = this.heartbeatMs * times.heartbeatGrace * (isLate ? times.lateLeaderGraceFactor : 1);
+    const timeoutMs = this.heartbeatMs * times.heartbeatGrace * (needsLongerGrace ? times.lateLeaderGraceFactor : 1);
     const timeoutMsMax = timeoutMs * times.reconnectGraceFactorMax;
     const now = clock.monotonic();
     const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
-    this.#reconnectGrace = new ReconnectGrace(expected, {
+    this.#reconnectGrace = new ReconnectGrace(expectedNodeIds, {
       now,
       timeoutMs,
       timeoutMsMax,
@@ -192,7 +192,7 @@ export class LeaderLoop {
     });
     // Put the "unknown" updates at the front of the queue. A node that has already connected reports "ready" only once,
     // so that report must be applied after them.
-    this.#queue.unshift(...unknown);
+    this.#queue.unshift(...unknownStatusInputs);
   }
 
   /** Detects event loop stalls. Heartbeats sent during a stall have not been read yet, so all leases are extended. */
@@ -214,8 +214,8 @@ export class LeaderLoop {
     for (const node of [...expired, ...this.#reconnectGrace.takeMissing(now)]) {
       const row = this.#options.store.state.node(node);
       if (row === undefined || row.status?.state === "down") continue;
-      const unknown = row.status?.state === "unknown" ? ' for node in "unknown" state' : "";
-      const message = `heartbeat failure${unknown}${this.#unlockHint(row)}`;
+      const stateSuffix = row.status?.state === "unknown" ? ' for node in "unknown" state' : "";
+      const message = `heartbeat failure${stateSuffix}${this.#getUnlockHint(row)}`;
       this.#push({ kind: "nodeStatus", nodeId: node, state: "down", message });
       this.#options.log("marking node as down", { node, hostname: getHostname(row) });
       this.#options.onExpired(node);
@@ -226,7 +226,7 @@ export class LeaderLoop {
    * Returns a hint that the manager may be locked by autolock. The leader adds this hint because a locked manager
    * cannot report its own state.
    */
-  #unlockHint({ manager }: Node): string {
+  #getUnlockHint({ manager }: Node): string {
     const cluster = this.#options.store.state.cluster();
     if (manager === undefined || cluster === undefined || getActiveUnlockKeys(cluster).length === 0) return "";
     return ": if this manager was restarted, run `docker swarm unlock` on it";
@@ -236,10 +236,10 @@ export class LeaderLoop {
     return this.#queue.splice(0, limits.cycleInputsMax).filter((queued) => !queued.isAborted);
   }
 
-  async #runCycle(taken: readonly QueuedInput[]): Promise<void> {
+  async #runCycle(dequeuedInputs: readonly QueuedInput[]): Promise<void> {
     const { store, log } = this.#options;
     const now = this.#time.now();
-    const inputs = taken.map(({ input }) => input);
+    const inputs = dequeuedInputs.map(({ input }) => input);
     const plan = (draft: Draft): Instant => this.#planning.plan(draft, { now, mint: this.#mint });
     const context = { now, mint: this.#mint, voters: getVoters(this.#options.raft.status()), findCertificateProblem };
     const cycle = runPlanningCycle(store.state, inputs, {
@@ -250,22 +250,22 @@ export class LeaderLoop {
       },
       onInternalError: (error) => log(error.message, { stack: getStack(error) }, "error"),
     });
-    const decided = taken.slice(0, cycle.outcomes.length);
-    this.#queue.unshift(...taken.slice(decided.length));
+    const processedInputs = dequeuedInputs.slice(0, cycle.outcomes.length);
+    this.#queue.unshift(...dequeuedInputs.slice(processedInputs.length));
     // Prevents a busy loop when a plan requests an immediate wake-up but changes nothing.
     this.#wakeAt = cycle.entry === undefined ? Math.max(cycle.wakeAt, now + 10) : cycle.wakeAt;
     try {
       await this.#commit(cycle.entry, inputs);
       this.#planning.markCommitted();
-      for (const [at, queued] of decided.entries()) respond(queued, cycle.outcomes[at]);
+      for (const [at, queued] of processedInputs.entries()) respond(queued, cycle.outcomes[at]);
     } catch (error) {
       this.#planning.markLost();
       const failure = toProposalError(error);
       // Requeue the events that the leader generated itself, such as heartbeat timeouts, because no node will send them
       // again.
-      this.#queue.unshift(...decided.filter(({ isOwn }) => isOwn));
-      if (failure.code === "OUTCOME_UNKNOWN") this.#respondWhenResolved(decided, cycle, failure);
-      else for (const queued of decided) queued.reject(failure);
+      this.#queue.unshift(...processedInputs.filter(({ isOwn }) => isOwn));
+      if (failure.code === "OUTCOME_UNKNOWN") this.#respondWhenResolved(processedInputs, cycle, failure);
+      else for (const queued of processedInputs) queued.reject(failure);
       if (!this.#shutdown.signal.aborted) await this.#notifier.wait(20, this.#shutdown.signal);
     }
   }
@@ -274,12 +274,16 @@ export class LeaderLoop {
    * Leadership was lost, but the next leader may still commit the entry. Responds to the pending commands once the
    * outcome is known.
    */
-  #respondWhenResolved(decided: readonly QueuedInput[], { entry, outcomes }: PlanningCycle, failure: SkeinError): void {
+  #respondWhenResolved(
+    processedInputs: readonly QueuedInput[],
+    { entry, outcomes }: PlanningCycle,
+    failure: SkeinError,
+  ): void {
     const isCommand = ({ input }: QueuedInput): boolean => input.kind === "command";
-    for (const queued of decided) if (!isCommand(queued)) queued.reject(failure);
+    for (const queued of processedInputs) if (!isCommand(queued)) queued.reject(failure);
     void (entry === undefined ? Promise.resolve("lost") : this.#options.store.proposalOutcome()).then(
       (proposalOutcome) => {
-        for (const [at, queued] of decided.entries()) {
+        for (const [at, queued] of processedInputs.entries()) {
           if (!isCommand(queued)) continue;
           if (proposalOutcome === "committed") respond(queued, outcomes[at]);
           else queued.reject(proposalOutcome === "lost" ? new SkeinError("NO_LEADER", {}) : failure);
@@ -302,10 +306,10 @@ export class LeaderLoop {
 
   async #sleep(): Promise<void> {
     const { clock } = this.#options;
-    const toWake = this.#wakeAt === never ? never : this.#wakeAt - this.#time.now();
+    const msUntilWake = this.#wakeAt === never ? never : this.#wakeAt - this.#time.now();
     const expiresAt = Math.max(this.#leases.next, this.#reconnectGrace.suppressExpiryUntil);
-    const toExpire = Math.min(expiresAt, this.#reconnectGrace.next) - clock.monotonic();
-    await this.#notifier.wait(Math.min(toWake, toExpire), this.#shutdown.signal);
+    const msUntilExpiry = Math.min(expiresAt, this.#reconnectGrace.next) - clock.monotonic();
+    await this.#notifier.wait(Math.min(msUntilWake, msUntilExpiry), this.#shutdown.signal);
   }
 
   #enqueue(input: Input, signal: AbortSignal | undefined): Promise<CommandResult> {
@@ -330,7 +334,7 @@ export class LeaderLoop {
   }
 
   #push(observation: Observation): void {
-    this.#queue.push(ownInput(observation));
+    this.#queue.push(createInternalInput(observation));
   }
 
   #createClock(atLeast: Instant): LeaderClock {
@@ -349,7 +353,7 @@ const stallCheckMs = 250;
  * it may have unread heartbeats.
  */
 const busyThreshold = 0.9;
-const firstSessionMs = 30_000;
+const firstSessionTimeoutMs = 30_000;
 
 /** Returns the latest update time of any node, service or task. */
 function getLastWriteTime(state: State): Instant {
@@ -366,7 +370,7 @@ function getStack({ cause, stack }: Error): string | undefined {
 }
 
 /** Creates a queue entry for an event that the leader generated itself. No caller is waiting for its result. */
-function ownInput(observation: Observation): QueuedInput {
+function createInternalInput(observation: Observation): QueuedInput {
   const noop = (): void => undefined;
   return { input: { kind: "observation", observation }, resolve: noop, reject: noop, isAborted: false, isOwn: true };
 }

@@ -181,9 +181,9 @@ function createTooLargeError(
     size.add(change);
     sizes.set(id, size);
   }
-  const largest = [...sizes].sort(([, left], [, right]) => right.bytes - left.bytes).slice(0, 1);
+  const largestServices = [...sizes].sort(([, left], [, right]) => right.bytes - left.bytes).slice(0, 1);
   return new UnplannableError(
-    largest.map(([id]) => ({ table: "service", id, cause })),
+    largestServices.map(([id]) => ({ table: "service", id, cause })),
     { cause },
   );
 }

@@ -32,7 +32,7 @@ export class ReconnectGrace {
 
   constructor(nodes: Iterable<NodeId>, { now, timeoutMs, quietMs, graceMs, timeoutMsMax }: ReconnectGraceTimes) {
     this.#missingNodes = new Set(nodes);
-    this.#maxPlausibleFailures = Math.max(plausibleFailures, this.#missingNodes.size / 2);
+    this.#maxPlausibleFailures = Math.max(minPlausibleFailures, this.#missingNodes.size / 2);
     this.#quietMs = quietMs;
     this.#graceMs = graceMs;
     this.#endsAt = now + timeoutMs;
@@ -85,4 +85,4 @@ export class ReconnectGrace {
 }
 
 /** Even in a small cluster, this many nodes can plausibly fail at once. */
-const plausibleFailures = 10;
+const minPlausibleFailures = 10;

@@ -82,11 +82,15 @@ export class TaskFollower {
     const range = this.#getRange();
     const position = this.#position;
     const replay = position && new ReplayFilter(position);
-    const checksTail = this.#isLate && range.tail !== "all";
+    const mustVerifyTail = this.#isLate && range.tail !== "all";
     const wasTerminal = this.#isTerminal();
     this.#isLate = true;
     const onLine = (line: TimedLine): void => {
-      if (checksTail && this.#position === undefined && parseTimestampNanos(line.timestamp) > this.#getStartNanos()) {
+      if (
+        mustVerifyTail &&
+        this.#position === undefined &&
+        parseTimestampNanos(line.timestamp) > this.#getStartNanos()
+      ) {
         this.#restartWithoutTail();
         return;
       }

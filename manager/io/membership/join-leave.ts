@@ -60,7 +60,7 @@ export async function addManager(
   // now be saturating its link.
   if (!(member?.learner === true && member.address === address))
     await verifyAdvertisedAddress(port, { nodeId, address }, signal);
-  leader.joining.add(raftId);
+  leader.joiningRaftIds.add(raftId);
   try {
     const before = row.manager;
     // The manager has a new Raft ID because it lost its disk. Remove its old Raft member, which will never respond
@@ -72,7 +72,7 @@ export async function addManager(
     await leader.submit({ kind: "setManager", nodeId, manager: { raftId, address } }, signal);
     return {};
   } finally {
-    leader.joining.delete(raftId);
+    leader.joiningRaftIds.delete(raftId);
   }
 }
 
@@ -131,8 +131,8 @@ function parseRaftId(value: number | null | undefined): number {
 function isAddressWithPort(text: string): boolean {
   const at = text.lastIndexOf(":");
   const port = text.slice(at + 1);
-  const isPort = /^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535;
-  return isPort && isIpAddress(text.slice(0, at).replace(/^\[(.*)\]$/, "$1"));
+  const isValidPort = /^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535;
+  return isValidPort && isIpAddress(text.slice(0, at).replace(/^\[(.*)\]$/, "$1"));
 }
 
 /** Throws SkeinError if the Raft id belongs to another node. */

@@ -80,8 +80,8 @@ describe("nextMembershipAction", () => {
   test("removes a Raft member whose join has timed out", () => {
     const expired = { nodes: settled, members: members(1, 2, 9) };
     const unknown = new UnknownMembers();
-    const next = (now: number, ...joining: number[]) =>
-      nextAction({ ...expired, forgotten: unknown.forgotten(expired, new Set(joining), now) });
+    const next = (now: number, ...joiningRaftIds: number[]) =>
+      nextAction({ ...expired, forgotten: unknown.findExpired(expired, new Set(joiningRaftIds), now) });
     expect(next(0)).toBeUndefined();
     // A member that is far behind needs several attempts to catch up.
     expect(next(unknownMemberTimeoutMs, 9)).toBeUndefined();

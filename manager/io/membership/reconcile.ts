@@ -82,15 +82,15 @@ export class UnknownMembers {
 
   /**
    * Returns the Raft IDs of members that have had no node in the cluster state for longer than the timeout. Members in
-   * `joining` are exempt, because a join can take several attempts.
+   * `joiningRaftIds` are exempt, because a join can take several attempts.
    */
-  forgotten(
+  findExpired(
     { nodes, members }: Pick<MembershipState, "nodes" | "members">,
-    joining: ReadonlySet<number>,
+    joiningRaftIds: ReadonlySet<number>,
     now: number,
   ): ReadonlySet<number> {
     const knownRaftIds = new Set([...nodes].map((node) => node.manager?.raftId));
-    const unknown = members.map(({ id }) => id).filter((id) => !knownRaftIds.has(id) && !joining.has(id));
+    const unknown = members.map(({ id }) => id).filter((id) => !knownRaftIds.has(id) && !joiningRaftIds.has(id));
     for (const id of this.#unknownSince.keys()) if (!unknown.includes(id)) this.#unknownSince.delete(id);
     for (const id of unknown) if (!this.#unknownSince.has(id)) this.#unknownSince.set(id, now);
     return new Set(unknown.filter((id) => now - (this.#unknownSince.get(id) ?? now) >= unknownMemberTimeoutMs));

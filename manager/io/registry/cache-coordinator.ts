@@ -49,7 +49,7 @@ interface Claimant {
   readonly wanted: WantedImage;
 }
 
-const useEngine: CacheResponse = { action: "useEngine" };
+const useEngineResponse: CacheResponse = { action: "useEngine" };
 
 /**
  * Selects one task to download each image from its external registry, and adds the downloaded image to the cluster's
@@ -76,7 +76,7 @@ export class ImageCacheCoordinator {
   async handle(nodeId: NodeId, json: Uint8Array, signal: AbortSignal): Promise<CacheResponse> {
     const request = parseRequest(json);
     const claimant = this.#findClaimant(nodeId, request.taskId);
-    if (claimant === undefined) return useEngine;
+    if (claimant === undefined) return useEngineResponse;
     this.#removeExpired();
     switch (request.step) {
       case "claim":
@@ -90,7 +90,7 @@ export class ImageCacheCoordinator {
       case "plan": {
         const { plan, documents } = this.#plan(claimant, request.manifests);
         const blobs = plan?.missing.filter(({ digest }) => !documents.some((document) => document.digest === digest));
-        return blobs === undefined ? useEngine : { action: "getBlobs", blobs };
+        return blobs === undefined ? useEngineResponse : { action: "getBlobs", blobs };
       }
       case "finish":
         return await this.#finish(claimant, request, signal);
@@ -127,9 +127,9 @@ export class ImageCacheCoordinator {
     const view = this.#port.view();
     const copy = findUsableCopy(view, wanted, node);
     if (copy !== undefined) return { action: "useStore", blobCount: copy.blobs.length };
-    if (this.#failedUntil.has(getFailureKey(wanted)) || !hasSeveralNodes(view)) return useEngine;
+    if (this.#failedUntil.has(getFailureKey(wanted)) || !hasSeveralNodes(view)) return useEngineResponse;
     const hasSpace = (node.description?.fullDisks ?? []).length === 0;
-    if (!hasSpace && !this.#leases.has(getLeaseKey(wanted))) return useEngine;
+    if (!hasSpace && !this.#leases.has(getLeaseKey(wanted))) return useEngineResponse;
     const lease = this.#acquire(claimant);
     if (lease.taskId === claimant.taskId) return { action: "getManifests", platforms: listClusterPlatforms(view) };
     const downloader = view.node(lease.nodeId);
@@ -178,7 +178,7 @@ export class ImageCacheCoordinator {
     // Plan the download again, because an image whose blobs were going to be reused may have been removed in the
     // meantime.
     const { content, plan } = this.#plan(claimant, manifests);
-    if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngine;
+    if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngineResponse;
     const seeds = [claimant.node.id, ...plan.seeds];
     // Mark the image as unprivileged, because any deployer can trigger a download. Otherwise the cached copy would make
     // a later push of the same digest appear trusted.

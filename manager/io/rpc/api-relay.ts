@@ -152,8 +152,14 @@ function parseRequest(line: string): ApiRelayRequest {
 
 function getStoredNames(node: Node): ServerNames {
   const advertisedHosts = node.manager === undefined ? [] : [getHost(node.manager.address)];
-  const loopback = ["localhost", "127.0.0.1", "::1"];
-  return splitNames([getHostname(node), node.status.address, node.dataPathAddress, ...advertisedHosts, ...loopback]);
+  const loopbackNames = ["localhost", "127.0.0.1", "::1"];
+  return splitNames([
+    getHostname(node),
+    node.status.address,
+    node.dataPathAddress,
+    ...advertisedHosts,
+    ...loopbackNames,
+  ]);
 }
 
 /** Separates DNS names from IP addresses, and drops everything else. */

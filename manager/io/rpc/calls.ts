@@ -163,10 +163,12 @@ export function unary<Request, Response>(
   handle: (request: Request, call: grpc.ServerUnaryCall<Request, Response>, signal: AbortSignal) => Promise<Response>,
 ): grpc.handleUnaryCall<Request, Response> {
   return (call, reply) => {
-    const cancelled = new AbortController();
-    call.on("cancelled", () => cancelled.abort(new SkeinError("UNAVAILABLE", { reason: "the caller disconnected" })));
-    const handled = async (): Promise<Response> => await handle(call.request, call, cancelled.signal);
-    handled().then(
+    const cancellation = new AbortController();
+    call.on("cancelled", () =>
+      cancellation.abort(new SkeinError("UNAVAILABLE", { reason: "the caller disconnected" })),
+    );
+    const runHandler = async (): Promise<Response> => await handle(call.request, call, cancellation.signal);
+    runHandler().then(
       (response) => reply(null, response),
       (error: unknown) =>
         reply(error instanceof InProgressError ? inProgressStatus(error) : toServiceError(error), null),

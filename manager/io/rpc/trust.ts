@@ -20,7 +20,7 @@ export class Trust {
 
   constructor(credentials: Credentials) {
     this.#credentials = credentials;
-    this.#channel = channelToManagers(credentials);
+    this.#channel = createManagerCredentials(credentials);
   }
 
   get credentials(): Credentials {
@@ -29,7 +29,7 @@ export class Trust {
 
   renew(credentials: Credentials): void {
     this.#credentials = credentials;
-    this.#channel = channelToManagers(credentials);
+    this.#channel = createManagerCredentials(credentials);
     for (const listener of this.#listeners) listener(credentials);
   }
 
@@ -67,7 +67,7 @@ export const channelNames = {
 } as const;
 
 /** Credentials for connections to managers. */
-export function channelToManagers({ certificate, key, root }: Credentials): grpc.ChannelCredentials {
+export function createManagerCredentials({ certificate, key, root }: Credentials): grpc.ChannelCredentials {
   const context = tls.createSecureContext({ ca: root, cert: certificate, key, minVersion: tlsVersion });
   return grpc.ChannelCredentials.createFromSecureContext(context, { checkServerIdentity: requireManager });
 }

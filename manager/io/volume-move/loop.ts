@@ -76,7 +76,7 @@ export class MoveLoop {
     clearTimeout(this.#timer);
     if (signal.aborted) return;
     const now = clock.now();
-    const moving = view().find("service", "trait", "moving");
+    const movingServices = view().find("service", "trait", "moving");
     const wakeTimes: Instant[] = [];
     const guard = (id: string, work: () => Instant): void => {
       try {
@@ -85,14 +85,14 @@ export class MoveLoop {
         log("failed to plan a volume move", { id, reason: getErrorMessage(error) });
       }
     };
-    for (const { id, move } of moving) {
+    for (const { id, move } of movingServices) {
       if (isMoveActive(move)) wakeTimes.push(this.#startJob(move.id, () => new MoveRunner(this.#port, id, move).run()));
     }
-    const movable = view().find("service", "trait", "movable");
-    if (movable.length > 0 && [...view().nodes()].some(({ spec }) => spec.Availability === "drain"))
-      for (const service of movable) guard(service.id, () => this.#drain(service, moving, now));
+    const movableServices = view().find("service", "trait", "movable");
+    if (movableServices.length > 0 && [...view().nodes()].some(({ spec }) => spec.Availability === "drain"))
+      for (const service of movableServices) guard(service.id, () => this.#drain(service, movingServices, now));
     for (const copy of view().find("volume", "superseded", "yes"))
-      guard(copy.id, () => this.#cleanUp(copy, moving, now));
+      guard(copy.id, () => this.#cleanUp(copy, movingServices, now));
     const wakeAt = getMinimum(wakeTimes);
     if (wakeAt < never) this.#timer = setTimeout(() => this.#reconcile(), Math.min(wakeAt - now, maxSleepMs));
   }
@@ -100,37 +100,37 @@ export class MoveLoop {
   /**
    * Starts the service's next volume move off a drained node. Each node is the source of at most one move at a time.
    */
-  #drain(service: Service, moving: readonly Service[], now: Instant): Instant {
+  #drain(service: Service, movingServices: readonly Service[], now: Instant): Instant {
     const view = this.#port.view();
-    const drained = isMoveActive(service.move) ? undefined : findDrainedSlot(view, service);
-    if (drained === undefined || moving.some(({ move }) => move?.from === drained.from)) return never;
-    const { attempt, at } = getNextAttempt(service.move, drained);
+    const drainedSlot = isMoveActive(service.move) ? undefined : findDrainedSlot(view, service);
+    if (drainedSlot === undefined || movingServices.some(({ move }) => move?.from === drainedSlot.from)) return never;
+    const { attempt, at } = getNextAttempt(service.move, drainedSlot);
     if (at > now) return at;
-    const key = `drain/${drained.from}`;
-    if (this.#jobs.has(key) || this.#port.queryClientOf(drained.from) === undefined) return now + recheckMs;
-    const target = acceptsMoves(this.#port, drained.from)
-      ? chooseMoveTarget(view, service, { ...drained, attempt }, (node) => acceptsMoves(this.#port, node))
+    const key = `drain/${drainedSlot.from}`;
+    if (this.#jobs.has(key) || this.#port.queryClientOf(drainedSlot.from) === undefined) return now + recheckMs;
+    const target = acceptsMoves(this.#port, drainedSlot.from)
+      ? chooseMoveTarget(view, service, { ...drainedSlot, attempt }, (node) => acceptsMoves(this.#port, node))
       : { error: "the drained node runs an older version: upgrade skeind on that node" };
     if ("error" in target && target.error === service.move?.error) return now + blockedRecheckMs;
-    const common = { id: service.id, slot: drained.slot };
+    const commandFields = { id: service.id, slot: drainedSlot.slot };
     const command =
       "error" in target
-        ? ({ kind: "noteBlockedMove", ...common, ...target } as const)
-        : ({ kind: "moveService", ...common, ...target, drainAttempt: attempt } as const);
+        ? ({ kind: "noteBlockedMove", ...commandFields, ...target } as const)
+        : ({ kind: "moveService", ...commandFields, ...target, drainAttempt: attempt } as const);
     return this.#startJob(key, () => this.#port.submit(command, this.#port.signal));
   }
 
-  #cleanUp(copy: Volume, moving: readonly Service[], now: Instant): Instant {
+  #cleanUp(copy: Volume, movingServices: readonly Service[], now: Instant): Instant {
     const { id, name, nodeId, reservedBy: moveId, expiresAt = never, fingerprint = "" } = copy;
     const view = this.#port.view();
-    if (moveId === undefined ? expiresAt > now : moving.some(({ move }) => move?.id === moveId))
+    if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;
     if (getAvailability(view, copy) !== "available") return never;
     // Keep an expired copy while the current copy is unavailable, because outdated data is better than no data.
-    const hasSuccessor = [...view.volumesNamed(name)].some(
+    const hasAvailableCopy = [...view.volumesNamed(name)].some(
       (other) => holdsData(other) && getAvailability(view, other) === "available",
     );
-    if (moveId === undefined && !hasSuccessor) return never;
+    if (moveId === undefined && !hasAvailableCopy) return never;
     if (!acceptsMoves(this.#port, nodeId)) return now + recheckMs;
     const operation: MoveOperation =
       moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name };

@@ -25,12 +25,12 @@ import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./por
  * The limits for the copy passes that run before the task is stopped. These passes end once a pass takes less than
  * `shortMs`, is not much faster than the previous pass, or reaches the count `max`.
  */
-const passes = { shortMs: 1_000, minGain: 0.75, max: 6 } as const;
+const passLimits = { shortMs: 1_000, minGain: 0.75, max: 6 } as const;
 /**
  * How many times, and after what delay, copying resumes after a node or connection failure. The destination keeps the
  * data that it has already received.
  */
-const resume = { max: 5, delayMs: 1_000 } as const;
+const resumeLimits = { max: 5, delayMs: 1_000 } as const;
 const connectTimeoutMs = 60_000;
 /**
  * The interval for polling whether a node has connected. Watching commits is not enough, because a new session causes
@@ -81,8 +81,8 @@ export class MoveRunner {
         await this.#copyUntilConverged();
         return source;
       } catch (error) {
-        if (!isInterruption(error) || attempt === resume.max) throw error;
-        await wait(resume.delayMs, this.#signal);
+        if (!isInterruption(error) || attempt === resumeLimits.max) throw error;
+        await wait(resumeLimits.delayMs, this.#signal);
       }
     }
   }
@@ -97,9 +97,9 @@ export class MoveRunner {
       ms: connectTimeoutMs,
       error: "the source or the target is not connected to the leader, or runs an older version",
     });
-    this.#requireFit();
+    this.#requireEligibleTarget();
     const source = parseSourceReport(await this.#run(from, { kind: "inspect" }));
-    await this.#run(to, { kind: "prepare", task: this.#buildTaskItem(), ...this.#describeIncoming(source) });
+    await this.#run(to, { kind: "prepare", task: this.#buildTaskItem(), ...this.#describeIncomingVolumes(source) });
     return source;
   }
 
@@ -110,7 +110,8 @@ export class MoveRunner {
       const startedAt = this.#port.clock.monotonic();
       await this.#run(this.#move.from, { kind: "copy", to: this.#move.to, isFinal: false });
       const ms = this.#port.clock.monotonic() - startedAt;
-      const hasConverged = pass > 1 && (ms < passes.shortMs || ms > previousMs * passes.minGain || pass >= passes.max);
+      const hasConverged =
+        pass > 1 && (ms < passLimits.shortMs || ms > previousMs * passLimits.minGain || pass >= passLimits.max);
       previousMs = ms;
       if (!hasConverged) continue;
       if (mayStop()) return;
@@ -120,7 +121,7 @@ export class MoveRunner {
 
   async #switchNodes(source: SourceReport): Promise<void> {
     const { from, to, slot } = this.#move;
-    this.#requireFit();
+    this.#requireEligibleTarget();
     const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = this.#service.spec.TaskTemplate.ContainerSpec;
     await this.#advance({ kind: "stop" });
     await this.#waitUntil(() => hasSlotStopped(this.#port.view(), this.#service, slot), {
@@ -128,9 +129,9 @@ export class MoveRunner {
       error: "the task did not stop",
     });
     await this.#run(from, { kind: "copy", to, isFinal: true });
-    await this.#run(to, { kind: "install", ...this.#describeIncoming(source) });
+    await this.#run(to, { kind: "install", ...this.#describeIncomingVolumes(source) });
     const fingerprints = parseFingerprints(await this.#run(from, { kind: "verify" }));
-    this.#requireFit();
+    this.#requireEligibleTarget();
     await this.#advance({ kind: "commit", fingerprints });
   }
 
@@ -154,7 +155,7 @@ export class MoveRunner {
   }
 
   /** Throws unless the scheduler would place the task on the target now. */
-  #requireFit(): void {
+  #requireEligibleTarget(): void {
     const node = assertPresent(this.#port.view().node(this.#move.to), "the target of a move");
     const reasons = createPlacementCheck(this.#port.view(), this.#service)(node);
     if (reasons.length > 0) throw new Error(`the task cannot run on ${getHostname(node)}: ${reasons.join("; ")}`);
@@ -182,7 +183,10 @@ export class MoveRunner {
     );
   }
 
-  #describeIncoming(source: SourceReport): { readonly source: SourceReport; readonly replaceable: readonly string[] } {
+  #describeIncomingVolumes(source: SourceReport): {
+    readonly source: SourceReport;
+    readonly replaceable: readonly string[];
+  } {
     const { to, volumes } = this.#move;
     return {
       source,

@@ -20,9 +20,9 @@ export interface Budget {
    */
   spendService(service: Service): boolean;
   /** Whether enough budget remains to reconcile one more service. */
-  mayVisit(): boolean;
+  canReconcileMore(): boolean;
   /** Deducts the cost of reconciling a service with this many tasks. */
-  visited(tasks: number): void;
+  spendVisits(tasks: number): void;
 }
 
 /**
@@ -32,7 +32,7 @@ export interface Budget {
 export function createBudget(written: readonly Change[]): Budget {
   /** Computed lazily, because most cycles write no rows. */
   let size: EntrySize | undefined;
-  let visits = maxVisits;
+  let remainingVisits = maxVisits;
   const rows = new Set<string>();
   /** Returns undefined if the budget is exhausted. */
   const getSizeUnlessFull = (): EntrySize | undefined => {
@@ -61,9 +61,9 @@ export function createBudget(written: readonly Change[]): Budget {
       return true;
     },
     spendService: (service) => spendRows([service]),
-    mayVisit: () => visits > 0,
-    visited(tasks) {
-      visits -= tasks + 1;
+    canReconcileMore: () => remainingVisits > 0,
+    spendVisits(tasks) {
+      remainingVisits -= tasks + 1;
     },
   };
 }

@@ -19,7 +19,7 @@ import { SlotIndex } from "./slot-index.ts";
 import { SuccessorIndex } from "./successor-index.ts";
 
 interface ClusterIndexOptions {
-  readonly wholeMax?: number | undefined;
+  readonly fullReconcileMaxTasks?: number | undefined;
   readonly errors?: PlanErrors;
 }
 
@@ -32,15 +32,15 @@ export class ClusterIndex {
   readonly queue = new PendingQueue();
   readonly affinities = new AffinityIndex();
   /** For each overcommitted node, the number of tasks that no longer fit on it (marked `crowded`). */
-  readonly overcommitted = new Map<NodeId, number>();
+  readonly overcommittedNodes = new Map<NodeId, number>();
   readonly missingVirtualIps = new MissingVirtualIps();
   /** True if an address may have been freed since the last failed allocation. */
-  mayAddress = true;
+  mayHaveFreeAddress = true;
   /**
    * Networks that had no free address at the last search. Searching is slow, so they are skipped until an address is
    * freed.
    */
-  readonly full = new Set<NetworkId>();
+  readonly fullNetworks = new Set<NetworkId>();
   /** For each service, the number of consecutive cycles in which its reconciler did not converge. */
   readonly unconvergedCycles = new Map<ServiceId, number>();
   /** The view used to look up predecessors and removed networks. */
@@ -49,7 +49,7 @@ export class ClusterIndex {
    * A service with at most this many tasks is always reconciled in full. For such a small service, that is faster than
    * tracking which replica slots changed.
    */
-  readonly wholeMax: number;
+  readonly fullReconcileMaxTasks: number;
   /** Service loads and mesh addresses are computed lazily, because most services and nodes rarely get new tasks. */
   readonly #serviceLoads = new Map<ServiceId, ServiceLoad>();
   readonly #addresses = new Map<NodeId, MeshAddresses>();
@@ -62,8 +62,8 @@ export class ClusterIndex {
    * Errors for objects that cannot be indexed are added to `errors`. The index is then incomplete: it can still be used
    * for API requests, but not for planning.
    */
-  constructor(view: View, { wholeMax = 128, errors = new PlanErrors() }: ClusterIndexOptions = {}) {
-    this.wholeMax = wholeMax;
+  constructor(view: View, { fullReconcileMaxTasks = 128, errors = new PlanErrors() }: ClusterIndexOptions = {}) {
+    this.fullReconcileMaxTasks = fullReconcileMaxTasks;
     this.rows = view;
     for (const node of view.nodes()) this.changeNode(node.id, node);
     for (const service of view.services()) {
@@ -98,22 +98,22 @@ export class ClusterIndex {
     for (const pair of this.#successors.of(task)) this.#countSuccessorPair(pair, 1);
     this.queue.change(before, after);
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
-    if (before !== undefined && freesAddresses(before, after)) this.addressFreed();
+    if (before !== undefined && freesAddresses(before, after)) this.markAddressFreed();
     // A new error means that the node failed to kill this task. If the task's network was removed, pending tasks that
     // need the same subnet can now stop waiting.
-    if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayAddress = true;
+    if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayHaveFreeAddress = true;
   }
 
-  addressFreed(): void {
-    this.mayAddress = true;
-    this.full.clear();
+  markAddressFreed(): void {
+    this.mayHaveFreeAddress = true;
+    this.fullNetworks.clear();
   }
 
   changeNode(id: NodeId, after: Node | undefined): void {
     // Pending tasks may be waiting for old tasks to release the subnet of a removed network. The wait ends when the
     // node of the old tasks goes down or is removed.
     if (after === undefined || after.status.state === "down")
-      this.mayAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
+      this.mayHaveFreeAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
     if (this.fleet.setNode(id, after)) this.#hasMembershipChanged = true;
     else this.#markHostChanged(this.fleet.get(id));
   }
@@ -124,9 +124,9 @@ export class ClusterIndex {
   changeService(before: Service | undefined, after: Service | undefined): void {
     this.missingVirtualIps.change(before, after);
     if (before !== undefined && (freesVirtualIp(before, after) || hasChangedNetworks(before, after)))
-      this.addressFreed();
+      this.markAddressFreed();
     const change = this.affinities.change(before, after);
-    if (change === "presence") this.queue.wakeNeighbours();
+    if (change === "presence") this.queue.wakeAffinityGroups();
     if (change === "asked") this.queue.wake("all");
   }
 
@@ -189,7 +189,7 @@ export class ClusterIndex {
 
   /** Whether a task or service is waiting for an address that may now be free. */
   get isAddressDue(): boolean {
-    return this.mayAddress && (this.missingVirtualIps.size > 0 || this.queue.hasAddressless);
+    return this.mayHaveFreeAddress && (this.missingVirtualIps.size > 0 || this.queue.hasTasksWithoutAddress);
   }
 
   /** Drops the indexed data of a service. Call after the service has been deleted. */
@@ -203,7 +203,7 @@ export class ClusterIndex {
    * Returns the hosts whose node object or load has changed since the last call, or "all" if any node has joined or
    * left.
    */
-  takeTouched(): ReadonlySet<Host> | "all" {
+  takeChangedHosts(): ReadonlySet<Host> | "all" {
     const changedHosts = this.#hasMembershipChanged ? "all" : this.#changedHosts;
     this.#changedHosts = new Set();
     this.#hasMembershipChanged = false;
@@ -214,7 +214,7 @@ export class ClusterIndex {
     this.#serviceLoads.get(task.serviceId)?.add(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#markHostChanged(this.fleet.add(task.nodeId, task));
-    if (task.crowded === true) addToCount(this.overcommitted, task.nodeId, 1);
+    if (task.crowded === true) addToCount(this.overcommittedNodes, task.nodeId, 1);
     this.#addresses.get(task.nodeId)?.count(task, 1);
   }
 
@@ -222,7 +222,7 @@ export class ClusterIndex {
     this.#serviceLoads.get(task.serviceId)?.remove(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#markHostChanged(this.fleet.remove(task.nodeId, task));
-    if (task.crowded === true) addToCount(this.overcommitted, task.nodeId, -1);
+    if (task.crowded === true) addToCount(this.overcommittedNodes, task.nodeId, -1);
     this.#addresses.get(task.nodeId)?.count(task, -1);
   }
 

@@ -40,7 +40,7 @@ export function markReconciled(
 ): void {
   const { kind } = getMode(service.spec.Mode);
   if (kind !== "replicated" && kind !== "global") return;
-  if (tasks.length > clusterIndex.wholeMax || cleanSlots !== noCleanSlots)
+  if (tasks.length > clusterIndex.fullReconcileMaxTasks || cleanSlots !== noCleanSlots)
     clusterIndex.slotIndex(draft, service.id).reconciledFingerprint = serviceFingerprint(service);
 }
 

@@ -14,7 +14,7 @@ import { DueTimes, type TimerKind } from "./due-times.ts";
  */
 export class PlanCache {
   readonly dueTimes = new DueTimes();
-  readonly #wholeMax: number | undefined;
+  readonly #fullReconcileMaxTasks: number | undefined;
   #clusterIndex: ClusterIndex | undefined;
   #base: IndexedView | undefined;
   /** This cycle's writes, kept so that the index can be rolled back. */
@@ -23,8 +23,8 @@ export class PlanCache {
   /** True if an index update failed partway. The index is then inconsistent and must be rebuilt. */
   #isInconsistent = false;
 
-  constructor(options: { readonly wholeMax?: number } = {}) {
-    this.#wholeMax = options.wholeMax;
+  constructor(options: { readonly fullReconcileMaxTasks?: number } = {}) {
+    this.#fullReconcileMaxTasks = options.fullReconcileMaxTasks;
   }
 
   /**
@@ -39,7 +39,9 @@ export class PlanCache {
     this.#writes = [];
     this.#timerChanges = [];
     const errors = new PlanErrors();
-    const clusterIndex = this.#clusterIndex ?? new ClusterIndex(draft.base, { wholeMax: this.#wholeMax, errors });
+    const clusterIndex =
+      this.#clusterIndex ??
+      new ClusterIndex(draft.base, { fullReconcileMaxTasks: this.#fullReconcileMaxTasks, errors });
     this.#clusterIndex = clusterIndex;
     errors.check();
     clusterIndex.rows = draft;
@@ -72,7 +74,7 @@ export class PlanCache {
       if (this.#base !== undefined) clusterIndex.rows = this.#base;
       for (const write of this.#writes.reverse()) updateIndex(clusterIndex, invertWrite(write));
       // Addresses allocated in this cycle are free again.
-      clusterIndex.addressFreed();
+      clusterIndex.markAddressFreed();
       // The undone cycle marked the slots that it reconciled as clean. Reconciling these services in full is simpler
       // than restoring the marks.
       clusterIndex.invalidateSlots(

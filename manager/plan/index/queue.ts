@@ -44,11 +44,11 @@ export class PendingQueue {
   }
 
   /** Returns the tasks that are waiting for an address, oldest first. */
-  addressless(): readonly TaskId[] {
+  listTasksWithoutAddress(): readonly TaskId[] {
     return [...this.#tasksWithoutAddress.values()].sort(byAge).map(({ id }) => id);
   }
 
-  get hasAddressless(): boolean {
+  get hasTasksWithoutAddress(): boolean {
     return this.#tasksWithoutAddress.size > 0;
   }
 
@@ -67,23 +67,24 @@ export class PendingQueue {
     // Return early. Most changes affect no host, and should not cause a scan of all pending services.
     if (hosts !== "all" && hosts.size === 0) return false;
     const changed = hosts === "all" ? [] : [...hosts];
-    let isWoken = false;
+    let hasRequeued = false;
     for (const group of [...this.#unschedulableGroups]) {
       const isUnchanged = hosts !== "all" && changed.every((host) => group.failure?.isUnchanged(host) === true);
       if (isUnchanged) continue;
       this.reopen(group);
-      isWoken = true;
+      hasRequeued = true;
     }
     const nodes = hosts === "all" ? [...this.#preassignedByNode.keys()] : changed.map(({ node }) => node.id);
-    for (const nodeId of nodes) if (this.#requeuePreassigned(nodeId)) isWoken = true;
-    return isWoken;
+    for (const nodeId of nodes) if (this.#requeuePreassigned(nodeId)) hasRequeued = true;
+    return hasRequeued;
   }
 
   /**
    * Requeues the unschedulable groups with affinity rules, after a service was added or removed or changed its rules.
    */
-  wakeNeighbours(): void {
-    for (const group of [...this.#unschedulableGroups]) if (group.failure?.hasNeighbours === true) this.reopen(group);
+  wakeAffinityGroups(): void {
+    for (const group of [...this.#unschedulableGroups])
+      if (group.failure?.hasAffinityRules === true) this.reopen(group);
   }
 
   /** Requeues the groups that depend on volumes, after volumes, nodes or services have changed. */

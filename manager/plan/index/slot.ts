@@ -29,8 +29,12 @@ export function getSlotKey({ spec }: Pick<Service, "spec">, task: Task): number 
 /** Groups tasks into slots by slot number. */
 export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
   return [...Map.groupBy(withoutRemovedTasks(tasks), (task) => task.slot)].map(([number, members]) => {
-    const ordered = members.length > 1 ? members.sort(byAge) : members;
-    return { number, tasks: ordered, wanted: ordered.every(isDesiredAlive) ? ordered : ordered.filter(isDesiredAlive) };
+    const sortedTasks = members.length > 1 ? members.sort(byAge) : members;
+    return {
+      number,
+      tasks: sortedTasks,
+      wanted: sortedTasks.every(isDesiredAlive) ? sortedTasks : sortedTasks.filter(isDesiredAlive),
+    };
   });
 }
 

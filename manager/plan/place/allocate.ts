@@ -24,9 +24,9 @@ import { findNetworkReuseWait } from "./network-reuse.ts";
 export function allocateEndpoint(draft: Draft, service: Service): Service {
   // While an update waits for its release command or canary, allocate for the previous spec. The new ports and networks
   // take effect when the update proceeds.
-  const serving = getServingService(service);
-  const ports = allocatePorts(draft, serving);
-  const virtualIps = allocateVirtualIps(draft, serving);
+  const servingService = getServingService(service);
+  const ports = allocatePorts(draft, servingService);
+  const virtualIps = allocateVirtualIps(draft, servingService);
   const endpoint = { ports, virtualIps };
   if (JSON.stringify(endpoint) === JSON.stringify(service.endpoint)) return service;
   const next = { ...service, endpoint };
@@ -87,12 +87,12 @@ export function withAttachments(draft: Draft, service: Service, task: Task, full
   const wait = findNetworkReuseWait(draft, service);
   if (wait !== undefined)
     return task.status.error === wait ? task : { ...task, status: { ...task.status, error: wait } };
-  const allocated = allocateAttachments(draft, service, task, full);
-  if ("full" in allocated) {
-    const { id: networkId, spec } = allocated.full;
+  const allocation = allocateAttachments(draft, service, task, full);
+  if ("full" in allocation) {
+    const { id: networkId, spec } = allocation.full;
     return withBlocked(task, { kind: "networkFull", networkId, error: `no address left on network ${spec.Name}` });
   }
-  const { attachments } = allocated;
+  const { attachments } = allocation;
   const { error: _, blocked: __, ...status } = task.status;
   return { ...task, attachments, status: { ...status, state: "pending", message: "pending task scheduling" } };
 }
@@ -108,9 +108,9 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
     const requested = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
     const published = requested ?? findExistingPort()?.PublishedPort ?? findFreePort(draft, port.Protocol, chosenPorts);
     if (published === undefined) return [];
-    const allocated = { ...port, PublishedPort: published };
-    chosenPorts.add(portKey(allocated));
-    return [allocated];
+    const allocation = { ...port, PublishedPort: published };
+    chosenPorts.add(portKey(allocation));
+    return [allocation];
   });
 }
 
@@ -161,8 +161,8 @@ function findFreeAddress(
   const network = draft.network(knownNetwork.id) ?? knownNetwork;
   if (desired !== undefined)
     return isAddressTaken(draft, network.id, desired) ? undefined : { network, ...withPrefix(network, desired) };
-  const allocated = allocateNextAddress(network, (address) => isAddressTaken(draft, network.id, address));
-  if (allocated !== undefined) return { network, ...allocated };
+  const allocation = allocateNextAddress(network, (address) => isAddressTaken(draft, network.id, address));
+  if (allocation !== undefined) return { network, ...allocation };
   return releaseAddress(draft, network.id, forTask) ? findFreeAddress(draft, network, desired, forTask) : undefined;
 }
 

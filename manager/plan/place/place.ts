@@ -34,11 +34,11 @@ import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-aff
 export function placeWaiting(draft: Draft, cycle: PlanContext): boolean {
   const { clusterIndex } = cycle;
   allocateMissingAddresses(draft, cycle);
-  clusterIndex.queue.wake(clusterIndex.takeTouched());
+  clusterIndex.queue.wake(clusterIndex.takeChangedHosts());
   do {
     if (!placeRound(draft, cycle)) return false;
     // Repeat, because the tasks just placed may satisfy other tasks' affinity rules.
-  } while (clusterIndex.queue.wake(clusterIndex.takeTouched()));
+  } while (clusterIndex.queue.wake(clusterIndex.takeChangedHosts()));
   return true;
 }
 
@@ -62,8 +62,8 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
     // A task that is scheduled individually may run the filters on every host, so charge the budget once per host. The
     // check comes after placement, so that every cycle places at least one such task.
     if (!placer.isAlone) continue;
-    isDone &&= cycle.budget.mayVisit();
-    cycle.budget.visited(cycle.clusterIndex.fleet.size);
+    isDone &&= cycle.budget.canReconcileMore();
+    cycle.budget.spendVisits(cycle.clusterIndex.fleet.size);
   }
   queue.finishRound(failures);
   cycle.errors.check();
@@ -77,20 +77,20 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
 function allocateMissingAddresses(draft: Draft, cycle: PlanContext): void {
   const { clusterIndex } = cycle;
   if (!clusterIndex.isAddressDue) return;
-  clusterIndex.mayAddress = false;
-  clusterIndex.mayAddress ||= !(allocateMissingVirtualIps(draft, cycle) && allocateTaskAddresses(draft, cycle));
+  clusterIndex.mayHaveFreeAddress = false;
+  clusterIndex.mayHaveFreeAddress ||= !(allocateMissingVirtualIps(draft, cycle) && allocateTaskAddresses(draft, cycle));
   cycle.errors.check();
 }
 
 /** Returns false if the budget ran out. */
 function allocateTaskAddresses(draft: Draft, cycle: PlanContext): boolean {
   const { clusterIndex } = cycle;
-  for (const id of clusterIndex.queue.addressless()) {
+  for (const id of clusterIndex.queue.listTasksWithoutAddress()) {
     const task = draft.task(id);
     const service = task === undefined ? undefined : draft.service(task.serviceId);
     if (task === undefined || service === undefined) continue;
     try {
-      if (!writeWithinBudget(draft, cycle, task, withAttachments(draft, service, task, clusterIndex.full)))
+      if (!writeWithinBudget(draft, cycle, task, withAttachments(draft, service, task, clusterIndex.fullNetworks)))
         return false;
     } catch (error) {
       cycle.errors.add("service", service.id, error);
@@ -151,7 +151,7 @@ class Placer {
   readonly #cycle: PlanContext;
   readonly #group: WaitingGroup;
   readonly #meshPool: string;
-  readonly #awaitingVolumes = new Set<TaskId>();
+  readonly #tasksAwaitingVolumes = new Set<TaskId>();
   /** Why no node can run the group's remaining tasks. */
   failure: PlacementFailure | undefined;
   /**
@@ -196,9 +196,9 @@ class Placer {
     for (const { id } of this.#group.inOrder()) {
       const waiting = assertPresent(this.#draft.task(id), "a waiting task");
       const task =
-        volumeLocator === undefined ? waiting : this.#followVolumes(waiting, volumeLocator, { group, serviceLoad });
+        volumeLocator === undefined ? waiting : this.#pinToVolumeNode(waiting, volumeLocator, { group, serviceLoad });
       if (!writeWithinBudget(this.#draft, this.#cycle, waiting, task, first)) return false;
-      if (task.nodeId !== undefined || this.#awaitingVolumes.has(id)) continue;
+      if (task.nodeId !== undefined || this.#tasksAwaitingVolumes.has(id)) continue;
       const host = explanation === undefined ? selector.best() : undefined;
       if (host === undefined && explanation === undefined) {
         this.failure = new PlacementFailure(buildRequirements(group, serviceLoad), this.#cycle.clusterIndex.fleet);
@@ -236,25 +236,25 @@ class Placer {
    * Returns the task, pinned to the node that its volumes require or prefer. If that node cannot be determined yet, the
    * returned task records why it is waiting.
    */
-  #followVolumes(
+  #pinToVolumeNode(
     task: Task,
     volumeLocator: SlotVolumeLocator,
     { group, serviceLoad }: { group: Group; serviceLoad: ServiceLoad },
   ): Task {
     const location = volumeLocator.locate(task);
-    const located = withLocation(task, location);
+    const locatedTask = withLocation(task, location);
     this.#group.dependsOnVolumes = true;
-    if (location.kind === "wait") this.#awaitingVolumes.add(task.id);
-    if (location.kind !== "anywhere") return located;
+    if (location.kind === "wait") this.#tasksAwaitingVolumes.add(task.id);
+    if (location.kind !== "anywhere") return locatedTask;
     const host = location.preferred
       .flatMap((nodeId) => this.#cycle.clusterIndex.fleet.get(nodeId) ?? [])
       .find((candidate) => confirmPlacement(group, candidate, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
-    return host === undefined ? located : this.#assign(located, host, assignedMessage);
+    return host === undefined ? locatedTask : this.#assign(locatedTask, host, assignedMessage);
   }
 
   /** Whether all remaining tasks in the group are waiting for their volumes. */
   get isAwaitingVolumes(): boolean {
-    return this.#awaitingVolumes.size > 0 && this.#awaitingVolumes.size === this.#group.size;
+    return this.#tasksAwaitingVolumes.size > 0 && this.#tasksAwaitingVolumes.size === this.#group.size;
   }
 
   /**
@@ -319,8 +319,9 @@ class Placer {
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, ports, () =>
       this.#cycle.clusterIndex.fleet.nodes(),
     );
-    const isPushed = needsImageStore(this.#draft, task);
-    const first = networkNeeds.length > 0 || isPushed ? { ...task, networkNeeds, needsImageStore: isPushed } : task;
+    const isStoreOnlyImage = needsImageStore(this.#draft, task);
+    const first =
+      networkNeeds.length > 0 || isStoreOnlyImage ? { ...task, networkNeeds, needsImageStore: isStoreOnlyImage } : task;
     if (!this.#cycle.clusterIndex.affinities.appliesTo(first)) return first;
     const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = resolveAffinityRules(service, this.#cycle.clusterIndex.affinityLookup(this.#draft));
@@ -373,12 +374,12 @@ function withExplanation(task: Task, { text: error, filters }: Explanation): Tas
 function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task): Task["genericResources"] {
   const demand = getDemand(spec, []);
   if (demand.generic.size === 0) return undefined;
-  const offered = node.description?.genericResources ?? [];
-  const inherited = predecessor?.nodeId === node.id ? (predecessor.genericResources ?? []) : [];
-  const names = new Set(inherited.flatMap((candidate) => getName(candidate) ?? []));
+  const nodeResources = node.description?.genericResources ?? [];
+  const inheritedResources = predecessor?.nodeId === node.id ? (predecessor.genericResources ?? []) : [];
+  const names = new Set(inheritedResources.flatMap((candidate) => getName(candidate) ?? []));
   const rank = (candidate: GenericResource): number => Number(!names.has(getName(candidate) ?? ""));
   const isTaken = (name: string): boolean => (load.names.get(name) ?? 0) > Number(names.has(name));
-  const ordered = offered.toSorted((left, right) => rank(left) - rank(right));
+  const ordered = nodeResources.toSorted((left, right) => rank(left) - rank(right));
   return claimGenericResources(demand, ordered, isTaken);
 }
 
@@ -409,7 +410,7 @@ function needsDynamicPort(port: PortConfig): boolean {
 function findTasksBeingReplaced(next: Task, tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => isLive(task) && task.release === undefined);
   const isNew = (task: Task): boolean => task.specVersion === next.specVersion;
-  const filled = new Set(live.filter(isNew).map(({ slot }) => slot));
-  const awaited = new Set(live.filter(isSuccessor).map(({ startAfterTask }) => startAfterTask));
-  return live.filter((task) => !isNew(task) && filled.has(task.slot) && !awaited.has(task.id));
+  const filledSlots = new Set(live.filter(isNew).map(({ slot }) => slot));
+  const awaitedTaskIds = new Set(live.filter(isSuccessor).map(({ startAfterTask }) => startAfterTask));
+  return live.filter((task) => !isNew(task) && filledSlots.has(task.slot) && !awaitedTaskIds.has(task.id));
 }

@@ -76,9 +76,9 @@ export function withLocation(task: Task, location: VolumeLocation): Task {
   }
   if (location.kind === "anywhere") return task.homeId === undefined ? task : omit(task, ["nodeId", "homeId"]);
   // Keep `homeId`, because this task may be the only record of the node on which the slot last ran.
-  const unpinned = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
-  if (task.status.state === "new") return unpinned; // Keep the error that explains why the task has no address.
-  return withBlocked(unpinned, { kind: "noNode", filters: [], error: location.reason });
+  const unpinnedTask = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
+  if (task.status.state === "new") return unpinnedTask; // Keep the error that explains why the task has no address.
+  return withBlocked(unpinnedTask, { kind: "noNode", filters: [], error: location.reason });
 }
 
 /**
@@ -147,13 +147,13 @@ export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
 /** Builds the user-facing reason why a task is waiting for its volume's node. */
 export function explainVolumeWait(task: Task, { node }: Host, reason: string): string {
   const { status, spec } = node;
-  const cause = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
+  const cause = status.state === "ready" ? availabilitySuffixes[spec.Availability] : `, which is ${status.state}`;
   const names = getVolumeNames(task, getTemplateNode(node.id, node));
   const canRecover = status.state === "down" && backupLabel.to in task.serviceLabels;
-  const recovery = canRecover
+  const recoveryHint = canRecover
     ? `to restore a backup, run "skein service recover ${task.serviceName} --from-backup"; `
     : "";
-  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${recovery}${formatAbandonHint(names, getHostname(node) || node.id)}`;
+  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${recoveryHint}${formatAbandonHint(names, getHostname(node) || node.id)}`;
 }
 
 /**
@@ -162,9 +162,9 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
  */
 export function volumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];
-  const bySlot = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
-  const volumeLocator = new SlotVolumeLocator(view, service, { in: (slot) => bySlot.get(slot) ?? [] });
-  const waiting = [...bySlot.values()].flat().filter((task) => isLive(task) && task.nodeId === undefined);
+  const slotTasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
+  const volumeLocator = new SlotVolumeLocator(view, service, { in: (slot) => slotTasks.get(slot) ?? [] });
+  const waiting = [...slotTasks.values()].flat().filter((task) => isLive(task) && task.nodeId === undefined);
   const reasons = waiting
     .map((task) => volumeLocator.locate(task))
     .flatMap((location) => (location.kind === "wait" ? [location.reason] : []));
@@ -194,4 +194,4 @@ export function describeVolumeNode(slots: readonly number[], node: Node | undefi
   return `${subject} volume data on ${node?.description?.hostname ?? node?.id}`;
 }
 
-const availabilities = { active: undefined, pause: ", which is paused", drain: ", which is drained" } as const;
+const availabilitySuffixes = { active: undefined, pause: ", which is paused", drain: ", which is drained" } as const;

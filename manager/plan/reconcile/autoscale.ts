@@ -19,7 +19,7 @@ export interface Rescale {
 }
 
 /** Usage may deviate from the target by this fraction before the service is scaled, because usage always fluctuates. */
-const tolerance = 0.1;
+const usageTolerance = 0.1;
 /**
  * One scaling step may double the replica count or add this many replicas, whichever is more. This lets small services
  * grow quickly.
@@ -45,7 +45,7 @@ export class Autoscaler {
     // count was needed.
     if (this.#recentRecommendations.length === 0) this.#recentRecommendations.push({ at: now, replicas });
     const cores = getCores(spec);
-    const mean = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;
+    const averageCores = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;
     const latestReplicas = clamp(computeNeededReplicas(replicas, load, cores * settings.cpu), settings);
     // Drop earlier recommendations that are less than or equal to the latest recommendation. They can never be the
     // maximum again, and dropping them keeps the list short.
@@ -56,7 +56,7 @@ export class Autoscaler {
     const peakReplicas = this.#recentRecommendations[0]?.replicas ?? latestReplicas;
     const next = latestReplicas > replicas ? latestReplicas : Math.min(replicas, peakReplicas);
     if (next === replicas) return undefined;
-    const [used, target] = [mean / cores, settings.cpu].map((share) => `${Math.round(share * 100)}%`);
+    const [used, target] = [averageCores / cores, settings.cpu].map((share) => `${Math.round(share * 100)}%`);
     return {
       replicas: next,
       reason: `average CPU usage per task is ${used} of ${formatCores(cores)} (target: ${target})`,
@@ -70,11 +70,11 @@ export class Autoscaler {
  */
 function computeNeededReplicas(replicas: number, { running, sampled, cores }: Load, targetCores: number): number {
   const used = cores.reduce((sum, usage) => sum + usage, 0) / targetCores;
-  const least = (used * running) / sampled;
-  if (least > replicas * (1 + tolerance))
-    return Math.min(roundUp(least), Math.max(replicas * 2, replicas + minScaleUpStep));
+  const minNeededReplicas = (used * running) / sampled;
+  if (minNeededReplicas > replicas * (1 + usageTolerance))
+    return Math.min(roundUp(minNeededReplicas), Math.max(replicas * 2, replicas + minScaleUpStep));
   const peakReplicas = ((used + sampled - cores.length) * running) / sampled + Math.max(0, replicas - running);
-  return peakReplicas < replicas * (1 - tolerance) ? roundUp(peakReplicas) : replicas;
+  return peakReplicas < replicas * (1 - usageTolerance) ? roundUp(peakReplicas) : replicas;
 }
 
 /** Rounds up, ignoring floating-point error. */

@@ -29,8 +29,8 @@ export function nextRestart(ended: Task, service: Service | undefined): NextRest
   const attempt = (resetsAttempts ? 0 : (ended.restart?.attempt ?? 0)) + 1;
   const restart = { attempt, error: (error ?? message).slice(0, maxErrorLength) };
   const { MaxAttempts = 0, Window = 0 } = ended.spec.RestartPolicy ?? {};
-  const isBounded = MaxAttempts > 0 && Window > 0;
-  return { delayMs: backOff.isOn && !isBounded ? applyBackoff(delayMs, attempt, backOff) : delayMs, restart };
+  const hasAttemptWindow = MaxAttempts > 0 && Window > 0;
+  return { delayMs: backOff.isOn && !hasAttemptWindow ? applyBackoff(delayMs, attempt, backOff) : delayMs, restart };
 }
 
 const maxErrorLength = 256;

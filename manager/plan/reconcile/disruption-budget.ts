@@ -33,12 +33,12 @@ export class DisruptionBudget {
   }
 
   /** Deducts tasks that stop regardless of the budget. */
-  lose(tasks: readonly Task[]): void {
+  deduct(tasks: readonly Task[]): void {
     this.#remaining -= tasks.filter(isAvailable).length;
   }
 
   /** The replica slots with a task that the budget did not allow to stop. */
-  get held(): Iterable<SlotKey> {
+  get blockedSlots(): Iterable<SlotKey> {
     return this.#blockedSlots;
   }
 }

@@ -14,7 +14,7 @@ import { isUnkillable } from "./stopping.ts";
  * Whether the old task may be stopped now. That is the case if its successor is ready, or if the successor cannot make
  * progress while the old task runs.
  */
-export function mayTakeOver(successor: Task, old: Task, view: View): boolean {
+export function canStopPredecessor(successor: Task, old: Task, view: View): boolean {
   if (old.status.state !== "running") return true; // The old task is not serving traffic.
   return compareStates(successor.status.state, "ready") >= 0 || needsPredecessorAddress(successor, old, view);
 }
@@ -28,8 +28,8 @@ function needsPredecessorAddress(successor: Task, old: Task, view: View): boolea
   const networks = old.attachments.flatMap(({ networkId }) => view.network(networkId) ?? []);
   if (successor.status.state === "new") return networks.some((network) => lacksAddressOn(network, successor));
   if (old.nodeId === undefined || !isRejectedBy("address", successor)) return false;
-  const assignedTasks = [...view.tasksOfNode(old.nodeId)].filter((task) => isAssigned(task) && !isTerminal(task));
-  return assignedTasks.length >= addressesPerNode;
+  const getAssignedTasks = [...view.tasksOfNode(old.nodeId)].filter((task) => isAssigned(task) && !isTerminal(task));
+  return getAssignedTasks.length >= addressesPerNode;
 }
 
 /**
@@ -37,12 +37,12 @@ function needsPredecessorAddress(successor: Task, old: Task, view: View): boolea
  * conflict or the per-node replica limit. Insufficient resources do not count, because resources may become free
  * without stopping the old task.
  */
-export function isExcludedBy(old: Task, next: Task): boolean {
+export function blocksSchedulingOf(old: Task, next: Task): boolean {
   if (next.desiredState !== "running" || next.status.state !== "pending" || old.status.state !== "running")
     return false;
   if (isRejectedBy("maxReplicas", next)) return true;
-  const assignedTasks = getHostPorts(old.ports);
-  return isRejectedBy("hostPort", next) && getHostPorts(next.ports).some((port) => assignedTasks.includes(port));
+  const getAssignedTasks = getHostPorts(old.ports);
+  return isRejectedBy("hostPort", next) && getHostPorts(next.ports).some((port) => getAssignedTasks.includes(port));
 }
 
 /**

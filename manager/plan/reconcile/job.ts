@@ -33,11 +33,14 @@ export function reconcileReplicatedJob(
   );
   const activeCount = slots.filter((slot) => slot.wanted.length > 0 && !isSlotDone(slot)).length;
   const open = input.completions - [...knownSlotNumbers].filter((number) => number < input.completions).length;
-  const starts = findLowestUnusedSlots(0, Math.min(open, input.concurrent - activeCount), (number) =>
+  const startActions = findLowestUnusedSlots(0, Math.min(open, input.concurrent - activeCount), (number) =>
     knownSlotNumbers.has(number),
   ).map((slot) => ({ kind: "start", slot, desired: "complete" }) as const);
   const past = retireTasks(outdated, ({ slot }) => slot < input.completions);
-  const result = mergeResults([reconcileJobSlots(input, slots), { actions: [...past, ...starts], wakeAt: never }]);
+  const result = mergeResults([
+    reconcileJobSlots(input, slots),
+    { actions: [...past, ...startActions], wakeAt: never },
+  ]);
   const requiredSlots = slots.filter(({ number }) => number < input.completions);
   return requiredSlots.length < input.completions ? result : { ...result, ...getRunOutcome(requiredSlots) };
 }
@@ -53,16 +56,18 @@ export function reconcileGlobalJob(input: JobInput): JobResult {
   const knownSlotNumbers = new Set(
     keptSlots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ nodeId }) => nodeId),
   );
-  const starts = [...eligibleNodes.values()]
+  const startActions = [...eligibleNodes.values()]
     .filter((node) => acceptsNewTasks(node) && !knownSlotNumbers.has(node.id))
     .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "complete" }) as const);
   const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
-  const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...starts];
+  const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...startActions];
   const result = mergeResults([reconcileJobSlots(input, keptSlots), { actions, wakeAt: never }]);
   // A job run can finish without the failed nodes. If such a node returns with its task still running, the task
   // continues.
   const requiredSlots = keptSlots.filter(({ nodeId }) => isNodeExpected(eligibleNodes.get(nodeId ?? ""), input));
-  return requiredSlots.length === 0 || starts.length > 0 ? result : { ...result, ...getRunOutcome(requiredSlots) };
+  return requiredSlots.length === 0 || startActions.length > 0
+    ? result
+    : { ...result, ...getRunOutcome(requiredSlots) };
 }
 
 function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boolean {
@@ -75,12 +80,12 @@ function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boo
 function reconcileJobSlots(input: JobInput, slots: readonly Slot[]): ReconcileResult {
   const [done, open] = [slots.filter(isSlotDone), slots.filter((slot) => !isSlotDone(slot))];
   const repairs = open.map((slot) => ({ slot, ...repairSlot(slot, input) }));
-  const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
+  const steadySlots = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   // A failed node may later report that its task completed, after a replacement has already started.
   const surplus = done.flatMap((slot) => setDesiredStates(slot.wanted.filter(isIncomplete), "shutdown"));
   const actions = [...surplus, ...repairs.flatMap((result) => result.actions)];
   const wakeAt = getMinimum(repairs.map((result) => result.wakeAt));
-  return mergeResults([{ actions, wakeAt }, promote(steady, input.tasks, input, "complete")]);
+  return mergeResults([{ actions, wakeAt }, promote(steadySlots, input.tasks, input, "complete")]);
 }
 
 function isSlotDone(slot: Slot): boolean {

@@ -91,6 +91,6 @@ export function isDisplaced(loss: Loss | undefined): loss is Displacement {
 }
 
 /** Whether the task is lost regardless of the planner's decision, rather than being stopped voluntarily. */
-export function isLostAnyway({ node, loss }: TaskEvaluation): boolean {
+export function isUnavoidableLoss({ node, loss }: TaskEvaluation): boolean {
   return node?.status.state === "down" || (loss !== undefined && !isDisplaced(loss));
 }

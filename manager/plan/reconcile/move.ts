@@ -3,7 +3,7 @@ import { startsReplacementFirst } from "../../../model/labels/update-order.ts";
 import { exitedOnItsOwn, isAvailable, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
-import { isDisplaced, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
+import { isDisplaced, isUnavoidableLoss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
 import { buildReplacement, getRetryTime, isUpdating, markAsUpdateStep, repairSlot, shouldRestart } from "./restart.ts";
 
@@ -33,9 +33,9 @@ export function move(
   const isStartFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(leaving, slot);
   if (!isStartFirst && context.disruptionBudget.take(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
-  if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isLostAnyway(evaluation))) {
+  if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {
     const spare = displacedTasks.filter((task) => context.disruptionBudget.take([task]));
-    return movingResult(setDesiredStates(spare, "shutdown"));
+    return createMovingResult(setDesiredStates(spare, "shutdown"));
   }
   return isStartFirst
     ? ensureSuccessor(slot, leaving, otherTasks, context)
@@ -60,23 +60,28 @@ function ensureSuccessor(
     // The restart policy allows no more attempts, so the last failed successor is kept to show the error. The exception
     // is an update in progress, which must still reach every slot.
     if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...noActions, isMoving: false };
-    const again = { ...buildReplacement(slot, last, "ended", context), ...successor };
-    return movingResult([markAsUpdateStep(again, leaving, service), ...setDesiredStates(otherTasks, "shutdown")]);
+    const retryAction = { ...buildReplacement(slot, last, "ended", context), ...successor };
+    return createMovingResult([
+      markAsUpdateStep(retryAction, leaving, service),
+      ...setDesiredStates(otherTasks, "shutdown"),
+    ]);
   }
   const { actions, wakeAt } = repairSlot({ ...slot, wanted: otherTasks }, context, evaluations);
   if (actions.length > 0) {
-    return movingResult(actions.map((action) => (action.kind === "start" ? { ...action, ...successor } : action)));
+    return createMovingResult(
+      actions.map((action) => (action.kind === "start" ? { ...action, ...successor } : action)),
+    );
   }
-  if (evaluations.some((evaluation) => getRetryTime(evaluation) > context.now)) return movingResult([], wakeAt);
+  if (evaluations.some((evaluation) => getRetryTime(evaluation) > context.now)) return createMovingResult([], wakeAt);
   const live = otherTasks.filter(isLive);
   // Discard outdated successors. Also discard successors that wait for the old task to stop: with start-first, the old
   // task waits for its successor, so the two tasks would deadlock.
   const staleTasks = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
-  if (staleTasks.length > 0) return movingResult(setDesiredStates(staleTasks, "shutdown"));
-  if (live.length > 0) return movingResult([], wakeAt);
+  if (staleTasks.length > 0) return createMovingResult(setDesiredStates(staleTasks, "shutdown"));
+  if (live.length > 0) return createMovingResult([], wakeAt);
   const count = leaving.restart === undefined ? {} : { restart: leaving.restart };
   const start = { kind: "start", slot: slot.number, desired: "running", ...successor, ...count } as const;
-  return movingResult([markAsUpdateStep(start, leaving, service)]);
+  return createMovingResult([markAsUpdateStep(start, leaving, service)]);
 }
 
 /**
@@ -85,7 +90,7 @@ function ensureSuccessor(
  */
 function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], context: ReconcileContext): MoveResult {
   const { actions, wakeAt } = repairSlot({ ...slot, wanted: otherTasks.map(({ task }) => task) }, context, otherTasks);
-  return movingResult(
+  return createMovingResult(
     actions.filter(({ kind }) => kind !== "start"),
     wakeAt,
   );
@@ -98,7 +103,7 @@ function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], c
 function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
   const successors = evaluations.filter(({ task }) => task.evacuates === true && isLive(task));
   if (successors.length === 0) return undefined;
-  const staying = evaluations.filter((evaluation) => isAvailable(evaluation.task) && !isLostAnyway(evaluation));
+  const staying = evaluations.filter((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation));
   const spare = successors.filter(
     (evaluation) => !staying.includes(evaluation) && staying.some(({ task }) => task.id === evaluation.task.replaces),
   );
@@ -106,7 +111,7 @@ function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult 
     spare.map(({ task }) => task),
     "shutdown",
   );
-  return actions.length === 0 ? undefined : movingResult(actions);
+  return actions.length === 0 ? undefined : createMovingResult(actions);
 }
 
 /**
@@ -117,6 +122,6 @@ function allowsReplacement(leaving: Task, { tasks }: Slot): boolean {
   return shouldRestart(leaving, tasks.slice(0, tasks.indexOf(leaving) + 1));
 }
 
-function movingResult(actions: readonly Action[], wakeAt: Instant = never): MoveResult {
+function createMovingResult(actions: readonly Action[], wakeAt: Instant = never): MoveResult {
   return { actions, wakeAt, isMoving: true };
 }

@@ -15,12 +15,12 @@ import { getNetworks } from "../../store/index.ts";
 export function isOutdated(task: Task, service: Service, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;
   const desired = getTaskSpec(service);
-  const sameApartFromPlacement =
+  const differsOnlyInPlacement =
     task.spec.ForceUpdate >= desired.ForceUpdate &&
     isSame(toComparableSpec(task.spec, desired), toComparableSpec(desired, desired)) &&
     hasPorts(task, service.endpoint.ports);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
-  if (!sameApartFromPlacement || node === undefined) return true;
+  if (!differsOnlyInPlacement || node === undefined) return true;
   return !satisfiesConstraints(getConstraints(desired), node) || !matchesPlatform(desired, node);
 }
 
@@ -29,11 +29,11 @@ export function isOutdated(task: Task, service: Service, view: View): boolean {
  * ports on every node.
  */
 function hasPorts(task: Task, ports: readonly PortConfig[]): boolean {
-  const desired = hostModePorts(ports);
-  return isSame(maskAssignedPorts(hostModePorts(task.ports), desired), desired);
+  const desired = getHostModePorts(ports);
+  return isSame(maskAssignedPorts(getHostModePorts(task.ports), desired), desired);
 }
 
-function hostModePorts(ports: readonly PortConfig[]): readonly PortConfig[] {
+function getHostModePorts(ports: readonly PortConfig[]): readonly PortConfig[] {
   return ports.filter((port) => port.PublishMode === "host");
 }
 

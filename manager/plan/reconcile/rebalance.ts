@@ -59,7 +59,7 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
 export function previewMoves(view: View, service: Service, now: Instant): readonly Move[] {
   if (getRebalanceBlocker(service) !== undefined) return [];
   const tasks = getPlacedTasks(view, service.id);
-  return computeMoves(service, stayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
+  return computeMoves(service, getStayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
 
 function continueRebalance(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
@@ -71,15 +71,15 @@ function continueRebalance(service: Service, status: RebalanceStatus, context: R
   const created = [...view.tasksOfService(service.id)].filter((task) => isCreatedBy(task, status));
   const failed = created.find(exitedOnItsOwn);
   if (failed !== undefined) return stopped(`task ${failed.id} failed on node ${failed.nodeId}`);
-  const stranded = created.filter((task) => isUnplaced(task) && task.status.error !== undefined);
-  const [first] = stranded;
-  if (first !== undefined) return stopped(first.status.error ?? "", setDesiredStates(stranded, "shutdown"));
+  const unschedulableTasks = created.filter((task) => isUnplaced(task) && task.status.error !== undefined);
+  const [first] = unschedulableTasks;
+  if (first !== undefined) return stopped(first.status.error ?? "", setDesiredStates(unschedulableTasks, "shutdown"));
   const abandoned = created.filter((task) => isAbandoned(task, service, context));
   if (abandoned.length > 0) return { actions: setDesiredStates(abandoned, "shutdown"), wakeAt: never };
   const tasks = getPlacedTasks(view, service.id);
-  const moves = computeMoves(service, stayingTasks(tasks), context);
+  const moves = computeMoves(service, getStayingTasks(tasks), context);
   const { Parallelism = 1, Delay = 0 } = service.spec.UpdateConfig ?? {};
-  const busy = created.flatMap((task) => busyUntil(task, Delay / nanosPerMs, view)).filter((until) => until > now);
+  const busy = created.flatMap((task) => getBusyUntil(task, Delay / nanosPerMs, view)).filter((until) => until > now);
   const moved = created.filter((task) => task.status.runningAt !== undefined).length;
   if (busy.length === 0 && moves.length === 0) {
     const message = `moved ${moved} ${moved === 1 ? "task" : "tasks"}`;
@@ -123,7 +123,7 @@ function isUnplaced(task: Task): boolean {
  * Returns the time until which a move counts toward `Parallelism`. A move counts while the old task is live and the new
  * task is still starting, and then for `Delay` after the new task starts running.
  */
-function busyUntil(task: Task, delayMs: number, view: View): readonly Instant[] {
+function getBusyUntil(task: Task, delayMs: number, view: View): readonly Instant[] {
   if (!isLive(task)) return [];
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
   if (task.status.runningAt === undefined) return old !== undefined && isLive(old) ? [never] : [];
@@ -135,7 +135,7 @@ function getPlacedTasks(view: View, id: ServiceId): readonly Task[] {
 }
 
 /** Returns the tasks that are not being replaced. */
-function stayingTasks(tasks: readonly Task[]): readonly Task[] {
+function getStayingTasks(tasks: readonly Task[]): readonly Task[] {
   const replacedIds = new Set<TaskId>(tasks.flatMap(({ replaces }) => replaces ?? []));
   return tasks.filter(({ id }) => !replacedIds.has(id));
 }
@@ -154,13 +154,13 @@ function computeMoves(service: Service, tasks: readonly Task[], context: Rebalan
 function isUneven(service: Service, context: RebalanceContext): boolean {
   const { view, clusterIndex } = context;
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
-  const most = Math.max(0, ...[...serviceLoad.nodes()].map((node) => serviceLoad.stayingOn(node)));
-  if (most < 2) return false;
+  const maxTasksPerNode = Math.max(0, ...[...serviceLoad.nodes()].map((node) => serviceLoad.stayingOn(node)));
+  if (maxTasksPerNode < 2) return false;
   const requirements = buildRequirements(buildGroup(service, context), serviceLoad);
   const staticFilters = getActiveFilters(requirements).filter((filter) => !filter.dependsOnLoad);
   for (const host of clusterIndex.fleet.all()) {
     if (
-      most - serviceLoad.stayingOn(host.node.id) >= 2 &&
+      maxTasksPerNode - serviceLoad.stayingOn(host.node.id) >= 2 &&
       findRejectingFilter(staticFilters, requirements, host) === undefined
     )
       return true;

@@ -8,7 +8,7 @@ import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, type Slot, slotsByNumber } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isSuspended, reconcileHold } from "./hold.ts";
-import { evaluateSlot, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
+import { evaluateSlot, isUnavoidableLoss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { move } from "./move.ts";
 import { promote, repairSlot, shouldRestart } from "./restart.ts";
 import { updateSlots } from "./update.ts";
@@ -34,17 +34,17 @@ export function reconcileReplicated(
     filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots).slice(0, remaining);
   const kept = slotsToKeep.toSorted((left, right) => left.number - right.number);
   const usedSlotNumbers = new Set(kept.map(({ number }) => number));
-  const vacant = chooseVacantSlots(
+  const vacantSlots = chooseVacantSlots(
     service,
     remaining - kept.length,
     (number) => usedSlotNumbers.has(number) || cleanSlots.has(number),
   );
-  const surplus = kept.length === slots.length ? [] : getSurplusSlots(slots, kept, vacant);
+  const surplus = kept.length === slots.length ? [] : getSurplusSlots(slots, kept, vacantSlots);
   const evaluations = kept.map((slot) => ({ slot, evaluations: evaluateSlot(slot, input) }));
   if (disruptionBudget.isLimited) {
-    disruptionBudget.lose(surplus.flatMap(({ wanted }) => wanted));
-    const lost = evaluations.flatMap((slot) => slot.evaluations).filter(isLostAnyway);
-    disruptionBudget.lose(lost.map(({ task }) => task));
+    disruptionBudget.deduct(surplus.flatMap(({ wanted }) => wanted));
+    const lost = evaluations.flatMap((slot) => slot.evaluations).filter(isUnavoidableLoss);
+    disruptionBudget.deduct(lost.map(({ task }) => task));
   }
   const repairs = evaluations.map((slot) => repairOrMove(slot, input));
   const steadySlots = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
@@ -55,7 +55,7 @@ export function reconcileReplicated(
   const actions: readonly Action[] = [
     ...surplus.flatMap((slot) => setDesiredStates(slot.tasks, "remove")),
     ...repairs.flatMap((result) => result.actions),
-    ...vacant
+    ...vacantSlots
       .filter((slot) => findHold(service, slot) === undefined)
       .map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
@@ -67,7 +67,7 @@ export function reconcileReplicated(
       slots: kept,
       steady: updatableSlots,
       leaving,
-      vacant: vacant.length,
+      vacant: vacantSlots.length,
       view,
       now,
       disruptionBudget,
@@ -118,8 +118,8 @@ function hasExitedPermanently(slot: Slot, service: Service): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || shouldRestart(newest, slot.tasks)) return false;
   // A rollback must reach every slot, even if the failed spec's restart policy forbids restarts.
-  const outdated = newest.specVersion !== service.specVersion;
-  return !(outdated && service.updateStatus?.state === "rollback_started");
+  const hasOldSpec = newest.specVersion !== service.specVersion;
+  return !(hasOldSpec && service.updateStatus?.state === "rollback_started");
 }
 
 /**
@@ -148,7 +148,11 @@ function isRunning(slot: Slot): boolean {
   return slot.wanted.some((task) => task.status.state === "running" && task.away === undefined);
 }
 
-function getSurplusSlots(slots: readonly Slot[], kept: readonly Slot[], vacant: readonly number[]): readonly Slot[] {
-  const staying = new Set([...kept.map(({ number }) => number), ...vacant]);
+function getSurplusSlots(
+  slots: readonly Slot[],
+  kept: readonly Slot[],
+  vacantSlots: readonly number[],
+): readonly Slot[] {
+  const staying = new Set([...kept.map(({ number }) => number), ...vacantSlots]);
   return slots.filter(({ number }) => !staying.has(number));
 }

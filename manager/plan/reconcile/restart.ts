@@ -130,7 +130,7 @@ export function promote(
     .flatMap((slot) => slot.wanted)
     .filter((task) => task.desiredState === "ready" && !isTerminal(task));
   const { service } = context;
-  const writers = waitingTasks.length === 0 ? undefined : getPossibleWriters(service, tasks);
+  const possibleWriters = waitingTasks.length === 0 ? undefined : getPossibleWriters(service, tasks);
   const stopping =
     waitingTasks.length === 0 || !waitsForAllTasks(service)
       ? undefined
@@ -138,7 +138,7 @@ export function promote(
   return mergeResults(
     waitingTasks.map((task) => {
       const place = getSlotKey(service, task);
-      if ((writers?.get(place) ?? []).length > 0) return noActions;
+      if ((possibleWriters?.get(place) ?? []).length > 0) return noActions;
       const dueAt = getStartTime(task, stopping?.get(place) ?? [], context);
       if (dueAt <= context.now) return { actions: [{ kind: "want", task, desired: goal } as const], wakeAt: never };
       return { actions: [], wakeAt: dueAt };
@@ -201,7 +201,7 @@ export function buildReplacement(
   const before = isBlockedByUnkillableTask(lost, view) ? undefined : lost.startAfterTask;
   const startAfterTask = neverStarted ? before : stopping;
   const place = slot.nodeId === undefined ? {} : { nodeId: slot.nodeId };
-  const waitFor = startAfterTask === undefined ? {} : { startAfterTask };
+  const predecessorField = startAfterTask === undefined ? {} : { startAfterTask };
   const count = restart === undefined ? {} : { restart };
-  return { kind: "start", slot: slot.number, ...place, desired: "ready", startAfter, ...waitFor, ...count };
+  return { kind: "start", slot: slot.number, ...place, desired: "ready", startAfter, ...predecessorField, ...count };
 }

@@ -27,7 +27,7 @@ import {
 } from "./action.ts";
 import { nextRestart } from "./backoff.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
-import { isExcludedBy, mayTakeOver } from "./handover.ts";
+import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
 
 export interface UpdateInput {
@@ -53,14 +53,14 @@ export interface UpdateInput {
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
   // Only a slot with several tasks can have an old task to stop in favour of a new task.
-  const shared = steady.filter(({ wanted }) => wanted.length > 1);
-  const handovers = new Map(shared.map((slot) => [slot, stopReplacedTasks(slot, input)]));
+  const slotsWithMultipleTasks = steady.filter(({ wanted }) => wanted.length > 1);
+  const handovers = new Map(slotsWithMultipleTasks.map((slot) => [slot, stopReplacedTasks(slot, input)]));
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
-  const dirty = steady.filter((slot) => isDirty(slot, input));
+  const dirty = steady.filter((slot) => needsUpdate(slot, input));
   const running = state === "updating" || state === "rollback_started";
-  if (!running && dirty.length === 0 && !leaving.some((slot) => isDirty(slot, input))) return stopped;
+  if (!running && dirty.length === 0 && !leaving.some((slot) => needsUpdate(slot, input))) return stopped;
   const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0);
   return mergeResults([stopped, advanceUpdate(input, { dirty, free })]);
 }
@@ -124,7 +124,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
   const obstacle = getServiceSettings(service.spec).isAllNeeded
     ? undefined
-    : old.find((task) => isExcludedBy(task, survivor));
+    : old.find((task) => blocksSchedulingOf(task, survivor));
   if (obstacle !== undefined) {
     const { restart } = survivor;
     const count = restart === undefined ? {} : { restart };
@@ -139,7 +139,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
     if (survivor.status.state === "running") return true;
     // Decide by the successor's desired state, not by the update order, which may have changed since the successor was
     // created. Otherwise a successor that waits for the old task to stop would wait forever.
-    if (survivor.desiredState === "ready") return mayTakeOver(survivor, task, view);
+    if (survivor.desiredState === "ready") return canStopPredecessor(survivor, task, view);
     return config.Order !== "start-first";
   };
   const done = [...old.filter(mayStop), ...spare];
@@ -169,7 +169,7 @@ function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): reado
   return successor.status.state === "running" ? upToDateTasks.filter((task) => task !== successor) : [];
 }
 
-function isDirty(slot: Slot, { service, view }: UpdateInput): boolean {
+function needsUpdate(slot: Slot, { service, view }: UpdateInput): boolean {
   const evaluations = slot.wanted.length > 0 ? slot.wanted : slot.tasks.slice(-1);
   return evaluations.length > 0 && evaluations.every((task) => isOutdated(task, service, view));
 }
@@ -217,14 +217,14 @@ function getRetry(
 ): { readonly retryAt: Instant; readonly restart?: TaskRestart } {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest))
-    return retryImmediately;
+    return immediateRetry;
   // The spec has changed since the failure and may work now, so no delay applies.
-  if (newest.specVersion !== service.specVersion) return retryImmediately;
+  if (newest.specVersion !== service.specVersion) return immediateRetry;
   const { delayMs, restart } = nextRestart(newest, service);
   return { retryAt: newest.status.timestamp + delayMs, ...(restart === undefined ? {} : { restart }) };
 }
 
-const retryImmediately = { retryAt: 0 };
+const immediateRetry = { retryAt: 0 };
 
 /**
  * Returns the task that represents this slot in the update: the newest task that the update created, or its replacement
@@ -269,19 +269,19 @@ function findFailure(
   { dirty, since }: { readonly dirty: readonly Slot[]; readonly since: Instant },
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
-  const tried = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
+  const slotAttempts = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
   // Tools such as swarm-cronjob rerun a one-shot service by updating it. In such a rerun, a task that completes must
   // not count as a failure. A failure would pause the update before the other slots have run, and the pause would be
   // pointless because no running tasks need protecting.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
-  const failures = tried.flatMap(({ made: created }) => {
+  const failures = slotAttempts.flatMap(({ made: created }) => {
     // A slot counts as failed until a later task in that slot has reached the running state.
     const newest = created.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
     if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
   });
   const left = new Set(dirty);
-  const count = tried.filter(({ slot, made: created }) => created.length > 0 || left.has(slot)).length;
+  const count = slotAttempts.filter(({ slot, made: created }) => created.length > 0 || left.has(slot)).length;
   return failures.length / Math.max(1, count) > (config.MaxFailureRatio ?? 0) ? failures.at(-1) : undefined;
 }
 

@@ -43,6 +43,6 @@ export function evaluateCanary(
   if (errors > requests * maxErrorRate && (isDue || errors >= earlyFailureErrorsMin))
     return { kind: "fail", reason: `${summary} (limit: ${Number((maxErrorRate * 100).toFixed(3))}%)` };
   if (!isDue) return { kind: "wait" };
-  const health = `healthy for ${formatWaitTime(promoteAfterMs)}`;
-  return { kind: "promote", reason: responses === undefined ? health : `${health}; ${summary}` };
+  const healthSummary = `healthy for ${formatWaitTime(promoteAfterMs)}`;
+  return { kind: "promote", reason: responses === undefined ? healthSummary : `${healthSummary}; ${summary}` };
 }

@@ -21,7 +21,7 @@ import { setPhase, setStatus } from "./status.ts";
  * Handles canary tasks whose canary phase is over: promotes them to replicas if the update was promoted, and stops them
  * otherwise.
  */
-export function settleCanaryTasks(tasks: readonly Task[], service: Service): readonly Action[] {
+export function promoteOrStopCanaries(tasks: readonly Task[], service: Service): readonly Action[] {
   const { state = "", hold } = service.updateStatus ?? {};
   const { isStopped } = getServiceSettings(service.spec);
   return tasks.flatMap((task): readonly Action[] => {
@@ -59,18 +59,18 @@ export function advanceCanaries(
       `no canary task runs, because the service has no tasks${formatHint(service)}`,
     );
   }
-  const alive = tasks.canaries.filter(isDesiredAlive);
-  const exited = alive.filter((task) => exitedOnItsOwn(task) && task.away === undefined);
-  if (exited.length > 0) return handleExits(exited, canary, service);
-  const actions = fillSlots(alive, selectSlots(tasks.replicas, alive, count), canary, context);
+  const activeCanaries = tasks.canaries.filter(isDesiredAlive);
+  const exitedCanaries = activeCanaries.filter((task) => exitedOnItsOwn(task) && task.away === undefined);
+  if (exitedCanaries.length > 0) return handleExits(exitedCanaries, canary, service);
+  const actions = fillSlots(activeCanaries, selectSlots(tasks.replicas, activeCanaries, count), canary, context);
   if (actions.length > 0) return { actions, wakeAt: never };
-  return reportProgress(alive, count, canary, service);
+  return reportProgress(activeCanaries, count, canary, service);
 }
 
-function handleExits(exited: readonly Task[], { maxRestarts }: Canary, service: HeldService): ReconcileResult {
+function handleExits(exitedCanaries: readonly Task[], { maxRestarts }: Canary, service: HeldService): ReconcileResult {
   const { updateStatus } = service;
-  const restarts = (updateStatus.hold.restarts ?? 0) + exited.length;
-  const [last] = exited
+  const restarts = (updateStatus.hold.restarts ?? 0) + exitedCanaries.length;
+  const [last] = exitedCanaries
     .slice(-1)
     .map(({ id, status }) =>
       status.state === "complete"
@@ -79,9 +79,12 @@ function handleExits(exited: readonly Task[], { maxRestarts }: Canary, service: 
     );
   const status =
     restarts > maxRestarts
-      ? failCanaries(service, last ?? "", exited.findLast((task) => task.status.containerId !== undefined)?.id)
+      ? failCanaries(service, last ?? "", exitedCanaries.findLast((task) => task.status.containerId !== undefined)?.id)
       : { ...updateStatus, hold: { ...updateStatus.hold, restarts } };
-  return { actions: [{ kind: "updateStatus", status }, ...setDesiredStates(exited, "shutdown")], wakeAt: never };
+  return {
+    actions: [{ kind: "updateStatus", status }, ...setDesiredStates(exitedCanaries, "shutdown")],
+    wakeAt: never,
+  };
 }
 
 /** Returns the slots that get a canary task. Slots that already have a canary task come first. */
@@ -97,17 +100,20 @@ function selectSlots(replicas: readonly Task[], canaries: readonly Task[], count
  * replaced immediately, and this is not counted as a restart.
  */
 function fillSlots(
-  alive: readonly Task[],
+  activeCanaries: readonly Task[],
   slots: ReadonlySet<number>,
   { receivesTraffic }: Canary,
   context: ReconcileContext,
 ): readonly Action[] {
   const role = receivesTraffic ? "serving" : "standby";
   const kept = new Map<number, Task>();
-  for (const { task, node, loss } of evaluateSlot({ number: 0, tasks: alive, wanted: alive }, context)) {
+  for (const { task, node, loss } of evaluateSlot(
+    { number: 0, tasks: activeCanaries, wanted: activeCanaries },
+    context,
+  )) {
     if (slots.has(task.slot) && loss === undefined && node?.status.state !== "down") kept.set(task.slot, task);
   }
-  const surplus = alive.filter((task) => kept.get(task.slot) !== task);
+  const surplus = activeCanaries.filter((task) => kept.get(task.slot) !== task);
   const vacant = [...slots].filter((slot) => !kept.has(slot));
   return [
     ...setDesiredStates(surplus, "shutdown"),
@@ -118,17 +124,22 @@ function fillSlots(
   ];
 }
 
-function reportProgress(alive: readonly Task[], count: number, canary: Canary, service: HeldService): ReconcileResult {
-  if (alive.filter(isAvailable).length < count) {
-    const error = alive.find(({ status }) => status.error !== undefined)?.status.error;
+function reportProgress(
+  activeCanaries: readonly Task[],
+  count: number,
+  canary: Canary,
+  service: HeldService,
+): ReconcileResult {
+  if (activeCanaries.filter(isAvailable).length < count) {
+    const error = activeCanaries.find(({ status }) => status.error !== undefined)?.status.error;
     const message = error === undefined ? "starting canary tasks" : `a canary task cannot start yet: ${error}`;
     return setPhase(service, "canary_starting", message);
   }
   const subject = count === 1 ? "1 canary task is" : `${count} canary tasks are`;
   const running = `${subject} running${canary.receivesTraffic ? "" : " without traffic"}`;
   if (canary.promoteAfterMs === undefined) return setPhase(service, "canary_ready", `${running}${formatHint(service)}`);
-  const outlook = `the update continues after ${formatWaitTime(canary.promoteAfterMs)} without a failure`;
-  return setPhase(service, "canary_observing", `${running}; ${outlook}`);
+  const nextStepMessage = `the update continues after ${formatWaitTime(canary.promoteAfterMs)} without a failure`;
+  return setPhase(service, "canary_observing", `${running}; ${nextStepMessage}`);
 }
 
 function formatHint({ spec: { Name } }: Service): string {

@@ -128,7 +128,7 @@ test("runs an image only after its release command has succeeded, and repeats no
   fc.assert(
     fc.property(fc.constantFrom(...options), actions, (option, steps) => {
       const setup = ["nodes w1 w2", `create web replicas=2 skein.release.command=migrate ${option}`.trim()];
-      const [script, incremental] = [start(setup), start(setup, { wholeMax: 0, rehearse: true })];
+      const [script, incremental] = [start(setup), start(setup, { fullReconcileMaxTasks: 0, rehearse: true })];
       const [migrated, started] = [new Set<string>(), new Set<string>()];
       let requested = 1;
       script.world.onApplied = (changes) => {

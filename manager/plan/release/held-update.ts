@@ -5,7 +5,7 @@ import type { Task } from "../../../model/task/task.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult } from "../reconcile/action.ts";
 import type { ReconcileContext } from "../reconcile/loss.ts";
 import { rolledBack } from "../reconcile/update.ts";
-import { advanceCanaries, settleCanaryTasks } from "./canary-tasks.ts";
+import { advanceCanaries, promoteOrStopCanaries } from "./canary-tasks.ts";
 import { advanceRelease, superviseReleaseTasks } from "./release-task.ts";
 
 /**
@@ -16,17 +16,17 @@ import { advanceRelease, superviseReleaseTasks } from "./release-task.ts";
 export function reconcileHeldUpdate(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   const { service } = context;
   if (service.removedAt !== undefined || (!isHeld(service) && tasks.every(isReplica))) return noActions;
-  const releases = tasks.filter((task) => task.release !== undefined);
+  const releaseTasks = tasks.filter((task) => task.release !== undefined);
   const canaries = tasks.filter((task) => task.canary !== undefined);
   const cleanup = mergeResults([
-    superviseReleaseTasks(releases, context),
-    { actions: settleCanaryTasks(canaries, service), wakeAt: never },
+    superviseReleaseTasks(releaseTasks, context),
+    { actions: promoteOrStopCanaries(canaries, service), wakeAt: never },
   ]);
   if (cleanup.actions.length > 0 || !isHeld(service)) return cleanup;
   const held = { ...context, service };
   const step = isCanaryPhase(service.updateStatus.hold)
     ? advanceCanaries({ canaries, replicas: tasks.filter(isReplica) }, held)
-    : advanceRelease(releases, held);
+    : advanceRelease(releaseTasks, held);
   return mergeResults([cleanup, step.actions.length > 0 ? step : rollBackAfterFailure(service, step)]);
 }
 

@@ -25,7 +25,7 @@ export interface CycleResult {
 
 export interface TestLeaderOptions {
   /** For services with more tasks than this, only the changed slots are reconciled. */
-  readonly wholeMax?: number;
+  readonly fullReconcileMaxTasks?: number;
   /** If true, every cycle is planned twice, and the first plan is undone. */
   readonly rehearse?: boolean;
   /** The host networks of the first manager (see NodeDescription). */
@@ -53,7 +53,7 @@ export class TestLeader {
   largestEntry = 0;
   readonly #options: TestLeaderOptions;
   #cache: PlanCache;
-  #minted = 0;
+  #mintedIdCount = 0;
 
   constructor(options: TestLeaderOptions = {}) {
     this.#options = options;
@@ -74,17 +74,17 @@ export class TestLeader {
 
   /** Runs one planning cycle with all inputs. Its entry is applied immediately, as if Raft had committed it. */
   turn(commands: readonly Command[], observations: readonly Observation[] = []): CycleResult {
-    if (this.#options.rehearse === true) this.#rehearse(commands, observations);
+    if (this.#options.rehearse === true) this.#planAndUndo(commands, observations);
     const { draft, results } = this.#decide(commands, observations);
     return { changes: this.#commit(draft.changes()), results };
   }
 
   /** Plans a cycle and undoes it, as a leader does when the entry is too large. */
-  #rehearse(commands: readonly Command[], observations: readonly Observation[]): void {
-    const [minted, wakeAt] = [this.#minted, this.wakeAt];
+  #planAndUndo(commands: readonly Command[], observations: readonly Observation[]): void {
+    const [mintedIdCount, wakeAt] = [this.#mintedIdCount, this.wakeAt];
     this.#decide(commands, observations);
     this.#cache.undo();
-    this.#minted = minted;
+    this.#mintedIdCount = mintedIdCount;
     this.wakeAt = wakeAt;
   }
 
@@ -110,9 +110,9 @@ export class TestLeader {
 
   /** Simulates a leader change: restores the state from a snapshot and starts with an empty cache. */
   changeLeader(): CycleResult {
-    const restored = restoreSnapshot();
-    for (const chunk of captureSnapshot(this.state)) restored.push(chunk);
-    this.state = restored.finish(this.state.index);
+    const restoreSink = restoreSnapshot();
+    for (const chunk of captureSnapshot(this.state)) restoreSink.push(chunk);
+    this.state = restoreSink.finish(this.state.index);
     this.#cache = this.#createCache();
     const draft = createDraft(this.state);
     const options = { now: this.now, mint: this.mint, dirty: "everything", cache: this.#cache } as const;
@@ -143,8 +143,8 @@ export class TestLeader {
   }
 
   readonly mint = <Kind extends string>(): Id<Kind> => {
-    this.#minted += 1;
-    return asId(`id${this.#minted}`);
+    this.#mintedIdCount += 1;
+    return asId(`id${this.#mintedIdCount}`);
   };
 
   /** The leader's index after the last cycle. */
@@ -153,8 +153,8 @@ export class TestLeader {
   }
 
   #createCache(): PlanCache {
-    const { wholeMax } = this.#options;
-    return new PlanCache(wholeMax === undefined ? {} : { wholeMax });
+    const { fullReconcileMaxTasks } = this.#options;
+    return new PlanCache(fullReconcileMaxTasks === undefined ? {} : { fullReconcileMaxTasks });
   }
 
   #voters(): readonly Voter[] {

@@ -34,11 +34,11 @@ export class Printer {
 
   tasks(service: string): readonly string[] {
     const tasks = [...this.#state().tasks()].filter((task) => service === "" || task.serviceName === service);
-    return tasks.map((task) => `${this.#taskLine(task)}${this.#addresses(task)}`).sort();
+    return tasks.map((task) => `${this.#formatTask(task)}${this.#addresses(task)}`).sort();
   }
 
   services(): readonly string[] {
-    return [...this.#state().services()].map((service) => this.#serviceLine(service)).sort();
+    return [...this.#state().services()].map((service) => this.#formatService(service)).sort();
   }
 
   revisions(service: Service): readonly string[] {
@@ -46,8 +46,8 @@ export class Printer {
     return listRevisions(service).map((revision) => {
       const { Replicated } = revision.spec.Mode;
       const image = revision.spec.TaskTemplate.ContainerSpec.Image;
-      const mark = revision.number === number ? " runs" : "";
-      return `${revision.number} ${image} replicas=${Replicated?.Replicas ?? 1} v${revision.specVersion}${mark}`;
+      const currentMarker = revision.number === number ? " runs" : "";
+      return `${revision.number} ${image} replicas=${Replicated?.Replicas ?? 1} v${revision.specVersion}${currentMarker}`;
     });
   }
 
@@ -58,15 +58,15 @@ export class Printer {
   volumes(): readonly string[] {
     return [...this.#state().volumes()]
       .map((copy) => {
-        const marks = `${copy.isStale ? " stale" : ""}${copy.supersededAt ? " superseded" : ""}${copy.isChosen ? " chosen" : ""}`;
-        return `${copy.name} on ${copy.nodeId} ${copy.content} ${getAvailability(this.#state(), copy)}${marks}`;
+        const flags = `${copy.isStale ? " stale" : ""}${copy.supersededAt ? " superseded" : ""}${copy.isChosen ? " chosen" : ""}`;
+        return `${copy.name} on ${copy.nodeId} ${copy.content} ${getAvailability(this.#state(), copy)}${flags}`;
       })
       .sort();
   }
 
   networks(): readonly string[] {
-    const real = [...this.#state().networks()].filter((network) => network.kind !== "predefined");
-    return real.map(
+    const userNetworks = [...this.#state().networks()].filter((network) => network.kind !== "predefined");
+    return userNetworks.map(
       ({ spec, subnet, vni, removedAt }) => `${spec.Name} ${subnet} vni=${vni}${removedAt ? " hidden" : ""}`,
     );
   }
@@ -83,11 +83,11 @@ export class Printer {
       case "task": {
         // The cast is safe because a task change has a task row before or after the change.
         const task = (change.row ?? before) as Task;
-        return [change.row === undefined ? `${this.#getAlias(task)} gone` : this.#taskLine(task)];
+        return [change.row === undefined ? `${this.#getAlias(task)} gone` : this.#formatTask(task)];
       }
       case "service": {
         const service = (change.row ?? before) as Service; // The cast is safe because the row matches the table.
-        return [change.row === undefined ? `service ${service.spec.Name} gone` : this.#serviceLine(service)];
+        return [change.row === undefined ? `service ${service.spec.Name} gone` : this.#formatService(service)];
       }
       case "node":
         if (change.row === undefined) return [`node ${change.id} gone`];
@@ -107,7 +107,7 @@ export class Printer {
     }
   }
 
-  #taskLine(task: Task): string {
+  #formatTask(task: Task): string {
     const { desiredState, status, nodeId, startAfter, startAfterTask } = task;
     const after = startAfterTask === undefined ? undefined : (this.#aliases.get(startAfterTask) ?? "?");
     return [
@@ -141,7 +141,7 @@ export class Printer {
     return [...addresses, ...ports, ...resources].map((text) => ` ${text}`).join("");
   }
 
-  #serviceLine(service: Service): string {
+  #formatService(service: Service): string {
     const { spec, specVersion, endpoint, updateStatus, rebalance, removedAt, runs } = service;
     const alias = (id: string) => this.#aliases.get(id) ?? id;
     const run = runs?.history.at(-1);
@@ -155,7 +155,7 @@ export class Printer {
         ? []
         : [`rebalance ${rebalance.state} (${rebalance.message.replace(/\bid\d+\b/g, alias)})`]),
       ...(isStopped(spec) ? ["stopped"] : []),
-      ...(run === undefined ? [] : [runText(run)]),
+      ...(run === undefined ? [] : [formatRun(run)]),
       ...(runs?.queued === undefined ? [] : [`queued=${runs.queued / 1000}`]),
       ...(removedAt === undefined ? [] : ["hidden"]),
     ].join(" ");
@@ -164,7 +164,7 @@ export class Printer {
   /** Prints the runs of a scheduled job, with times in seconds. */
   runs(name: string): readonly string[] {
     const runs = this.#state().serviceByName(name)?.runs;
-    const past = (runs?.history ?? []).map((run) => runText(run));
+    const past = (runs?.history ?? []).map((run) => formatRun(run));
     return runs?.queued === undefined ? past : [...past, `due=${runs.queued / 1000} queued`];
   }
 
@@ -181,9 +181,9 @@ export class Printer {
       case "endpoint":
         return `endpoint ${this.#aliases.get(item.taskId)} ${item.address} at ${item.dataPathAddress}`;
       case "service":
-        return `service ${item.names.join(",")} vip=${item.virtualIp ?? "none"}${sticky(item)} backends=${this.#backends(item)}`;
+        return `service ${item.names.join(",")} vip=${item.virtualIp ?? "none"}${formatSticky(item)} backends=${this.#backends(item)}`;
       case "port":
-        return `port ${item.publishedPort} ${item.mode}${on(item.on)}${sticky(item)} backends=${this.#backends(item)}`;
+        return `port ${item.publishedPort} ${item.mode}${on(item.on)}${formatSticky(item)} backends=${this.#backends(item)}`;
       case "routes":
       case "proxyFile":
       case "proxySettings":
@@ -219,14 +219,14 @@ export class Printer {
   }
 }
 
-function runText({ due, iteration, startedAt, endedAt, outcome, error }: JobRun): string {
+function formatRun({ due, iteration, startedAt, endedAt, outcome, error }: JobRun): string {
   const times = { due, started: startedAt, ended: endedAt };
   const args = Object.entries(times).flatMap(([name, at]) => (at === undefined ? [] : [`${name}=${at / 1000}`]));
   const end = error === undefined ? outcome : `${outcome} (${error})`;
   return [...(iteration === undefined ? [] : [`run ${iteration}`]), ...args, end].join(" ");
 }
 
-function sticky({ isSticky }: { readonly isSticky?: true }): string {
+function formatSticky({ isSticky }: { readonly isSticky?: true }): string {
   return isSticky === true ? " sticky" : "";
 }
 

@@ -28,8 +28,8 @@ test.each(files)("%s", (file) => {
 
 test.each(files)("gives the same result with incremental reconciliation and trial runs: %s", (file) => {
   const want = readFileSync(new URL(file, directory), "utf8");
-  expect(replay(want, { wholeMax: 0 })).toBe(want);
-  expect(replay(want, { wholeMax: 0, rehearse: true })).toBe(want);
+  expect(replay(want, { fullReconcileMaxTasks: 0 })).toBe(want);
+  expect(replay(want, { fullReconcileMaxTasks: 0, rehearse: true })).toBe(want);
 });
 
 test.each(files)("computes the same assignments incrementally as from scratch: %s", (file) => {

@@ -32,10 +32,10 @@ function applyOption(spec: ServiceSpec, key: string, value: string): ServiceSpec
   const task = spec.TaskTemplate;
   const withTask = (part: Partial<TaskSpec>): ServiceSpec => ({ ...spec, TaskTemplate: { ...task, ...part } });
   const [first = "", second = "", third = "", fourth = ""] = value.split(":");
-  const mode = modeFrom(key, first, second);
+  const mode = parseMode(key, first, second);
   if (mode !== undefined) return { ...spec, Mode: mode };
   if (key.startsWith("rollback.")) {
-    const part = updateFrom(key.slice("rollback.".length), value);
+    const part = parseUpdateOption(key.slice("rollback.".length), value);
     return { ...spec, RollbackConfig: { ...spec.RollbackConfig, ...part } };
   }
   if (key.startsWith("skein.")) return { ...spec, Labels: { ...spec.Labels, [key]: value } };
@@ -43,7 +43,7 @@ function applyOption(spec: ServiceSpec, key: string, value: string): ServiceSpec
     case "name":
       return { ...spec, Name: value };
     case "label":
-      return { ...spec, Labels: relabelled(spec.Labels, value) };
+      return { ...spec, Labels: applyLabelOption(spec.Labels, value) };
     case "volume":
       return withTask({ ContainerSpec: { ...task.ContainerSpec, Mounts: [mount(first, second, third)] } });
     case "volume+": {
@@ -100,15 +100,15 @@ function applyOption(spec: ServiceSpec, key: string, value: string): ServiceSpec
     case "monitor":
     case "ratio":
     case "onfail":
-      return { ...spec, UpdateConfig: { ...spec.UpdateConfig, ...updateFrom(key, value) } };
+      return { ...spec, UpdateConfig: { ...spec.UpdateConfig, ...parseUpdateOption(key, value) } };
     case "restart":
-      return withTask({ RestartPolicy: restartFrom(first, second, third, fourth) });
+      return withTask({ RestartPolicy: parseRestartPolicy(first, second, third, fourth) });
     default:
       throw new Error(`unknown option ${key}`);
   }
 }
 
-function modeFrom(key: string, first: string, second: string): ServiceMode | undefined {
+function parseMode(key: string, first: string, second: string): ServiceMode | undefined {
   if (key === "replicas") return { Replicated: first === "" ? {} : { Replicas: Number(first) } };
   if (key === "global") return { Global: {} };
   if (key === "globaljob") return { GlobalJob: {} };
@@ -117,7 +117,7 @@ function modeFrom(key: string, first: string, second: string): ServiceMode | und
     : undefined;
 }
 
-function updateFrom(key: string, value: string): UpdateConfig {
+function parseUpdateOption(key: string, value: string): UpdateConfig {
   switch (key) {
     case "order":
       return { Order: value === "start-first" ? "start-first" : "stop-first" };
@@ -139,14 +139,14 @@ function added(constraints: readonly string[] | undefined, value: string): reado
 }
 
 /** Parses `skein.schedule=0~8~*~*~1` (`~` stands for a space), `tier:front`, or `tier` to remove the label. */
-function relabelled(labels: ServiceSpec["Labels"], arg: string): ServiceSpec["Labels"] {
+function applyLabelOption(labels: ServiceSpec["Labels"], arg: string): ServiceSpec["Labels"] {
   const [name = "", ...value] = arg.split(arg.includes("=") ? "=" : ":");
   const { [name]: _, ...rest } = labels;
   return value.length === 0 ? rest : { ...rest, [name]: value.join("=").replaceAll("~", " ") };
 }
 
 /** `any:5000:3:60000`: condition, delay in milliseconds, attempts, window in milliseconds. */
-function restartFrom(
+function parseRestartPolicy(
   condition: string,
   delayMs: string,
   attempts: string,

@@ -4,7 +4,7 @@ import { isBackend } from "../../../manager/assign/shared-items.ts";
 import { generateKey } from "../../../manager/ca/io/key.ts";
 import { createRequest } from "../../../manager/ca/io/request.ts";
 import { callOnce } from "../../../manager/io/rpc/calls.ts";
-import { channelToManagers } from "../../../manager/io/rpc/trust.ts";
+import { createManagerCredentials } from "../../../manager/io/rpc/trust.ts";
 import { MemoryCredentials } from "../../../node/autolock/memory-credentials.ts";
 import { authority } from "../../../proto/rpc.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
@@ -94,7 +94,7 @@ test("does not issue a node certificate to a locked manager", async () => {
   if (session === undefined) throw new Error("the session certificate is missing");
   const call = {
     address: leader.address,
-    credentials: channelToManagers(session),
+    credentials: createManagerCredentials(session),
     signal: AbortSignal.timeout(30_000),
   };
   const renewal = { request: createRequest(generateKey()) };

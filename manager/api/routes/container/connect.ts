@@ -110,11 +110,11 @@ async function connect(change: NetworkChange, target: string): Promise<ApiRespon
   // aliases on those networks.
   if (before.length < (change.attachedTask?.task.attachments.length ?? 0)) await attach(change, before);
   const endpoint = asObject(body["EndpointConfig"]);
-  const added = { Target: target, ...toAttachmentRequest({ network: target, endpoint }, container.name) };
+  const addedNetwork = { Target: target, ...toAttachmentRequest({ network: target, endpoint }, container.name) };
   let attachment: Attachment | undefined;
   let response: ApiResponse | undefined;
   try {
-    attachment = await attach(change, [...before, added]);
+    attachment = await attach(change, [...before, addedNetwork]);
     response = await reconcileConnections(change, attachment.networking);
     await change.context.node.reportContainer({ id: container.id, taskId: attachment.taskId });
     return response;
@@ -247,13 +247,13 @@ export async function reconcileConnections(
  */
 function buildEndpointSettings({ container, body }: NetworkChange, { network, endpoint }: Endpoint): Document {
   if (network.startsWith("skein_gateway_")) return endpoint;
-  const existing = container.connections.find((connection) => connection.network === network);
-  const { Links, MacAddress, GwPriority, IPAMConfig } = existing?.endpoint ?? asObject(body["EndpointConfig"]);
+  const currentConnection = container.connections.find((connection) => connection.network === network);
+  const { Links, MacAddress, GwPriority, IPAMConfig } = currentConnection?.endpoint ?? asObject(body["EndpointConfig"]);
   // On an overlay network, the MAC address is derived from the IP address, which may have changed.
-  const isDerived = existing !== undefined && "skein.interface" in asObject(endpoint["DriverOpts"]);
+  const hasDerivedMacAddress = currentConnection !== undefined && "skein.interface" in asObject(endpoint["DriverOpts"]);
   return {
     Links,
-    ...(!isDerived && { MacAddress }),
+    ...(!hasDerivedMacAddress && { MacAddress }),
     GwPriority,
     ...endpoint,
     IPAMConfig: { ...asObject(IPAMConfig), ...asObject(endpoint["IPAMConfig"]) },

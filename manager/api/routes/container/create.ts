@@ -47,10 +47,10 @@ async function createExec({ engines }: LocalContext, original: Call): Promise<Ap
 function withoutPrivileges(call: Call): Call {
   const body = asObject(readJson(call));
   // Engines match field names case-insensitively.
-  const requestedEndpoints = Object.entries(body).some(
+  const isPrivileged = Object.entries(body).some(
     ([name, value]) => name.toLowerCase() === "privileged" && value === true,
   );
-  if (!requestedEndpoints) return withBody(call, body);
+  if (!isPrivileged) return withBody(call, body);
   const reason = `${call.caller.name} has the role ${call.caller.role}: Privileged requires the admin role`;
   throw new PermissionDeniedError(reason);
 }
@@ -96,14 +96,14 @@ export async function findSwarmTargets(
     namedEndpoints.map(async ({ network }): Promise<readonly [string, string][]> => {
       const local = await context.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
       if (local.status !== 200) return [[network, network]];
-      const isName = getField(local.value, "Name") === network;
+      const isNameMatch = getField(local.value, "Name") === network;
       // A short name such as "db" may have matched an engine network's ID prefix by chance, so look up the name in the
       // swarm.
-      if (!isName && network.length < shortIdLength) return [[network, network]];
+      if (!isNameMatch && network.length < shortIdLength) return [[network, network]];
       if (!isSwarmNetwork(local.value)) return [];
       // If the user gave a name, look up that name in the swarm. The engine removes a network slightly later than the
       // swarm does, so the name may already belong to a new swarm network.
-      return [[network, isName ? network : getSwarmId(local.value)]];
+      return [[network, isNameMatch ? network : getSwarmId(local.value)]];
     }),
   );
   return new Map(found.flat());
@@ -161,7 +161,7 @@ async function createOnSwarm(
     ({ network }) => targets.has(network),
   );
   const { dns, dnsOptions = [] } = attachment.networking;
-  const attached = {
+  const attachedBody = {
     ...body,
     Labels: {
       ...asObject(body["Labels"]),
@@ -180,7 +180,7 @@ async function createOnSwarm(
   };
   let isCreated = false;
   try {
-    const response = await createAndConnect(context, call, { body: attached, endpoints });
+    const response = await createAndConnect(context, call, { body: attachedBody, endpoints });
     isCreated = response.status === 201;
     if (!isCreated) return response;
     const id = asString(getField(JSON.parse(response.body.toString("utf8")), "Id"));
@@ -211,8 +211,8 @@ function getMacWarnings(requestedEndpoints: readonly Endpoint[], endpoints: read
 
 function withWarnings(response: BufferedResponse, warnings: readonly string[]): ApiResponse {
   if (warnings.length === 0) return response;
-  const created = asObject(JSON.parse(response.body.toString("utf8")));
-  return json(response.status, { ...created, Warnings: [...asArray(created["Warnings"]), ...warnings] });
+  const createResponse = asObject(JSON.parse(response.body.toString("utf8")));
+  return json(response.status, { ...createResponse, Warnings: [...asArray(createResponse["Warnings"]), ...warnings] });
 }
 
 /** Creates the container and connects its networks one at a time. Engine error messages are returned unchanged. */
@@ -232,8 +232,8 @@ async function createAndConnect(
     const request = withBody(call, { Container, EndpointConfig: endpoint });
     const connectResponse = await bufferResponse(context.engine.relay(request, path));
     if (connectResponse.status === 200) continue;
-    const removal = { method: "DELETE", body: new Uint8Array(), signal: AbortSignal.timeout(times.requestMs) };
-    await context.engine.relay({ ...call, ...removal }, `/containers/${Container}?force=1`);
+    const removeRequest = { method: "DELETE", body: new Uint8Array(), signal: AbortSignal.timeout(times.requestMs) };
+    await context.engine.relay({ ...call, ...removeRequest }, `/containers/${Container}?force=1`);
     // Never returns 404, even for a missing network, because clients would mistake it for a missing image.
     throw new SkeinError("UNKNOWN", {
       reason: asString(getField(JSON.parse(connectResponse.body.toString("utf8")), "message")),

@@ -31,14 +31,14 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
   const hasStoredImages = response.body.includes(`"${specImageLabel}"`);
   if (hostPorts.size === 0 && isTask !== false && !hasStoredImages) return withSwarmIds(response, networks);
   const limit = Number(call.query.get("limit") ?? 0);
-  const select = (list: unknown): unknown =>
+  const filterList = (list: unknown): unknown =>
     asArray(list)
       .map((container) => withListedPorts(withListedImage(asObject(container)), hostPorts))
       // The engine cannot apply is-task, because its own swarm mode is inactive.
       .filter((container) => isTask !== false || !(taskLabel in asObject(container["Labels"])))
       .filter((container) => hasPort?.(container) ?? true)
       .slice(0, limit > 0 ? limit : undefined);
-  return withSwarmIds(transformBody(response, select), networks);
+  return withSwarmIds(transformBody(response, filterList), networks);
 }
 
 function transformBody(response: BufferedResponse, change: (value: unknown) => unknown): BufferedResponse {
@@ -56,9 +56,9 @@ async function getContainer({ engines, node }: LocalContext, call: Call): Promis
     withRequestedEndpoints(
       withInspectedPorts(withInspectedImage(asObject(withoutSecretEnv(container))), node.hostPorts()),
     );
-  const isManaged = response.body.includes('"skein.');
+  const hasSkeinFields = response.body.includes('"skein.');
   return withSwarmIds(
-    isManaged ? transformBody(response, toRequestedView) : response,
+    hasSkeinFields ? transformBody(response, toRequestedView) : response,
     await listSwarmNetworksOnEngine(engine, call.signal),
   );
 }
@@ -90,7 +90,7 @@ function buildEngineUrl(
   const matchingNetworks = networks.filter((network) =>
     networkFilter?.some((key) => key !== "" && getSwarmId(network).startsWith(key)),
   );
-  const translated = {
+  const translatedFilters = {
     ...filters,
     ...(networkFilter && {
       network: [...networkFilter, ...matchingNetworks.map((network) => asString(getField(network, "Id")))],
@@ -98,7 +98,7 @@ function buildEngineUrl(
     ...(isTask === true && { label: [...(filters["label"] ?? []), taskLabel] }),
   };
   const params = new URLSearchParams(query);
-  params.set("filters", JSON.stringify(translated));
+  params.set("filters", JSON.stringify(translatedFilters));
   // The limit is applied later, because containers that Skein filters out must not count toward it.
   if ((isTask === false || filtersPorts) && Number(params.get("limit") ?? 0) > 0) {
     params.delete("limit");

@@ -33,9 +33,9 @@ export function lifecycleRoutes(): readonly LocalRoute[] {
 }
 
 /** Runs before the request is sent to the engine. Returns the engine's response if a step failed. */
-type Prepare = (request: LocalContext, call: Call, container: Container) => Promise<ApiResponse | undefined>;
+type PreRequestHook = (request: LocalContext, call: Call, container: Container) => Promise<ApiResponse | undefined>;
 
-function route(method: "POST" | "DELETE", path: string, prepare?: Prepare): LocalRoute {
+function route(method: "POST" | "DELETE", path: string, prepare?: PreRequestHook): LocalRoute {
   const handle = async (request: LocalContext, call: Call): Promise<ApiResponse> => {
     const { engine, url, nodeId } = await request.engines.resolveTarget(call.url, call.caller, call.signal);
     const isLocal = nodeId === undefined && request.node.state().local === "active";

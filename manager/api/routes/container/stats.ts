@@ -52,23 +52,23 @@ export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): L
     return { ...response, body: mergeStreams(response.body, subscription.events) };
   };
   const list = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
-    const watched = [...subscriptions].findLast(
+    const matchingSubscription = [...subscriptions].findLast(
       (subscription) =>
         clock.monotonic() - subscription.at <= listWindowMs && isListForSubscription(subscription.call, call),
     );
-    if (watched === undefined) return await route.handle(context, call);
-    subscriptions.delete(watched);
+    if (matchingSubscription === undefined) return await route.handle(context, call);
+    subscriptions.delete(matchingSubscription);
     const localResponse = await bufferResponse(route.handle(context, call));
     const remoteTasks = [...(context.node.appliedRows()?.tasks() ?? [])].filter((task) =>
       runsOnOtherNode(task, context, call.caller),
     );
     if (localResponse.status !== 200 || remoteTasks.length > maxRemoteContainers) return localResponse;
-    streamRemoteContainerEvents(context, watched, remoteTasks);
+    streamRemoteContainerEvents(context, matchingSubscription, remoteTasks);
     return json(200, [...asArray(JSON.parse(localResponse.body.toString())), ...remoteTasks.map(toContainerSummary)]);
   };
   return routes.map((route) => {
-    const wrap = { "/events": watch, "/containers/json": list }[route.path];
-    return wrap === undefined ? route : { ...route, handle: (context, call) => wrap(route, context, call) };
+    const wrapper = { "/events": watch, "/containers/json": list }[route.path];
+    return wrapper === undefined ? route : { ...route, handle: (context, call) => wrapper(route, context, call) };
   });
 }
 

@@ -19,8 +19,8 @@ import type { LocalContext, LocalRoute } from "../../local-route.ts";
 export function accessRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/access", listGrants),
-    { method: "POST", path: "/skein/v1/access", handle: grant },
-    { method: "DELETE", path: "/skein/v1/access/:name", handle: revoke },
+    { method: "POST", path: "/skein/v1/access", handle: createGrant },
+    { method: "DELETE", path: "/skein/v1/access/:name", handle: revokeGrant },
   ];
 }
 
@@ -35,7 +35,7 @@ async function listGrants(rows: ReadBackend): Promise<ApiResponse> {
   return json(200, grants);
 }
 
-async function grant(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+async function createGrant(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const requested = parseGrantRequest(readJson(call), manager.now());
   const { id, warnings } = await manager.submit({ kind: "putGrant", grant: requested }, call.signal);
   const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
@@ -43,7 +43,7 @@ async function grant(manager: ManagerBackend, call: Call): Promise<ApiResponse> 
 }
 
 /** Accepts only a full name or ID, so that a prefix cannot revoke the wrong user's access. */
-async function revoke(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+async function revokeGrant(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const { name = "" } = call.params;
   const grants = [...manager.view().grants()];
   const found = grants.find((row) => row.name === name) ?? grants.find(({ id }) => id === name);

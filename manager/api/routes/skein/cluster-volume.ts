@@ -130,10 +130,10 @@ async function requestUsage(
 }
 
 function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap<string, VolumeUsage>): VolumeCopy[] {
-  const findUsers = createUserLookup(view);
+  const findMountingServices = createUserLookup(view);
   return copies.map((copy) => {
     const { bytes, containers } = usage.get(copy.id) ?? {};
-    const users = findUsers(copy);
+    const users = findMountingServices(copy);
     const tasks = users.length === 0 ? [] : findMountingTasks(view, copy);
     return {
       Name: copy.name,

@@ -21,7 +21,7 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
   const remaining = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
-  const unhealthy = [...view.nodes()]
+  const unhealthyManagers = [...view.nodes()]
     .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
     .map((other) => `${getHostname(other)}: ${formatStatusMessage(other) || "unreachable"}`);
   const outage: answer.Outage = {
@@ -29,7 +29,7 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
     Hostname: getHostname(node),
     ...(isDrain && { Drain: true }),
     KeepsMajority: isDrain || !states.has(node.id) || remaining * 2 > states.size,
-    ...(unhealthy.length > 0 && { UnhealthyManagers: unhealthy }),
+    ...(unhealthyManagers.length > 0 && { UnhealthyManagers: unhealthyManagers }),
     Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
   };
   return json(200, outage);
