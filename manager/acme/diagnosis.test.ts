@@ -28,7 +28,7 @@ test.each([
   expect(diagnosis).toEqual({ code, message: expect.stringContaining("the detail") });
 });
 
-test("classifies addresses that no ingress node can have", () => {
+test("detects addresses that cannot belong to an ingress node", () => {
   const unusable = [
     "0.0.0.0",
     "169.254.1.1",

@@ -39,12 +39,12 @@ function plan(rows: readonly CertificateState[], input: Partial<PlanInput> = {})
   return planCertificates({ now, ingress, rows, required: rows, isSuspended: false, running: new Map(), ...input });
 }
 
-test("plans nothing and needs no timer without routes", () => {
+test("plans no work and sets no timer when there are no routes", () => {
   expect(plan([])).toEqual({ jobs: [], internal: [], saved: [], removed: [], wakeAt: never });
 });
 
 test.each(["shop.example.com", "example.org", "shop.test", "db.internal", "intranet"])(
-  "stores one failure instead of ordering %s from Let's Encrypt",
+  "records a single failure instead of ordering %s from Let's Encrypt",
   (host) => {
     const first = plan([createRow(host)]);
     expect(first).toMatchObject({ jobs: [], saved: [{ failure: { message: expect.stringContaining("internal") } }] });
@@ -57,7 +57,7 @@ test("issues internal certificates while the cluster is suspended", () => {
   expect(plan(rows, { isSuspended: true })).toMatchObject({ jobs: [], saved: [], internal: [{ host: "a.test" }] });
 });
 
-test("leaves slots for new hosts when many hosts are failing", () => {
+test("keeps job slots free for new hosts when many other hosts are failing", () => {
   const failing = createRows(40, "bad").map((row) => recordSetback(row, rejection, ingress, now - hourMs));
   const { jobs } = plan(failing);
   expect(jobs).toHaveLength(backgroundJobsMax);
@@ -72,7 +72,7 @@ describe("renewal", () => {
   const issued = createIssued(now);
   const at = { now, fraction: 0.5 };
 
-  test("keeps the chosen time while the window is unchanged or unavailable", () => {
+  test("keeps the chosen renewal time while the CA's renewal window is unchanged or unavailable", () => {
     const info = { start: now + 10 * dayMs, end: now + 12 * dayMs, retryAfterMs: 0 };
     const first = updateSchedule(undefined, info, at);
     expect(first.checkAt).toBe(now + minuteMs);
@@ -96,13 +96,13 @@ describe("renewal", () => {
     [59, 0],
     [60, 1],
     [-5, 1],
-  ])("plans an internal certificate that is %i days old %i times", (age, count) => {
+  ])("decides whether to reissue an internal certificate by its age (%i days old, %i reissued)", (age, count) => {
     expect(
       plan([createRow("a.test", { issuer: "internal", issued: createIssued(now - age * dayMs) })]).internal,
     ).toHaveLength(count);
   });
 
-  test("drops the failure when the directory is changed back to the certificate's issuer", () => {
+  test("clears the failure when the ACME directory is changed back to the CA that issued the certificate", () => {
     const staging = { settings: { acmeDirectory: stagingAcmeDirectory } };
     const row = createRow("shop.com", { issued });
     expect(plan([recordSetback(row, rejection, staging, now)]).saved).toEqual([row]);
@@ -153,7 +153,7 @@ describe("budgets", () => {
     expect(plan([...used, ...result.saved], { required: result.saved, now: now + 1 }).saved).toEqual([]);
   });
 
-  test("limits concurrent orders to the remaining budget", () => {
+  test("starts only as many concurrent orders as the rate limits still allow", () => {
     const required = createRows(10, "new");
     const first = plan(used.slice(2), { required });
     expect(first.jobs).toHaveLength(2);
@@ -162,7 +162,7 @@ describe("budgets", () => {
     ).toEqual([]);
   });
 
-  test("finishes an order whose own attempt used up the budget", () => {
+  test("finishes an order even if its own attempt exhausted the rate limit", () => {
     const order = { directory, key: "", url: "url", recorded: ["order", "validation", "issuance"] } as const;
     const row = createRow("shop.com", { order, attempts: createAttempts("issuance", 5, now) });
     expect(listOrdered(plan([row]))).toEqual(["shop.com"]);
@@ -240,7 +240,7 @@ describe("budgets", () => {
 test.each([
   ["an unexpired certificate", { issued: createIssued(now - 80 * dayMs) }, now + 10 * dayMs],
   ["recent attempts", { attempts: createAttempts("order", 1, now - dayMs) }, now + 6 * dayMs],
-])("keeps an unused row with %s, without renewing it", (_title, fields, until) => {
+])("keeps an unused certificate record that has %s, but does not renew it", (_title, fields, until) => {
   const rows = [createRow("shop.com", fields)];
   expect(plan(rows, { required: [] })).toMatchObject({ jobs: [], removed: [], wakeAt: until });
   expect(plan(rows, { required: [], now: until }).removed).toEqual(["acme/shop.com"]);

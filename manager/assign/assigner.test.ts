@@ -70,7 +70,7 @@ describe("registry credentials", () => {
   }
 
   test.each(["registry.corp:5000", "https://registry.corp/v2/", "another.name", ""])(
-    "are sent only to the image's registry, regardless of their server address (%j)",
+    "sends registry credentials only to the image's registry, regardless of their server address (%j)",
     (server) => {
       const { world } = new ScenarioRunner();
       world.mustRun({
@@ -86,7 +86,7 @@ describe("registry credentials", () => {
     },
   );
 
-  test("are not sent to a different registry after a rollback", () => {
+  test("does not send registry credentials to a different registry after a rollback", () => {
     const { world } = new ScenarioRunner();
     world.mustRun({ kind: "createService", spec: specOf("registry.corp/web"), registryAuth: loginFor("") });
     update(world, "elsewhere.example/web");

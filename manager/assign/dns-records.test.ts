@@ -32,7 +32,7 @@ beforeEach(() => {
 });
 
 describe("a task that has started but not opened its ports", () => {
-  test.each(["vip", "dnsrr"])("has DNS records but receives no load-balanced traffic in %s mode", (mode) => {
+  test.each(["vip", "dnsrr"])("gives the task DNS records but no load-balanced traffic in %s mode", (mode) => {
     const task = create(`endpoint=${mode} port=8080:80${mode === "vip" ? "" : ":host"}`);
     report(task, { state: "starting" });
     expect(resolve("tasks.pg")).toEqual([]);
@@ -47,7 +47,7 @@ describe("a task that has started but not opened its ports", () => {
   });
 
   test.each(["kill w1", "scale pg 0", "report pg.1a=failed:1"])(
-    "is removed from DNS after the scenario step `%s`",
+    "removes the task from DNS after the scenario step `%s`",
     (event) => {
       report(create(), { state: "starting", isStarted: true });
       run(event);
@@ -57,7 +57,7 @@ describe("a task that has started but not opened its ports", () => {
 });
 
 describe("a task whose start has not been reported to the leader yet", () => {
-  test("finds its own address when it resolves the tasks of its service", () => {
+  test("includes the task's own address when it looks up its service's tasks in DNS", () => {
     run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
     const own = [getAddress(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
     expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);
@@ -68,7 +68,7 @@ describe("a task whose start has not been reported to the leader yet", () => {
   test.each([
     [["CMD", "true"], 0],
     [["NONE"], 1],
-  ])("has a DNS record only if it has no health check (health check %j, %i addresses)", (Test, count) => {
+  ])("gives the task a DNS record only if it has no health check (health check %j, %i addresses)", (Test, count) => {
     run("rm client", "work");
     const TaskTemplate = {
       ContainerSpec: { Image: "pg", Healthcheck: { Test } },
@@ -114,7 +114,7 @@ describe("container names", () => {
 });
 
 describe("a standalone container on a node that is down", () => {
-  test("is removed from DNS until its node reports it again", () => {
+  test("removes the container from DNS until its node reports it again", () => {
     const task = attach();
     run("kill w1");
     expect([resolve("box"), resolve("ledger"), reverse(task)]).toEqual([[], undefined, undefined]);
@@ -122,17 +122,20 @@ describe("a standalone container on a node that is down", () => {
     expect(resolve("box")).toEqual([getAddress(task)]);
   });
 
-  test.each(["before", "after"])("loses its address when the host rejoins (%s the node is marked down)", (order) => {
-    attach();
-    if (order === "after") run("kill w1");
-    script.world.now += 1;
-    script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("rejoined") });
-    script.world.observe(nodeStatus(asId("rejoined"), "ready"));
-    if (order === "before") run("kill w1");
-    expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
-  });
+  test.each(["before", "after"])(
+    "releases the container's address when the host rejoins (%s the node is marked down)",
+    (order) => {
+      attach();
+      if (order === "after") run("kill w1");
+      script.world.now += 1;
+      script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("rejoined") });
+      script.world.observe(nodeStatus(asId("rejoined"), "ready"));
+      if (order === "before") run("kill w1");
+      expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
+    },
+  );
 
-  test("keeps its address when another host with the same hostname joins", () => {
+  test("keeps the container's address when another host with the same hostname joins", () => {
     attach();
     run("kill w1");
     script.world.now += 1;

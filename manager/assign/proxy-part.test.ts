@@ -56,7 +56,7 @@ function issue(host: string, chain: string): void {
   });
 }
 
-test("assigns nothing for the proxy unless a route exists", () => {
+test("creates no proxy assignments unless a route exists", () => {
   scenario.runAll("create plain", `create web ${route("a.test")}`, "work");
   expect(listItems("proxySettings")).toHaveLength(1);
   scenario.run("rm web");

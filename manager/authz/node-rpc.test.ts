@@ -136,7 +136,7 @@ test("applies a smaller message size limit to callers without a certificate", as
 });
 
 describe("connections", () => {
-  test("are rejected when they use a TLS version older than 1.3", async () => {
+  test("rejects connections that use a TLS version older than 1.3", async () => {
     const args = ["s_client", "-connect", address, "-alpn", "h2"];
     const shake = (version: string): Promise<string> =>
       new Promise((resolve) => {
@@ -147,7 +147,7 @@ describe("connections", () => {
     expect(await shake("-tls1_3")).toContain("New, TLSv1.3");
   });
 
-  test("fail when a worker impersonates a manager", async () => {
+  test("rejects a connection to a worker that impersonates a manager", async () => {
     const server = new grpc.Server();
     server.addService(
       { getRoot: authority.getRoot },
@@ -165,7 +165,7 @@ describe("connections", () => {
     listener.close();
   });
 
-  test("use a renewed certificate without a restart", async () => {
+  test("uses a renewed certificate without a restart", async () => {
     const { trust } = singleManager.manager.options;
     const before = trust.credentials;
     trust.renew(createCredentials("m1", "manager"));

@@ -25,7 +25,7 @@ describe("certificate issuance", () => {
     expect(request({ token: tokens.worker })).toEqual({ kind: "join", role: "worker" });
   });
 
-  test("grants the stored role and labels of a derived token, until it expires or its parent is rotated", () => {
+  test("grants a derived join token's role and labels until the token expires or its parent token is rotated", () => {
     const derivedTokens = [{ id: "t1", role: "worker", labels: { zone: "b" }, expiresAt: now + 1 }] as const;
     const token = deriveJoinToken(tokens.worker, "t1");
     const valid = { cluster: { ...cluster, derivedTokens }, token };
@@ -64,7 +64,7 @@ describe("certificate issuance", () => {
 });
 
 describe("certificate identities", () => {
-  test("are parsed from the subject", () => {
+  test("parses the identity from a certificate's subject", () => {
     const subject = { CN: "n1", OU: getOrganizationalUnit("manager"), O: "c1" };
     expect(parseIdentity(subject)).toEqual({ nodeId: "n1", role: "manager", clusterId: "c1" });
   });
@@ -74,13 +74,13 @@ describe("certificate identities", () => {
     { CN: "n1", OU: ["swarm-worker", "swarm-manager"], O: "c1" },
     { CN: "", OU: "swarm-worker", O: "c1" },
     { OU: "swarm-worker", O: "c1" },
-  ])("are undefined when the certificate's subject is invalid: %j", (subject) => {
+  ])("returns no identity when the certificate's subject is invalid: %j", (subject) => {
     expect(parseIdentity(subject)).toBeUndefined();
   });
 });
 
 describe("certificate renewal", () => {
-  test("is scheduled between 50% and 80% of the validity period", () => {
+  test("schedules renewal between 50% and 80% of the validity period", () => {
     const validity = getNodeValidity(now, 0);
     const length = validity.notAfter - validity.notBefore;
     expect(length).toBe(90 * dayMs + 3_600_000);

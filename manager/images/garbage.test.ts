@@ -20,7 +20,7 @@ const remove = (name: string, tags: readonly string[], { stack = "", force = fal
   scenario.submit({ kind: "removeImage", stack, digest: digestOf(name), tags, force });
 
 describe("garbage collection", () => {
-  test("deletes an image one grace period after its tag has moved", () => {
+  test("deletes an image after the grace period once its tag points to another image", () => {
     scenario.push("v1", "app:1");
     expect(collectAfter(10 * unusedImageGraceMs)).toEqual(["v1"]);
     scenario.push("v2", "app:1");
@@ -56,7 +56,7 @@ describe("garbage collection", () => {
     expect(collectAfter(0)).toEqual([]);
   });
 
-  test("does not keep an image for a stack that only names its digest", () => {
+  test("does not keep an image that is referenced only by digest from a stack without access to it", () => {
     scenario.stage("a", { stack: "bank" });
     scenario.deploy("shop_web", "a", { stack: "shop" });
     expect(collectAfter(unusedImageGraceMs)).toEqual([]);
@@ -77,7 +77,7 @@ describe("garbage collection", () => {
     expect(collectAfter(unusedImageGraceMs - 1)).toEqual(["a"]);
   });
 
-  test("deletes the cached images of earlier revisions when a holder's disk is nearly full", () => {
+  test("deletes the cached images of earlier revisions when a node that stores them has a nearly full disk", () => {
     scenario.push("pushed", "app:1");
     for (const name of ["old", "running", "current"]) scenario.stage(name, { source: "postgres" });
     scenario.place();
@@ -91,7 +91,7 @@ describe("garbage collection", () => {
     expect(collectAfter(0)).toEqual(["current", "pushed", "running"]);
   });
 
-  test("forgets the layers of an abandoned push", () => {
+  test("deletes the layers of an abandoned push", () => {
     const layer = { ...blobOf("layer"), diffId: digestOf("tar") };
     scenario.world.mustRun({ kind: "saveLayer", stack: "", layer, nodeId: asId("m1") });
     collectAfter(uploadGraceMs - 1);
@@ -102,7 +102,7 @@ describe("garbage collection", () => {
 });
 
 describe("removal", () => {
-  test("deletes an unused image with its last tag", () => {
+  test("deletes an unused image when its last tag is removed", () => {
     scenario.push("a", "app:1");
     scenario.push("a", "app:2");
     remove("a", ["app:1"]);
@@ -111,7 +111,7 @@ describe("removal", () => {
     expect(scenario.image("a")).toBeUndefined();
   });
 
-  test("rejects the removal of an image that a service uses, and removes only the tag with force", () => {
+  test("rejects removing an image that a service uses, and removes only the tag when forced", () => {
     scenario.push("a", "app:1");
     scenario.deploy("shop_web", "a", { stack: "shop", isShared: true });
     expect(remove("a", ["app:1"])).toMatch(/^409 failed to remove image app:1: service shop_web uses it/);
@@ -120,7 +120,7 @@ describe("removal", () => {
     expect(remove("a", [], { stack: "shop", force: true })).toMatch(/^409/);
   });
 
-  test("keeps the same image of another stack, even while that stack is still pushing it", () => {
+  test("does not remove another stack's copy of the same image, even while that stack is still pushing it", () => {
     scenario.push("a", "app:1", { stack: "shop" });
     scenario.stage("a", { stack: "bank" });
     expect(remove("a", ["app:1"], { stack: "shop" })).toBe("ok");

@@ -7,7 +7,7 @@ beforeEach(() => {
   scenario = new ImageScenario();
 });
 
-test("stores an image on the leader and one other node, and then releases the seed", () => {
+test("stores an image on the leader and one other node, and then releases the node that received the upload", () => {
   scenario.stage("a", { seed: "w4" });
   scenario.place();
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: [], seeds: ["w4"] });
@@ -19,7 +19,7 @@ test("stores an image on the leader and one other node, and then releases the se
   expect(scenario.place()).toBe(0);
 });
 
-test("puts a new version on the holders of its layers, and an unrelated image on the emptiest node", () => {
+test("stores a new image version on the nodes that have its layers, and an unrelated image on the emptiest node", () => {
   const layers = [blobOf("base", 100)];
   scenario.push("v1", "app:1", { layers });
   scenario.push("other", "db:1");
@@ -28,13 +28,13 @@ test("puts a new version on the holders of its layers, and an unrelated image on
   expect(scenario.image("v2")?.holders).toEqual(["m1", "w1"]);
 });
 
-test("ignores a report from a node that is not a target", () => {
+test("ignores a report from a node that was not selected to store the image", () => {
   scenario.stage("a");
   scenario.report("a", "complete", "w3", "w4");
   expect(scenario.image("a")?.holders).toEqual([]);
 });
 
-test("replaces a holder that is down, and removes the extra copy when the holder returns", () => {
+test("adds a copy when a node that stores the image goes down, and removes the extra copy when that node returns", () => {
   scenario.push("a", "app:1");
   scenario.setState("down", "w1");
   scenario.place();
@@ -45,14 +45,14 @@ test("replaces a holder that is down, and removes the extra copy when the holder
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w2"], holders: ["m1", "w2"] });
 });
 
-test("replaces a holder that was removed from the swarm", () => {
+test("adds a copy when a node that stores the image is removed from the swarm", () => {
   scenario.push("a", "app:1");
   scenario.world.mustRun({ kind: "removeNode", id: asId("w1"), force: true });
   scenario.place();
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w2"], holders: ["m1"] });
 });
 
-test("keeps the holders and selects no new target while all holders are down", () => {
+test("selects no new node while all nodes that store the image are down", () => {
   scenario.push("a", "app:1");
   scenario.setState("down", "m1", "w1");
   scenario.place("w4");
@@ -67,13 +67,13 @@ test("changes nothing after a leader change, when no node has reported yet", () 
   expect(scenario.place("w4")).toBe(0);
 });
 
-test("lets a holder that has lost its files fetch them again", () => {
+test("lets a node download an image again after it loses its files", () => {
   scenario.push("a", "app:1");
   scenario.report("a", "fetching", "m1");
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: ["w1"] });
 });
 
-test("replaces a target that fails, and writes nothing for that target's retries", () => {
+test("replaces a node that fails to copy the image, and writes nothing when that node retries", () => {
   scenario.stage("a");
   scenario.place();
   scenario.report("a", "complete", "m1");
@@ -87,7 +87,7 @@ test("replaces a target that fails, and writes nothing for that target's retries
   expect(scenario.image("a")?.failures).toBeUndefined();
 });
 
-test("stops adding targets when every target fails", () => {
+test("stops selecting more nodes when every selected node fails to copy the image", () => {
   scenario.stage("a");
   scenario.place();
   for (let round = 0; round < 3; round += 1) scenario.report("a", "failed", ...(scenario.image("a")?.targets ?? []));
@@ -120,7 +120,7 @@ test("selects a node that is reconnecting when no other node can store the secon
   expect(scenario.image("a")?.targets).toEqual(["m1", "w4"]);
 });
 
-test("keeps the extra copy on a ready node while the other holders have not reconnected", () => {
+test("keeps the extra copy on a ready node until the other nodes that store the image have reconnected", () => {
   scenario.push("a", "app:1");
   scenario.setState("down", "w1");
   scenario.place();
@@ -131,7 +131,7 @@ test("keeps the extra copy on a ready node while the other holders have not reco
   expect(scenario.image("a")?.holders).toContain("w1");
 });
 
-test("keeps the seed of an added platform until the holders have reported its blobs", () => {
+test("keeps a newly added platform on the node that downloaded it until the other nodes have its blobs", () => {
   const cached = { source: "postgres", seed: "w4" };
   const reportComplete = (): void => scenario.report("a", "complete", ...(scenario.image("a")?.targets ?? []));
   scenario.stage("a", { ...cached, seed: "w1" });
@@ -144,7 +144,7 @@ test("keeps the seed of an added platform until the holders have reported its bl
   expect(scenario.image("a")?.seeds).toBeUndefined();
 });
 
-test("keeps a cached image on the node that downloaded it, and off a drained leader", () => {
+test("keeps a cached image on the node that downloaded it, and does not copy it to a drained leader", () => {
   scenario.run("availability m1 drain");
   scenario.stage("a", { source: "postgres", seed: "w4" });
   scenario.place();

@@ -33,7 +33,7 @@ function mayDownload(from: string, to: string, body: unknown): boolean {
   return authorizeBlobDownload(scenario.world.state, { from: asId(from), to: asId(to), body });
 }
 
-test("assigns an image to its targets and to the nodes that run it, and updates the sources", () => {
+test("assigns an image to the nodes that store or run it, and updates their list of source nodes", () => {
   expect(getItems("w4", "image")).toEqual([]);
   scenario.deploy("shop_web", "a", { stack: "shop", options: onW4 });
   expect(getItems("w1", "image")).toMatchObject([{ isTarget: true, sources: ["m1"] }]);
@@ -46,7 +46,7 @@ test("assigns an image to its targets and to the nodes that run it, and updates 
   expect(getItems("w4", "image")).toMatchObject([{ sources: ["w1", "m1", "w2"] }]);
 });
 
-test.each(["bank", ""])("gives a task in stack %j no access to another stack's digest", (stack) => {
+test.each(["bank", ""])("denies a task in stack %j access to another stack's image by digest", (stack) => {
   scenario.deploy("web", "a", { stack, options: onW4 });
   expect(getItems("w4", "task").map(({ storedImage }) => storedImage)).toEqual([undefined]);
   expect(getItems("w4", "image")).toEqual([]);
@@ -60,7 +60,7 @@ test("gives a waiting task the image when its stack pushes that image", () => {
   expect(getItems("w4", "task")).toMatchObject([{ storedImage: digestOf("a") }]);
 });
 
-test("assigns an uploaded layer to its node until the layer is discarded", () => {
+test("keeps an uploaded layer on its node until the layer is discarded", () => {
   expect(getItems("w3", "blob")).toEqual([]);
   const layer = { ...blobOf("new"), diffId: digestOf("tar") };
   scenario.world.mustRun({ kind: "saveLayer", stack: "shop", layer, nodeId: asId("w3") });
@@ -79,7 +79,7 @@ test("lets a node download only the blobs of the images that it stores or runs",
     expect(mayDownload("w4", "m1", body)).toBe(false);
 });
 
-test("keeps a pushed image off an older node until the node is upgraded", () => {
+test("does not schedule a task with a pushed image on an older node until that node is upgraded", () => {
   scenario.describe("w4", { hasImageStore: false });
   scenario.deploy("shop_web", "a", { stack: "shop", options: onW4 });
   const { state } = scenario.world;
@@ -102,7 +102,7 @@ test("lets an older node pull a cached image from its registry", () => {
   expect(getItems("w4", "image")).toEqual([]);
 });
 
-test("gives the service's image to the container that checks a backup", () => {
+test("makes the service's image available to the container that verifies a backup", () => {
   scenario.deploy("shop_db", "a", { stack: "shop", options: "replicas=0" });
   const draft = createDraft(scenario.world.state);
   const run = {

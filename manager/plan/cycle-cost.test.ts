@@ -236,7 +236,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
   ["a large service is scaled up", (cluster) => cluster.scale("large")],
   ["a task of a large service fails", (cluster) => cluster.fail("large")],
   ["a task of a small service fails", (cluster) => cluster.fail("s3")],
-])("reads a constant number of rows regardless of cluster size: %s", (_, operation) => {
+])("reads a constant number of objects regardless of cluster size: %s", (_, operation) => {
   const [inSmall, inLarge] = [small.cost(operation), large.cost(operation)];
   expect(inLarge.changes).toBe(inSmall.changes);
   expect(inLarge.rows).toBeLessThanOrEqual(inSmall.rows + 5);

@@ -27,7 +27,7 @@ test("changes nothing when taking over from a leader of the previous version", (
   expect(script.run("tasks").match(/running on/g)).toHaveLength(11);
 });
 
-test("preserves row fields that a newer version wrote", () => {
+test("preserves stored fields that a newer version wrote", () => {
   const marked = changes.map((change) => ({ ...change, row: { ...change.row, newer: 1 } }) as unknown as Change);
   script.world.state = restoreState(marked, 53);
   script.run("leader");

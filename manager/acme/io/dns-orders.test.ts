@@ -115,7 +115,7 @@ describe("RFC 2136", () => {
     expect(ca.exchanges).toHaveLength(requests);
   });
 
-  test("checks propagation at the authoritative nameservers, and removes only its own value", async () => {
+  test("checks DNS propagation at the authoritative nameservers, and removes only its own TXT value", async () => {
     const provider = new Rfc2136Provider({ host: "127.0.0.2", port: knot.port }, key, cluster.clock);
     const name = "_acme-challenge.deep.down.corp.test";
     const records = ["one", "two"].map((value) => ({ name, value }));
@@ -217,7 +217,7 @@ describe("Cloudflare", () => {
     expect(records.size).toBe(0);
   });
 
-  test("retries a failed removal after the service is gone", async () => {
+  test("retries a failed TXT record removal after the service is removed", async () => {
     behavior = "fails-to-delete";
     cluster.deploy("web", "*.left.corp.test");
     await cluster.settle();

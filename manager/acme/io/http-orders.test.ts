@@ -78,7 +78,7 @@ const problem = (status: number, type: string, headers = {}): Reply => ({
 const retry = (): Promise<void> => cluster.settleAt(cluster.getRow(host).failure?.retryAt);
 
 describe("orders", () => {
-  test("places one order when a service is deployed and removed in a loop", async () => {
+  test("places only one certificate order when a service is repeatedly deployed and removed", async () => {
     for (let round = 0; round < 10; round += 1) {
       await deploy();
       cluster.remove(host.replaceAll(".", "-"));
@@ -144,7 +144,7 @@ describe("orders", () => {
     expect(ca.listOrders(host)).toHaveLength(2);
   });
 
-  test("rejects a certificate for another key", async () => {
+  test("rejects an issued certificate that does not match the private key", async () => {
     await deploy(await createHost());
     const [{ issued } = {}] = cluster.state.certificates();
     ca.intercept = async (path, forward) =>
@@ -163,7 +163,7 @@ describe("orders", () => {
     expect(production.listOrders(host)).toHaveLength(1);
   });
 
-  test("contacts no CA while a restored cluster is suspended", async () => {
+  test("does not contact the CA while a restored cluster is suspended", async () => {
     const requests = ca.exchanges.length;
     cluster.put("cluster", { id: "c", spec: { Name: "default" }, schedulesSuspendedAt: 1 });
     await deploy();
@@ -304,7 +304,7 @@ describe("diagnoses", () => {
   };
 
   test.each(Object.entries(faults))(
-    "reports %s before and after the delayed order, and recovers",
+    "reports %s both before and after the delayed order, and recovers once it is fixed",
     async (code, inject) => {
       await inject();
       await deploy();
@@ -351,7 +351,7 @@ describe("diagnoses", () => {
     expect(cluster.getRow(host).failure?.code).toBe("port-closed");
   });
 
-  test("contacts no CA when no proxy is running", async () => {
+  test("does not contact the CA when no proxy is running", async () => {
     const requests = ca.exchanges.length;
     cluster.queryProxy = async () => ({ routes: {} });
     await deploy();

@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 describe("plain requests", () => {
-  test("are proxied with headers and body unchanged", async () => {
+  test("proxies a request with its headers and body unchanged", async () => {
     const reply = await endpoint.post("/v1.50/containers/create?name=a%20b", '{"Image":"x"}', {
       "X-Registry-Auth": "abc",
     });
@@ -30,11 +30,11 @@ describe("plain requests", () => {
     ["/v1.30/images/json", "/v1.30/images/json"],
     ["/images/json", "/images/json"],
     ["/v1.41/auth", "/v1.41/auth"],
-  ])("have their path %s forwarded as %s", async (path, requested) => {
+  ])("forwards the path %s as %s", async (path, requested) => {
     expect(await endpoint.get(path)).toMatchObject({ status: 200, value: { url: requested } });
   });
 
-  test("return a descriptive 503 when the engine is unavailable", async () => {
+  test("returns a descriptive 503 when the engine is unavailable", async () => {
     await endpoint.engine.close();
     const reply = await endpoint.get("/images/json");
     expect(reply.status).toBe(503);
@@ -43,7 +43,7 @@ describe("plain requests", () => {
     });
   });
 
-  test("succeed when the engine responds and closes the connection immediately", async () => {
+  test("succeeds when the engine responds and closes the connection immediately", async () => {
     await endpoint.engine.close();
     // The fake engine runs in a separate thread, so that it can respond between two writes that Skein makes in the same
     // event loop iteration.
@@ -58,14 +58,14 @@ describe("plain requests", () => {
     expect([...statuses]).toEqual([200]);
   });
 
-  test("stream the response without buffering", async () => {
+  test("streams the response without buffering", async () => {
     const reply = await endpoint.open("GET", "/slow");
     const [first] = await readFirstChunk(reply);
     expect(first?.toString()).toBe("begin\n");
     reply.destroy();
   });
 
-  test("are canceled at the engine when the client disconnects", async () => {
+  test("cancels the engine request when the client disconnects", async () => {
     const aborted = new Promise<void>((resolve) => {
       endpoint.engine.onAborted = resolve;
     });
@@ -74,7 +74,7 @@ describe("plain requests", () => {
     await aborted;
   });
 
-  test("are canceled at the engine when the client disconnects before the response", async () => {
+  test("cancels the engine request when the client disconnects before the response", async () => {
     const aborted = new Promise<void>((resolve) => {
       endpoint.engine.onAborted = resolve;
     });
@@ -88,7 +88,7 @@ describe("plain requests", () => {
     await aborted;
   });
 
-  test("stream a 100 MB upload with backpressure", async () => {
+  test("streams a 100 MB upload with backpressure", async () => {
     const part = Buffer.alloc(1024 * 1024, "skein");
     const parts = 100;
     let waitingMax = 0;
@@ -124,7 +124,7 @@ describe("hijacked connections", () => {
   const length = `Content-Length: ${body.length}\r\n`;
   const upgrade = `Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Type: application/json\r\n${length}`;
 
-  test("relay raw bytes in both directions after an Upgrade request", async () => {
+  test("relays raw bytes in both directions after an Upgrade request", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.50/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -138,7 +138,7 @@ describe("hijacked connections", () => {
     expect(endpoint.engine.requests).toContain("UPGRADE POST /v1.41/exec/e1/start");
   });
 
-  test("relay a body that arrives after the headers of an Upgrade request", async () => {
+  test("relays a body that arrives after the headers of an Upgrade request", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n`,
@@ -150,7 +150,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("are closed after an Upgrade request fails", async () => {
+  test("closes the connection after an Upgrade request fails", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/missing/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -160,7 +160,7 @@ describe("hijacked connections", () => {
     expect(socket.text()).toContain("No such exec instance");
   });
 
-  test("relay raw bytes when the request has no Upgrade header", async () => {
+  test("relays raw bytes when the request has no Upgrade header", async () => {
     const head = `POST /v1.41/containers/c1/attach?stream=1 HTTP/1.1\r\nHost: docker\r\n${length}\r\n`;
     const socket = await dial(endpoint.socketPath, head + body);
     await socket.until(`body:${body};`);
@@ -171,7 +171,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("are never used for Skein's own routes", async () => {
+  test("never hijacks the connection for Skein's own routes", async () => {
     const socket = await dial(
       endpoint.socketPath,
       "GET /v1.41/services HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n",
@@ -180,7 +180,7 @@ describe("hijacked connections", () => {
     socket.destroy();
   });
 
-  test("return an error when the engine is unavailable", async () => {
+  test("returns an error when the engine is unavailable", async () => {
     await endpoint.engine.close();
     const socket = await dial(
       endpoint.socketPath,
@@ -195,7 +195,7 @@ describe("hijacked connections", () => {
 describe("clients that disconnect during the container lookup", () => {
   const upgrade = "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 0\r\n\r\n";
 
-  test("leave no open connections", async () => {
+  test("leaves no connection open after the client disconnects", async () => {
     const requested = Promise.withResolvers<void>();
     const client = await dial(endpoint.socketPath, "GET /v1.41/containers/c1/logs HTTP/1.1\r\nHost: docker\r\n\r\n");
     endpoint.engine.replyTo = () => {
@@ -208,7 +208,7 @@ describe("clients that disconnect during the container lookup", () => {
     await vi.waitFor(() => expect(endpoint.engine.connections).toBe(0));
   });
 
-  test("get no response and cause no error", async () => {
+  test("sends no response and causes no error after the client disconnects", async () => {
     await endpoint.engine.close();
     for (let round = 0; round < 20; round += 1) {
       const client = await dial(

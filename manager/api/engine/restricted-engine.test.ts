@@ -64,7 +64,7 @@ describe("exec", () => {
     endpoint.caller = shopDeployer;
   });
 
-  test("is allowed only in containers of the caller's stacks, regardless of container labels", async () => {
+  test("allows exec only in containers of the caller's stacks, regardless of container labels", async () => {
     expect(await exec("web")).toMatchObject({ status: 201, value: { Id: "made" } });
     for (const name of ["db", "hand", "nobody"]) {
       expect(await exec(name)).toMatchObject({ status: 404, value: { message: `container ${name} not found` } });
@@ -72,7 +72,7 @@ describe("exec", () => {
   });
 
   test.each(["Privileged", "privileged", "PRIVILEGED"])(
-    "is denied when it would give root access to the node: %s",
+    "denies an exec that would give root access to the node: %s",
     async (field) => {
       const reply = await exec("web", { Cmd: ["sh"], [field]: true });
       expect(reply).toMatchObject({
@@ -84,7 +84,7 @@ describe("exec", () => {
   );
 
   test.each(["exec", "archive?path=/", "export"])(
-    "is denied in a container with access to the host: %s",
+    "denies exec in a container with access to the host: %s",
     async (kind) => {
       addTask("agent", shopLabels, { Mounts: [{ Type: "bind", Source: "/", Target: "/host" }] });
       const method = kind === "exec" ? "POST" : "GET";
@@ -100,13 +100,13 @@ describe("exec", () => {
     },
   );
 
-  test("is denied in standalone containers", async () => {
+  test("denies exec in standalone containers", async () => {
     endpoint.caller = { name: "ci", role: "deploy" };
     expect(await exec("hand")).toMatchObject({ status: 403 });
     expect((await endpoint.get("/v1.41/containers/hand/logs?stdout=1")).status).toBe(200);
   });
 
-  test("sessions are accessible only to callers who may exec in the container", async () => {
+  test("restricts exec sessions to callers who may exec in the container", async () => {
     const idOf = (name: string) => containers.get(name)?.Id;
     expect((await endpoint.post(`/v1.41/exec/${idOf("web")}-1/resize?h=1&w=1`, {})).status).toBe(200);
     expect((await endpoint.post(`/v1.41/exec/${idOf("db")}-1/resize?h=1&w=1`, {})).status).toBe(404);
@@ -127,7 +127,7 @@ describe("a read-only user", () => {
     endpoint.caller = viewer;
   });
 
-  test("sees containers with sensitive values redacted and large numbers intact", async () => {
+  test("redacts sensitive container values and preserves large numbers", async () => {
     const Ulimits = [{ Name: "nofile", Hard: 1 }];
     const found = { Id: "b0".repeat(32), Config: { Env: ["KEY=a=b\nc", "EMPTY="] }, HostConfig: { Ulimits } };
     containers.set("big", found);
@@ -141,18 +141,18 @@ describe("a read-only user", () => {
     ["?ps_args=aux", 200],
     ["?ps_args=auxe", 403],
     ["?ps_args=e", 403],
-  ])("cannot see environment variables in the process list: %s", async (query, status) => {
+  ])("hides environment variables in the process list: %s", async (query, status) => {
     expect((await endpoint.get(`/v1.41/containers/web/top${query}`)).status).toBe(status);
   });
 
-  test("cannot bypass filtering with a protocol upgrade", async () => {
+  test("does not let a protocol upgrade bypass filtering", async () => {
     const socket = connect(endpoint.socketPath);
     socket.end("GET /v1.41/volumes HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
     expect(await text(socket)).toMatch(/^HTTP\/1\.1 400 [\s\S]*does not support a protocol upgrade/);
     expect(endpoint.engine.requests.filter((line) => line.startsWith("UPGRADE"))).toEqual([]);
   });
 
-  test("cannot create networks on the local engine", async () => {
+  test("denies creating networks on the local engine", async () => {
     for (const caller of [shopDeployer, { name: "ci", role: "deploy" } as const]) {
       endpoint.caller = caller;
       const reply = await endpoint.post("/v1.41/networks/create", { Name: "shop_local", Driver: "bridge" });

@@ -13,7 +13,7 @@ test.each([
   ["bank", engineName, false],
   ["bank", `skein.internal/app@${digest}`, false],
 ])(
-  "shows the engine's copy of a stored image only to its stack: stack %s with the image %s",
+  "shows an image from the image store only to the stack that owns it (stack %s, image %s)",
   (stack, Image, isShown) => {
     const manager = new FakeManager();
     const spec = sample.spec("web", { Labels: { "com.docker.stack.namespace": stack } });

@@ -31,7 +31,7 @@ afterEach(() => endpoint.stop());
 const secret = { Name: "s1", Labels: {}, Data: "YQ==" };
 
 describe("a write on a leader that has not confirmed its leadership", () => {
-  test("needs no quorum check because its commit confirms leadership", async () => {
+  test("skips the quorum check when the write's commit confirms leadership", async () => {
     const reply = await endpoint.post("/secrets/create", secret);
     expect(reply.status).toBe(201);
     expect(quorumChecks).toEqual([]);
@@ -44,7 +44,7 @@ describe("a write on a leader that has not confirmed its leadership", () => {
     expect(quorumChecks).toEqual(["after"]);
   });
 
-  test("is retried when the manager has lost leadership", async () => {
+  test("retries the write when the manager has lost leadership", async () => {
     isLeader = false;
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
@@ -52,7 +52,7 @@ describe("a write on a leader that has not confirmed its leadership", () => {
     expect(endpoint.manager.commands).toEqual([]);
   });
 
-  test("is not retried when the submitted command is rejected", async () => {
+  test("does not retry the write when the submitted command is rejected", async () => {
     isLeader = false;
     endpoint.manager.nextResult = () => {
       throw new SkeinError("OUTCOME_UNKNOWN", {});
@@ -69,7 +69,7 @@ test("confirms leadership before a read", async () => {
   expect(quorumChecks).toEqual(["before"]);
 });
 
-test("takes the normal path on a manager that is not the leader", async () => {
+test("handles the write in the normal way on a manager that is not the leader", async () => {
   endpoint.node.presumed = undefined;
   await endpoint.post("/secrets/create", secret);
   expect(quorumChecks).toEqual(["before"]);

@@ -132,7 +132,7 @@ test("logs an unexpected error and returns 500 with the error's message", async 
 });
 
 describe("the API socket", () => {
-  test("is accessible only to its owner and group", async () => {
+  test("makes the socket accessible only to its owner and group", async () => {
     expect((await stat(endpoint.socketPath)).mode & 0o777).toBe(0o660);
   });
 

@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import { ImageScenario } from "../../images/test/image-scenario.ts";
 import { listPushWarnings } from "./push.ts";
 
-test("warns about a single copy, and about a manager but not a worker with an older version", () => {
+test("warns when an image has only one copy or a manager is outdated, but not when a worker is outdated", () => {
   const scenario = new ImageScenario();
   const warn = (...holders: readonly string[]) =>
     listPushWarnings(

@@ -188,14 +188,14 @@ describe("containers on swarm networks", () => {
     expect(await endpoint.get(path)).toMatchObject({ status: 200, value: [settings(shopId), other] });
   });
 
-  test.each([shopId, shopId.slice(0, 12)])("can be filtered by the swarm network's ID: %s", async (id) => {
+  test.each([shopId, shopId.slice(0, 12)])("filters containers by the swarm network's ID: %s", async (id) => {
     await endpoint.get(`/v1.41/containers/json?all=1&filters=${encodeURIComponent(JSON.stringify({ network: [id] }))}`);
     const { searchParams } = new URL(endpoint.engine.requests.at(-1)?.slice(4) ?? "", "http://engine");
     expect(searchParams.get("all")).toBe("1");
     expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ network: [id, engineNetwork.Id] });
   });
 
-  test("can be filtered with `is-task`", async () => {
+  test("filters containers with `is-task`", async () => {
     const [task, other, last] = [{ Labels: { "com.docker.swarm.task.id": "t" } }, { Labels: {} }, { Labels: null }];
     endpoint.engine.replyTo = () => ({ status: 200, value: [task, other, last] });
     const list = (query: string) => endpoint.get(`/v1.41/containers/json?${query}`);
@@ -207,7 +207,7 @@ describe("containers on swarm networks", () => {
     expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ label: ["a", "com.docker.swarm.task.id"] });
   });
 
-  test("can be disconnected using the swarm network's ID", async () => {
+  test("disconnects a container using the swarm network's ID", async () => {
     await endpoint.post(`/v1.41/networks/${shopId}/disconnect`, { Container: "c1" });
     expect(endpoint.engine.requests.at(-1)).toBe(`POST /v1.41/networks/${engineNetwork.Id}/disconnect`);
     await endpoint.post("/v1.41/networks/bridge/connect", { Container: "c1" });

@@ -363,7 +363,7 @@ describe.each(["secret", "config"] as const)("%ss", (noun) => {
     endpoint.manager.put("config", sample.config("p1aaaaaaaaaaaaaaaaaaaaaaa", "one"));
   });
 
-  test("can be listed and inspected", async () => {
+  test("lists and inspects secrets and configs", async () => {
     expect(pluck(await list(base, { name: ["on"] }), "ID")).toEqual(["p1aaaaaaaaaaaaaaaaaaaaaaa"]);
     expect(pluck(await list(base, { name: ["two"] }), "ID")).toEqual([]);
     expect(await endpoint.get(`${base}/one`)).toMatchObject({
@@ -376,7 +376,7 @@ describe.each(["secret", "config"] as const)("%ss", (noun) => {
     });
   });
 
-  test("can be created, updated and removed", async () => {
+  test("creates, updates and removes secrets and configs", async () => {
     expect(await endpoint.post(`${base}/create`, { Name: "a", Data: "eA==" })).toMatchObject({ status: 201 });
     expect(await endpoint.post(`${base}/one/update?version=7`, { Name: "one", Labels: { a: "b" } })).toMatchObject({
       status: 200,

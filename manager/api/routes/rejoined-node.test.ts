@@ -26,7 +26,7 @@ test.each([
   ["the previous entry is not marked down yet", "ready", "unknown", "192.168.9.11", "new"],
   ["the host has failed since", "down", "down", "192.168.9.11", "new"],
   ["the newer of two hosts is down", "ready", "down", "192.168.9.12", "old"],
-] as const)("resolves a hostname to the entry that is in use when %s", async (_, oldState, newState, address, ID) => {
+] as const)("resolves a hostname to the active node entry when %s", async (_, oldState, newState, address, ID) => {
   putEntry("old", oldState);
   putEntry("new", newState, address);
   expect((await endpoint.get("/nodes/w1")).value).toMatchObject({ ID });

@@ -83,7 +83,7 @@ describe("settings that give root access to a node", () => {
       withContainer({}, { LogDriver: { Name, Options: { [option]: value } } }),
     ]),
     ["skein.take-ports", { ...withContainer({}), Labels: { ...shopLabels, "skein.take-ports": "true" } }],
-  ])("require a privileged grant: %s", (expected, spec) => {
+  ])("requires a privileged grant for %s", (expected, spec) => {
     expect(create(deployer, spec)).toThrow(`ci (role deploy) lacks permission to use ${expected}`);
     expect(create({ ...deployer, privileged: true }, spec)).not.toThrow();
   });
@@ -99,7 +99,7 @@ describe("settings that give root access to a node", () => {
       withContainer({}, { LogDriver: { Name: "gelf", Options: { "gelf-address": "udp://h:1" } } }),
     ],
     ["a read-only Docker socket", withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } })],
-  ])("do not include %s", (_, spec) => {
+  ])("does not require a privileged grant for %s", (_, spec) => {
     expect(create(deployer, spec)).not.toThrow();
   });
 });
@@ -114,7 +114,7 @@ describe("a caller limited to one stack", () => {
     ["db{{ .Task.Slot }}", "proxy"],
     ["{{.Service.Name}}_{{.Node.Hostname}}", "proxy"],
     ['blog_{{index .Service.Labels "zone"}}', "shop_net"],
-  ])("may use a permitted hostname (hostname %s, network %s)", (hostname, network) => {
+  ])("allows a permitted hostname (hostname %s, network %s)", (hostname, network) => {
     expect(create(shopDeployer, named(hostname, network))).not.toThrow();
   });
 
@@ -154,11 +154,11 @@ describe("a caller limited to one stack", () => {
       "permission to use a Docker socket, which exposes all stacks",
       withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } }),
     ],
-  ])("is denied %s", (expected, spec) => {
+  ])("denies %s", (expected, spec) => {
     expect(create(shopDeployer, spec)).toThrow(`ci (role deploy) lacks ${expected}`);
   });
 
-  test('gets "not found" for objects of another stack', () => {
+  test('returns "not found" for objects of another stack', () => {
     expect(create(shopDeployer, onNetwork("othernet"))).toThrow("network othernet not found");
     expect(create(shopDeployer, onNetwork("shop_admin_net"))).toThrow("network shop_admin_net not found");
     const File = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
@@ -174,7 +174,7 @@ describe("a caller limited to one stack", () => {
     }
   });
 
-  test("may make all other changes within the stack", () => {
+  test("allows all other changes within the caller's stack", () => {
     for (const spec of [
       onNetwork("shop_net", ["web"]),
       onNetwork("proxy", ["web"]),
@@ -197,7 +197,7 @@ describe("a privileged service created by an admin", () => {
   const onHost = withContainer({ Mounts: [{ Type: "bind", Source: "/srv/{{.Service.Labels.dir}}", Target: "/x" }] });
   const fixed = withContainer({ Mounts: [{ Type: "bind", Source: "/srv", Target: "/x" }] });
 
-  test("can only be scaled and relabeled by the deploy role", () => {
+  test("lets the deploy role only scale and relabel the service", () => {
     expect(update(fixed, { ...fixed, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
     expect(update(fixed, { ...fixed, Labels: { ...shopLabels, tier: "a" } })).not.toThrow();
     const { TaskTemplate } = fixed;
@@ -205,13 +205,13 @@ describe("a privileged service created by an admin", () => {
     expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv from the host");
   });
 
-  test("cannot be made to follow its tag by the deploy role", () => {
+  test("does not let the deploy role enable automatic image updates", () => {
     const following = { ...fixed, Labels: { ...shopLabels, "skein.follow": "5m" } };
     expect(update(fixed, following)).toThrow("/srv from the host");
     expect(update(following, fixed)).not.toThrow();
   });
 
-  test.each(["command", "restore-command", "verify-command"])("cannot get a backup %s from the deploy role", (key) => {
+  test.each(["command", "restore-command", "verify-command"])("does not let the deploy role add a backup %s", (key) => {
     const withCommand = (command: string): ServiceSpec => ({
       ...fixed,
       Labels: { ...shopLabels, [`skein.backup.${key}`]: command },
@@ -224,12 +224,12 @@ describe("a privileged service created by an admin", () => {
     expect(update(withCommand("dump"), fixed)).not.toThrow();
   });
 
-  test.each(["command", "entrypoint"])("cannot get a release %s from the deploy role", (key) => {
+  test.each(["command", "entrypoint"])("does not let the deploy role add a release %s", (key) => {
     const Labels = { ...shopLabels, [`skein.release.${key}`]: "mine" };
     expect(update(fixed, { ...fixed, Labels })).toThrow("/srv from the host");
   });
 
-  test("cannot get a backup command from the deploy role while a task still has the privileges", () => {
+  test("does not let the deploy role add a backup command while a privileged task is still running", () => {
     const plain = withContainer({});
     const withCommand = { ...plain, Labels: { ...shopLabels, "skein.backup.command": "mine" } };
     expect(update(plain, withCommand)).not.toThrow();
@@ -238,7 +238,7 @@ describe("a privileged service created by an admin", () => {
     expect(update(plain, withCommand)).toThrow("/srv from the host");
   });
 
-  test("keeps its name and affinity rules when the deploy role updates it", () => {
+  test("keeps the service's name and affinity rules when the deploy role updates it", () => {
     const Labels = { ...shopLabels, "skein.affinity": "service==shop_admin_db" };
     const withAffinity = { ...fixed, Name: "frontend", Labels };
     expect(update(withAffinity, { ...withAffinity, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
@@ -262,7 +262,7 @@ describe("a privileged service created by an admin", () => {
       ["a config", withConfig],
     ];
 
-    test.each(places)("cannot be relabeled when the template is in %s", (_, put) => {
+    test.each(places)("denies label changes when the template is in %s", (_, put) => {
       const relabel = (text: string) => {
         const spec = withContainer({ ...onSrv, ...put(text) });
         return update(spec, { ...spec, Labels: { ...shopLabels, hook: "mine" } });
@@ -272,7 +272,7 @@ describe("a privileged service created by an admin", () => {
     });
   });
 
-  test("cannot have a mount redirected by a label change", () => {
+  test("denies a label change that would redirect a mount", () => {
     expect(update(onHost, { ...onHost, Labels: { ...shopLabels, dir: "../etc" } })).toThrow("from the host");
     const taking = { ...fixed, Labels: { ...shopLabels, "skein.take-ports": "true" } };
     expect(update(fixed, taking)).toThrow("skein.take-ports");
@@ -318,7 +318,7 @@ describe("secrets of routes", () => {
     expect(create(shopDeployer, routed(name))).toThrow(`secret ${name} not found`);
   });
 
-  test("restricts a secret set by an admin to the route's existing hosts", () => {
+  test("lets a deployer use a route secret that an admin set only for the route's existing hosts", () => {
     cluster.put("service", sample.service("web", routed("shop_admin_key")));
     const update = (spec: ServiceSpec) => () =>
       authorizeCommand(
@@ -330,7 +330,7 @@ describe("secrets of routes", () => {
     expect(update(routed("shop_admin_key", "other.test"))).toThrow("not found");
   });
 
-  test("requires the admin role for a secret of the ingress settings", () => {
+  test("requires the admin role to use a secret that the ingress settings refer to", () => {
     expect(create(deployer, routed("shop_admin_key"))).not.toThrow();
     cluster.put("ingress", {
       id: "ingress",
@@ -352,7 +352,7 @@ describe("volume moves", () => {
   const move = (caller: Caller, id: string) => () =>
     authorizeCommand(caller, { kind: "moveService", id: asId(id), nodeId: asId("w2") }, cluster.view());
 
-  test("allows a limited deployer to move only its own services and volumes", () => {
+  test("allows a deployer limited to one stack to move only that stack's services and volumes", () => {
     cluster.put("service", sample.service("own", mount("shop_data")));
     cluster.put("service", sample.service("mixed", { ...mount("shop_admin_data"), Name: "shop_mixed" }));
     expect(move(shopDeployer, "own")).not.toThrow();

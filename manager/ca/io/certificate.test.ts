@@ -41,7 +41,7 @@ beforeAll(() => {
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 describe("the root certificate", () => {
-  test("is accepted by openssl as a P-256 CA valid for 20 years", () => {
+  test("creates a root certificate that openssl accepts as a P-256 CA valid for 20 years", () => {
     const path = file("root.pem", root.certificate);
     expect(openssl("verify", "-x509_strict", "-CAfile", path, path)).toContain("OK");
     const text = openssl("x509", "-in", path, "-noout", "-text");
@@ -83,7 +83,7 @@ describe("a node certificate", () => {
     }
   });
 
-  test("contains the requested fields according to openssl", () => {
+  test("contains the requested fields when parsed by openssl", () => {
     const path = file("leaf.pem", leaf);
     const text = openssl("x509", "-in", path, "-noout", "-subject", "-issuer", "-nameopt", "RFC2253");
     expect(text).toContain(`CN=${node.nodeId},OU=swarm-manager,O=${node.clusterId}`);
@@ -105,12 +105,12 @@ describe("a node certificate", () => {
 });
 
 describe("a certificate signing request", () => {
-  test("is accepted by openssl when Skein created it", () => {
+  test("creates a signing request that openssl accepts", () => {
     const request = createRequest(key);
     expect(openssl("req", "-in", file("ours.csr", request), "-verify", "-noout", "-text")).toContain("prime256v1");
   });
 
-  test("is parsed, including its extensions, when openssl created it", () => {
+  test("parses a signing request created by openssl, including its extensions", () => {
     const keyPath = file("key.pem", key);
     const request = openssl("req", "-new", "-key", keyPath, "-subj", "/CN=x", "-addext", "subjectAltName=DNS:evil");
     expect(readRequestKey(request).equals(getPublicKey(key))).toBe(true);
@@ -137,7 +137,7 @@ describe("a certificate signing request", () => {
       "P-256",
     ],
     ["another's signature", () => createForgedRequest(), "its signature is invalid"],
-  ])("is rejected when it is invalid: %s", (_, request, reason) => {
+  ])("rejects an invalid signing request: %s", (_, request, reason) => {
     expect(() => readRequestKey(request())).toThrow(reason);
   });
 });

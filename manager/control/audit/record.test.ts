@@ -127,7 +127,7 @@ describe("events", () => {
       .map(({ Type, Action, Actor }) => `${Type} ${Action} ${Actor.Attributes["name"]} by ${Actor.Attributes["by"]}`);
   };
 
-  test("include the author's name, even for removals", () => {
+  test("includes the author's name in events, even for removals", () => {
     const harness = new TestLeader();
     expect(eventsOf(harness, create)).toEqual(["service create shop_web by alice"]);
     expect(eventsOf(harness, update(harness, ["image=web:2"], { by: "bob" }))).toEqual([
@@ -139,7 +139,7 @@ describe("events", () => {
     expect(eventsOf(harness, network)).toEqual(["network create net by dave"]);
   });
 
-  test("have no author when managers or nodes made the change", () => {
+  test("omits the author from events when managers or nodes made the change", () => {
     const harness = new TestLeader();
     harness.mustRun(create);
     expect(eventsOf(harness, update(harness, ["image=web:2"], {}))).toEqual(["service update shop_web by undefined"]);
@@ -148,7 +148,7 @@ describe("events", () => {
     expect(changes.flatMap(({ by }) => by ?? [])).toEqual([]);
   });
 
-  test("are emitted for settings and grants, including a replaced grant", () => {
+  test("emits events for settings and grants, including a replaced grant", () => {
     const harness = new TestLeader();
     const grant = { name: "ci", role: "view", credential: { kind: "token", digest: "00" } } as const;
     expect(eventsOf(harness, { kind: "putGrant", grant, by: "alice" })).toEqual(["grant create ci by alice"]);

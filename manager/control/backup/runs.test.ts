@@ -25,7 +25,7 @@ function withBackup(...options: readonly string[]): Simulation {
 }
 
 describe("schedules", () => {
-  test("keeps the backups that the retention policy selects, and a bounded history", () => {
+  test("keeps the backups that the retention policy selects, and limits the run history", () => {
     const simulation = new Simulation().deploy(daily, "skein.backup.keep=2d/2w", stopMode).wait(15 * dayMs);
     expect(listDays(simulation)).toEqual(["2026-03-17", "2026-03-16", "2026-03-15"]);
     // The snapshots from the first pass of each backup have been pruned too.
@@ -35,7 +35,7 @@ describe("schedules", () => {
     expect(listProblems(simulation)).toEqual([]);
   });
 
-  test("writes nothing between runs", () => {
+  test("writes nothing to the cluster state between backup runs", () => {
     const simulation = new Simulation().deploy(daily).wait(hourMs);
     const { index } = simulation.state;
     expect(simulation.wait(10 * hourMs).state.index).toBe(index);
@@ -51,7 +51,7 @@ describe("schedules", () => {
     expect(listProblems(simulation)).toEqual([]);
   });
 
-  test("reports a failure at once and the age after two missed runs, until a backup succeeds", () => {
+  test("reports a failed backup immediately and a stale backup after two missed runs, until a backup succeeds", () => {
     const simulation = new Simulation().deploy(daily).wait(dayMs);
     simulation.node("w1").failing = "volumes";
     expect(listProblems(simulation.wait(dayMs))).toEqual(["The last backup of db failed"]);
@@ -60,7 +60,7 @@ describe("schedules", () => {
     expect(listProblems(simulation.wait(dayMs))).toEqual([]);
   });
 
-  test("reports the age of a service that has a maximum age and no schedule", () => {
+  test("reports a stale backup for a service that has a maximum backup age but no schedule", () => {
     const simulation = withBackup("skein.backup.max-age=2h");
     expect(listProblems(simulation.wait(hourMs))).toEqual([]);
     expect(listProblems(simulation.wait(hourMs))).toEqual(["There is no recent backup of db"]);
@@ -105,7 +105,7 @@ describe("schedules", () => {
 });
 
 describe("backups", () => {
-  test("rejects a service whose target does not exist, and the removal of a target that is in use", () => {
+  test("rejects an unknown backup target in a service, and rejects removing a target that is in use", () => {
     const simulation = new Simulation().deploy();
     expect(() => simulation.update("skein.backup.to=ofsite")).toThrow("backup target ofsite does not exist");
     expect(() => simulation.run({ kind: "removeBackupTarget", id: "offsite" })).toThrow("in use by service db");
@@ -125,7 +125,7 @@ describe("backups", () => {
     expect(simulation.listJobs(asId("w2"))).toEqual([]);
   });
 
-  test("starts the task at the deadline without the backup loop, and does not commit the late snapshots", () => {
+  test("restarts the task at the downtime limit even if the backup loop is not running, and discards the late snapshots", () => {
     const simulation = new Simulation().deploy(stopMode, "skein.backup.max-downtime=30s");
     const id = simulation.backUp();
     simulation.stepUntil(id, "store");
@@ -191,7 +191,7 @@ describe("a service whose first replica was removed by scaling down", () => {
     expect(simulation.settle().getRun(id).state).toBe("complete");
   });
 
-  test("reports a failed pruning", () => {
+  test("reports a failure to prune old backups", () => {
     const simulation = withSecondSlot();
     for (const node of simulation.nodes.values()) node.failing = "forget";
     expect(listProblems(simulation.wait(2 * dayMs))).toEqual(["Old backups of db could not be removed"]);
@@ -199,7 +199,7 @@ describe("a service whose first replica was removed by scaling down", () => {
 });
 
 describe("restores", () => {
-  test("waits for a task that needs longer to stop than a backup may pause it", () => {
+  test("waits for a task to stop during a restore, even if that exceeds the backup's downtime limit", () => {
     const simulation = withBackup("skein.backup.max-downtime=5s");
     const id = simulation.restore("restoreService", "w1");
     simulation.stepUntil(id, "stopping");
@@ -218,7 +218,7 @@ describe("restores", () => {
     expect(simulation.node("w1").volumes.get("data")).toBeGreaterThan(before);
   });
 
-  test("restores a service with zero replicas in a new cluster, so that its first task has the data", () => {
+  test("restores a service with zero replicas in a new cluster, so that its first task starts with the restored data", () => {
     const simulation = new Simulation();
     simulation.target.snapshots = withBackup().target.snapshots;
     const options = ["volume=data:/data", "volume+=wal:/wal", "skein.backup.to=offsite", "replicas=0"];
@@ -229,13 +229,13 @@ describe("restores", () => {
     expect(listHosts(simulation.settle())).toEqual(["w2"]);
   });
 
-  test("rejects a volume that another service uses", () => {
+  test("rejects restoring a volume that another service uses", () => {
     const simulation = withBackup();
     simulation.run({ kind: "createService", spec: serviceSpec("app", ["volume=wal:/wal"]) });
     expect(() => simulation.settle().restore("restoreService", "w1")).toThrow("volume wal is also used by task app.1");
   });
 
-  test("rejects a dump without a restore command", () => {
+  test("rejects restoring a database dump when no restore command is configured", () => {
     const simulation = withBackup("skein.backup.command=dump");
     expect(() => simulation.restore("restoreService", "w1")).toThrow("set the label skein.backup.restore-command");
   });
@@ -249,7 +249,7 @@ describe("restores", () => {
     expect(simulation.settle().getRun(id).state).toBe("complete");
   });
 
-  test("rejects a recovery while the data is available, and a restore while it is not", () => {
+  test("rejects a recovery while the data is available, and rejects a restore while the data is unavailable", () => {
     const simulation = withBackup();
     expect(() => simulation.restore("recoverService", "w2")).toThrow("on node w1, which is available");
     simulation.setStatus("w1", "unknown");
@@ -269,7 +269,7 @@ describe("restores", () => {
   });
 
   test.each(["replace", "keep", "fence"])(
-    "never returns to the old copy after a recovery with on-lost=%s",
+    "never reuses the old volume copy after a recovery with on-lost=%s",
     (policy) => {
       const simulation = withBackup(`skein.on-lost=${policy}`);
       const { spec } = simulation.service;
@@ -316,7 +316,7 @@ describe("restores", () => {
     expect(simulation.wait(minuteMs).node("w1").containers.size).toBe(0);
   });
 
-  test("never returns to the old copy when the removed host joins again after a recovery", () => {
+  test("never reuses the old volume copy when the removed host rejoins after a recovery", () => {
     const simulation = withBackup();
     const { spec } = simulation.service;
     simulation.setStatus("w1", "down");
@@ -331,7 +331,7 @@ describe("restores", () => {
     expect(simulation.state.volume("w9/data")?.isStale).toBe(true);
   });
 
-  test("recovers one of several replicas that use the same volume name, and leaves the others alone", () => {
+  test("recovers one of several replicas that use the same volume name, without affecting the other replicas", () => {
     const simulation = withBackup("replicas=2");
     const slot = [...simulation.state.tasks()].find(({ nodeId }) => nodeId === "w1")?.slot;
     const other = listHosts(simulation).find((host) => host !== "w1") ?? "";
@@ -344,7 +344,7 @@ describe("restores", () => {
   });
 });
 
-test("after a cluster restore, recovers a backup that is newer than the state, and neither schedules nor prunes", () => {
+test("lets a restored cluster recover a volume from a newer backup, and keeps schedules and pruning suspended", () => {
   const original = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   const drill = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   drill.stepUntil(drill.backUp(), "store");
@@ -364,7 +364,7 @@ test("after a cluster restore, recovers a backup that is newer than the state, a
   expect(listDays(drill.settle())).toEqual(["2026-03-09"]);
 });
 
-test("rejects a move while a held update would leave one of the running task's volumes behind", () => {
+test("rejects a volume move while a pending update removes one of the running task's volumes", () => {
   const simulation = new Simulation().deploy();
   simulation.update("volume=data:/data", "skein.release.command=migrate");
   simulation.settle();

@@ -81,7 +81,7 @@ test("limits the number of addresses reserved for stopped containers", () => {
   expect(running.task()).toBeDefined();
 });
 
-test("publishes a pre-upgrade container's ports only while it runs", () => {
+test("publishes the ports of a container created by an older version only while the container runs", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);

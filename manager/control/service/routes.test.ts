@@ -118,7 +118,7 @@ describe("hosts", () => {
     });
   });
 
-  test("lets a deploy swap the hosts of two services", () => {
+  test("lets a stack deploy swap the route hosts of two services", () => {
     scenario.run("network blue");
     const deployed = (host: string): string => `${inStack("shop")} network=blue ${route(host)}`;
     create("shop_a", deployed("a.test"));
@@ -150,7 +150,7 @@ describe("ports 80 and 443", () => {
     expect(update("web", "port=80:3000")).toBe("ok");
   });
 
-  test("warns about nodes that cannot serve routes on these ports", () => {
+  test("warns about nodes that cannot serve HTTP routes", () => {
     scenario.describe("w1", { listening: [443] });
     expect(create("a", route("a.test"))).toMatch(/^ok: a host process on w1 /);
     scenario.runAll("nodes m2", "label m2 skein.ingress=true");
@@ -169,7 +169,7 @@ describe("secrets and configs", () => {
     );
   });
 
-  test("cannot be removed while a route uses them", () => {
+  test("rejects removing a secret or config while a route uses it", () => {
     scenario.createFile("createSecret", "users", passwordFile);
     scenario.createFile("createConfig", "page", "<p>");
     create("web", route("a.test", "auth=secret:users", "maintenance=config:page"));

@@ -112,7 +112,7 @@ describe("creating an object that a concurrent deploy has already created", () =
 });
 
 describe("an update based on a stale version", () => {
-  test("succeeds when it comes from a compose file", () => {
+  test("accepts a stale update that comes from a compose file", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const { version } = web(harness).meta;
@@ -121,7 +121,7 @@ describe("an update based on a stale version", () => {
     expect(web(harness).spec.TaskTemplate).toMatchObject({ ContainerSpec: { Image: "web:3" }, ForceUpdate: 1 });
   });
 
-  test("fails when a compose deploy has overwrite disabled", () => {
+  test("rejects a stale update from a compose deploy that has overwrite disabled", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const { version } = web(harness).meta;
@@ -137,7 +137,7 @@ describe("an update based on a stale version", () => {
     expect(web(harness).spec.TaskTemplate.ContainerSpec.Image).toBe("web:2");
   });
 
-  test("fails when the client read and modified the stored spec", () => {
+  test("rejects a stale update when the client read and modified the stored spec", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const { spec, meta } = web(harness);
@@ -148,7 +148,7 @@ describe("an update based on a stale version", () => {
     ]);
   });
 
-  test("succeeds when it changes only the labels of a secret", () => {
+  test("accepts a stale update that changes only the labels of a secret", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const [secret] = harness.state.secrets();

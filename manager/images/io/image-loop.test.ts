@@ -60,13 +60,13 @@ async function reply(node: string, report: unknown): Promise<void> {
   await vi.advanceTimersByTimeAsync(0);
 }
 
-test("has no timer and polls no node while the store is empty", async () => {
+test("sets no timer and polls no nodes while the image store is empty", async () => {
   scenario.setState("down", "w1");
   await vi.advanceTimersByTimeAsync(0);
   expect([vi.getTimerCount(), listPolledNodes()]).toEqual([0, []]);
 });
 
-test("polls only the targets, and continues after an invalid report", async () => {
+test("polls only the nodes that must store an image, and continues after an invalid report", async () => {
   scenario.stage("a");
   await reply("w1", { version: 1, images: "all" });
   expect(listPolledNodes()).toEqual(["m1", "w1"]);
@@ -75,7 +75,7 @@ test("polls only the targets, and continues after an invalid report", async () =
   expect(scenario.image("a")?.holders).toEqual(["w1"]);
 });
 
-test("polls a node's new session when the node reconnects without a change to its row", async () => {
+test("polls a node's new session when the node reconnects without a change to its stored state", async () => {
   scenario.stage("a");
   await vi.advanceTimersByTimeAsync(0);
   sessions.set(asId("w1"), new FakeSession());

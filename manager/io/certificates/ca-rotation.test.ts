@@ -145,7 +145,7 @@ test("rejects a CA rotation while connected nodes run an older version", () => {
   expect(rotation.to("second")).toBeUndefined();
 });
 
-test("does not finish a superseded rotation", () => {
+test("does not finish a CA rotation that a newer rotation has replaced", () => {
   const rotation = new TestRotation();
   const first = rotation.cluster.rootCa.certificate;
   rotation.to("second");

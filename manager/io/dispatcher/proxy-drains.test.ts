@@ -84,8 +84,11 @@ test.each([
   [2, "update web image=web:2", proxyDrainTimeoutMs],
   [1, "update web image=web:2 order=start-first", proxyDrainTimeoutMs],
   [1, "stop web", proxyDrainTimeoutMs],
-])("shortens the drain only if new requests wait for a replacement: %i replicas, %s", async (replicas, change, ms) => {
-  const { scenario, countDrainingAfter } = stopTasks(busy, route("a.test"), { replicas, change });
-  scenario.run("work");
-  expect([await countDrainingAfter(ms - 1), await countDrainingAfter(1)]).toEqual([replicas, 0]);
-});
+])(
+  "shortens the drain only if new requests are waiting for a replacement task (%i replicas, %s)",
+  async (replicas, change, ms) => {
+    const { scenario, countDrainingAfter } = stopTasks(busy, route("a.test"), { replicas, change });
+    scenario.run("work");
+    expect([await countDrainingAfter(ms - 1), await countDrainingAfter(1)]).toEqual([replicas, 0]);
+  },
+);

@@ -93,7 +93,7 @@ describe("a planning cycle", () => {
     expect(answers[2]).toContain("s2 already exists");
   });
 
-  test("is split when it exceeds the entry size limit", async () => {
+  test("splits a planning cycle that exceeds the Raft entry size limit", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
@@ -155,7 +155,7 @@ test("suggests `docker swarm unlock` when an autolocked manager misses heartbeat
   expect(logged).toEqual([`heartbeat failure${hint}`, "heartbeat failure"]);
 });
 
-test("skips unreadable rows after an election, and logs the problem once", async () => {
+test("skips corrupt nodes after an election, and logs the problem once", async () => {
   await loop.submit(getJoin("w1"), signal);
   loop.stop();
   await run;
@@ -281,7 +281,7 @@ describe("a new leader", () => {
       expect(await states(12_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
     });
 
-    test("quadruples the timeout if the node also missed the previous leader", async () => {
+    test("quadruples the timeout if the node never connected to the previous leader either", async () => {
       await succeed({});
       loop.stop();
       await run;
@@ -316,7 +316,7 @@ describe("a new leader", () => {
 });
 
 describe("heartbeats", () => {
-  test("use the configured period, scaled up for clusters above 1,000 nodes", async () => {
+  test("uses the configured heartbeat period, and increases it for clusters above 1,000 nodes", async () => {
     expect(loop.heartbeatMs).toBe(times.heartbeatMs);
     const names = Array.from({ length: 1_499 }, (_, at) => `w${at}`);
     await Promise.all(names.map((name) => loop.submit(getJoin(name), signal)));
@@ -326,7 +326,7 @@ describe("heartbeats", () => {
 });
 
 describe("the input queue", () => {
-  test("rejects inputs when it is full", async () => {
+  test("rejects inputs when the queue is full", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();

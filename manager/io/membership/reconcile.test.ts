@@ -28,7 +28,7 @@ describe("nextMembershipAction", () => {
     expect(nextAction({ nodes: settled, members: members(1, 2) })).toBeUndefined();
   });
 
-  test("removes a demoted manager from Raft, then updates its node object", () => {
+  test("removes a demoted manager from Raft, and then updates the stored node", () => {
     const nodes = [node("n1", "manager", 1), node("n2", "worker", 2)];
     expect(nextAction({ nodes, members: members(1, 2) })).toEqual({ kind: "demote", nodeId: "n2", raftId: 2 });
     expect(nextAction({ nodes, members: members(1) })).toEqual({ kind: "clearRow", nodeId: "n2" });
@@ -64,7 +64,7 @@ describe("nextMembershipAction", () => {
     expect(nextAction({ nodes: nodes.slice(0, 4), members: withUnreachable([2], 1, 2, 3) })).toBeUndefined();
   });
 
-  test("updates the node rows after a recovery from loss of quorum", () => {
+  test("updates the stored nodes after a recovery from loss of quorum", () => {
     const own = { id: 9, address: "", learner: false };
     const nodes = [...settled, node("n3", "manager", 3)];
     expect(nextAction({ raftId: 9, nodes, members: [own] })).toEqual({

@@ -64,7 +64,7 @@ async function download(node: string, manifests: readonly string[]): Promise<Cac
   return await send(node, { step: "finish", manifests, downloaded });
 }
 
-test("leaves the pull to the engine when only one node has an image store", async () => {
+test("lets Docker Engine pull the image when only one node has an image store", async () => {
   expect(await claim("w1")).toBe("useEngine");
 });
 
@@ -73,14 +73,14 @@ test("ignores a request for another node's task", async () => {
   expect(await send("w2", { step: "claim" }, "w1")).toEqual({ action: "useEngine" });
 });
 
-test("passes the lease on when it expires", async () => {
+test("gives the download lease to another task when the lease expires", async () => {
   addNode("w2");
   expect([await claim("w1"), await claim("w2")]).toEqual(["getManifests", "wait"]);
   vi.advanceTimersByTime(cacheTimes.leaseMs);
   expect([await claim("w2"), await claim("w1")]).toEqual(["getManifests", "wait"]);
 });
 
-test("passes the lease on when its node is down", async () => {
+test("gives the download lease to another task when the downloading node is down", async () => {
   addNode("w2");
   await claim("w1");
   leader.observe(nodeStatus(asId("w1"), "down"));
@@ -97,7 +97,7 @@ test("continues a download after a leader change", async () => {
   expect(await claim("w2")).toBe("useStore");
 });
 
-test("uses the engines for a while after a failed download", async () => {
+test("lets Docker Engine pull directly for a while after a failed download", async () => {
   addNode("w2");
   await claim("w1");
   await send("w1", { step: "release", hasFailed: true });
@@ -124,7 +124,7 @@ test("downloads the image again when its only copy is on a node that is down", a
   expect(await claim("w2")).toBe("getManifests");
 });
 
-test("adds no image when a node sends other manifests or skips blobs", async () => {
+test("does not cache an image when a node sends different manifests or omits blobs", async () => {
   await expect(send("w1", { step: "finish", manifests: encode(amd) })).rejects.toThrow("does not have the digest");
   await expect(send("w1", { step: "other" })).rejects.toThrow("a known step");
   expect(await send("w1", { step: "finish", manifests: encode(index, amd) })).toEqual({ action: "useEngine" });

@@ -110,7 +110,7 @@ test("starts no timer when no service follows its tag", async () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("checks with jitter and writes nothing while the tag does not move", async () => {
+test("checks the tag with jitter, and writes nothing while its digest is unchanged", async () => {
   await create();
   const { index } = leader.state;
   await pass(15 * minute);
@@ -133,7 +133,7 @@ test("updates the service, and records the update in the audit log and the histo
   ]);
 });
 
-test("sends one alert for an update, also after a leader change", async () => {
+test("sends only one alert per update, even across a leader change", async () => {
   leader.mustRun({ kind: "addAlert", alert: { url: "http://127.0.0.1/hook", format: "json" } });
   await create();
   registry.release = 2;
@@ -184,7 +184,7 @@ test("does not undo a user's update to the previous image", async () => {
   expect(getImage()).toBe(pinned(1));
 });
 
-test("follows a tag that moves back to a digest that was not rolled back", async () => {
+test("updates the service when the tag returns to an earlier digest that was not rolled back", async () => {
   await create();
   for (const release of [2, 1, 2]) {
     registry.release = release;
@@ -239,6 +239,6 @@ test.each([
   [pinned(1), { Labels: { "skein.follow": "1s" } }, "an interval from 10s to 168h"],
   [`app@${digest(1)}`, {}, "has no tag to follow"],
   [pinned(1), { Mode: { ReplicatedJob: {} } }, "every update would run this job again"],
-])("rejects a service that cannot follow its tag (%#)", (image, more, message) => {
+])("rejects automatic image updates for a service that does not support them (%#)", (image, more, message) => {
   expect(() => leader.mustRun({ kind: "createService", spec: toSpec(image, more) })).toThrow(message);
 });

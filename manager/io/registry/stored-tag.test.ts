@@ -31,7 +31,7 @@ function create(name: string, container: object = {}): void {
 const getService = () => assertPresent(leader.state.serviceByName("web"), "the service");
 const check = (): TagCheck | undefined => checkStoredTag(leader.state, getService());
 
-test.each(["shop", ""])("follows a tag that was pushed for the stack %j", (stack) => {
+test.each(["shop", ""])("updates the service when its tag is pushed for the stack %j", (stack) => {
   push(stack, "app:1", 1);
   create("app:1");
   expect(check()).toEqual({ kind: "known", digest: digestOf(1) });
@@ -51,7 +51,7 @@ test("ignores a pushed tag when the service runs an image from a registry", () =
   expect(check()).toBeUndefined();
 });
 
-test.each(["blog", ""])("does not reach an image of the stack %j through its name", (stack) => {
+test.each(["blog", ""])("does not resolve a tag to an inaccessible image of the stack %j", (stack) => {
   push("", "app:1", 1);
   push(stack, "private:1", 2);
   create("private:1");

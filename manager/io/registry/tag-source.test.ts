@@ -47,7 +47,7 @@ function check(running: string): ReturnType<typeof checkRegistryTag> {
 
 const getLookups = (): readonly string[] => engine.requests.filter((line) => line.includes("/distribution/"));
 
-test("sends only a HEAD request when the tag has not moved", async () => {
+test("sends only a HEAD request when the tag's digest is unchanged", async () => {
   expect(await check(digest)).toEqual({ kind: "known", digest });
   expect([registry.manifestRequests, getLookups()]).toEqual([["HEAD latest"], []]);
 });

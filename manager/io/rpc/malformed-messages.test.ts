@@ -71,33 +71,36 @@ afterAll(() => single.close());
 
 const callerOf = { anybody: "nobody", node: "worker", manager: "manager", peer: "manager" } as const;
 
-test.each(methods.map((method) => ({ path: method.path, method })))("$path", async ({ path, method }) => {
-  const kind = callerOf[allowedCallers[path] ?? "anybody"];
-  const client = new grpc.Client(single.address, callerKinds[kind](), { ...channelNames });
-  const before = getRows(single.manager.store.state);
-  const say = (...messages: readonly Buffer[]): Promise<grpc.status> => {
-    const same = (bytes: Buffer): Buffer => bytes;
-    const metadata = new grpc.Metadata();
-    metadata.set("raft-from", "7");
-    metadata.set("raft-to", "1");
-    const call = client.makeBidiStreamRequest(method.path, same, same, metadata, { deadline: Date.now() + 20_000 });
-    call.on("data", () => undefined);
-    call.on("error", () => undefined);
-    for (const message of messages) call.write(message);
-    call.end();
-    return new Promise((resolve) => call.on("status", ({ code }) => resolve(code)));
-  };
-  const isSession = path.endsWith("/Session");
-  const hasParts = isSession || /PublishLog|Deliver|Install/.test(path);
-  for (const message of [...wrong, ...(hasParts ? nested : [])]) {
-    const code = await (isSession ? say(hello, message) : say(message));
-    expect(code, `a response to ${message.subarray(0, 40).toString("hex")}`).not.toBe(grpc.status.DEADLINE_EXCEEDED);
-  }
-  client.close();
-  expect(single.fatal).toEqual([]);
-  expect(getRows(single.manager.store.state)).toEqual(before);
-  await runAdminCommand(path.replaceAll(/\W/g, "-").slice(1));
-});
+test.each(methods.map((method) => ({ path: method.path, method })))(
+  "survives malformed messages sent to $path",
+  async ({ path, method }) => {
+    const kind = callerOf[allowedCallers[path] ?? "anybody"];
+    const client = new grpc.Client(single.address, callerKinds[kind](), { ...channelNames });
+    const before = getRows(single.manager.store.state);
+    const say = (...messages: readonly Buffer[]): Promise<grpc.status> => {
+      const same = (bytes: Buffer): Buffer => bytes;
+      const metadata = new grpc.Metadata();
+      metadata.set("raft-from", "7");
+      metadata.set("raft-to", "1");
+      const call = client.makeBidiStreamRequest(method.path, same, same, metadata, { deadline: Date.now() + 20_000 });
+      call.on("data", () => undefined);
+      call.on("error", () => undefined);
+      for (const message of messages) call.write(message);
+      call.end();
+      return new Promise((resolve) => call.on("status", ({ code }) => resolve(code)));
+    };
+    const isSession = path.endsWith("/Session");
+    const hasParts = isSession || /PublishLog|Deliver|Install/.test(path);
+    for (const message of [...wrong, ...(hasParts ? nested : [])]) {
+      const code = await (isSession ? say(hello, message) : say(message));
+      expect(code, `a response to ${message.subarray(0, 40).toString("hex")}`).not.toBe(grpc.status.DEADLINE_EXCEEDED);
+    }
+    client.close();
+    expect(single.fatal).toEqual([]);
+    expect(getRows(single.manager.store.state)).toEqual(before);
+    await runAdminCommand(path.replaceAll(/\W/g, "-").slice(1));
+  },
+);
 
 test.each([
   ["description", Buffer.from('{"genericResources":5}'), "genericResources must be a list of objects"],

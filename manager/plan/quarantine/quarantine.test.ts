@@ -21,7 +21,7 @@ function setUp() {
   return { state, service, aside: quarantine, culprit: faultyRow, sees };
 }
 
-test("retries a quarantined row with exponential backoff, and logs the reason once", () => {
+test("retries a quarantined object with exponential backoff, and logs the reason once", () => {
   const { state, aside: quarantine, culprit: faultyRow, sees } = setUp();
   expect(quarantine.add([faultyRow("odd")], state, 0)).toEqual(["service web is set aside: odd"]);
   expect([sees(), quarantine.next]).toEqual([false, 10_000]);
@@ -32,7 +32,7 @@ test("retries a quarantined row with exponential backoff, and logs the reason on
   expect(quarantine.add([faultyRow("odd")], state, 10_000)).toBe(undefined);
 });
 
-test("retries a modified row in the next cycle", () => {
+test("retries a quarantined object in the next cycle after it is modified", () => {
   const { state, service, aside: quarantine, culprit: faultyRow, sees } = setUp();
   const changes = [{ table: "service", id: service.id, row: service }] as const;
   quarantine.add([faultyRow("odd")], state, 0);

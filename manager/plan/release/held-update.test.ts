@@ -20,7 +20,7 @@ function start(lines: readonly string[], options: TestLeaderOptions = {}): Scena
 const getWeb = ({ world }: ScenarioRunner) => assertPresent(world.state.serviceByName("web"), "web");
 const getImage = (task: Task): string => task.spec.ContainerSpec.Image;
 
-test("gives the release task the command, and removes what only a replica needs", () => {
+test("creates the release task with the release command and without replica-only settings", () => {
   const labels = 'skein.release.command=["migrate","up"] skein.release.entrypoint=';
   const { world } = start(["network back", `create web network=back cpus=1 max=1 env=A=1 port=80:80:host ${labels}`]);
   const [task] = world.state.tasks();
@@ -32,7 +32,7 @@ test("gives the release task the command, and removes what only a replica needs"
   expect([task?.spec.Resources, task?.spec.Placement]).toEqual([{}, {}]);
 });
 
-test("sends a published port to each task's own target port", () => {
+test("routes a published port to each task's own target port", () => {
   const script = start([
     "create web port=8080:80 skein.canary=1",
     "work",
@@ -63,7 +63,7 @@ test("keeps the registry credentials of the old image while the new image is in 
   expect(Object.fromEntries(users)).toMatchObject({ "old.test/web": "old", "new.test/web:3": "new" });
 });
 
-test("does not stop a slot for a volume operation while its release command runs", () => {
+test("does not stop a replica for a volume operation while its release command is running", () => {
   const script = start(["create web skein.release.command=migrate"]);
   const { id } = getWeb(script);
   const hold = { owner: "run", slot: 1, reason: "a restore" };
@@ -81,7 +81,7 @@ function restoreBackup({ world }: ScenarioRunner): void {
   world.mustRun({ kind: "restoreBackup", node: joinCommand("m9", "manager"), manager, backupCreatedAt: "" });
 }
 
-test("starts a pending release command only on request after a restore from a backup", () => {
+test("does not start a pending release command after a cluster restore until a user requests it", () => {
   const script = start(["nodes w1", "create web constraint=node.role==worker skein.release.command=migrate"]);
   restoreBackup(script);
   script.run("work");
@@ -91,7 +91,7 @@ test("starts a pending release command only on request after a restore from a ba
   expect(getWeb(script).updateStatus?.hold?.phase).toBe("release_running");
 });
 
-test("suspends skein.follow after a restore from a backup, because an update would repeat a release command", () => {
+test("suspends skein.follow after a cluster restore, because an update could repeat a release command", () => {
   const script = start(["create web skein.follow=5m"]);
   restoreBackup(script);
   expect(script.world.state.cluster()?.schedulesSuspendedAt).toBeDefined();
@@ -123,7 +123,7 @@ function act(script: ScenarioRunner, action: string, step: number, migrated = ne
   return script.run("tasks");
 }
 
-test("runs an image only after its release command has succeeded, and repeats no command on its own", () => {
+test("runs a new image only after its release command has succeeded, and never repeats a command automatically", () => {
   const actions = fc.array(fc.constantFrom(...userActions, ...otherActions), { minLength: 20, maxLength: 60 });
   fc.assert(
     fc.property(fc.constantFrom(...options), actions, (option, steps) => {
