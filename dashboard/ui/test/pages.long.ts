@@ -55,8 +55,8 @@ test("fits long names on a phone screen and passes the accessibility checks", as
   const names = {
     "/": "Node w3 is down",
     "/services": "checkout",
-    "/services/long": "m1",
-    "/services/failing": "shop_checkout.2",
+    "/services/long/tasks": "m1",
+    "/services/failing/tasks": "shop_checkout.2",
     "/services/paused": "Task 1",
     "/stacks/shop": "checkout",
     "/nodes": "w4",
@@ -81,7 +81,7 @@ test("fits long names on a phone screen and passes the accessibility checks", as
 
 test("offers no actions to a read-only user", async () => {
   cluster.write(edgeCaseCluster());
-  await open("/services/paused");
+  await open("/services/paused/tasks");
   await page.getByRole("button", { name: "Restart" }).waitFor();
   cluster.endpoint.caller = { name: "visitor", role: "view" };
   await page.reload();
@@ -103,11 +103,11 @@ test("reports a lost connection without shifting the layout", async () => {
 });
 
 test("loads the first page in under 250 KB, entirely from its own server", async () => {
-  cluster.write(edgeCaseCluster());
+  cluster.write(largeCluster());
   const responses = [];
   page.on("response", (response) => responses.push(response));
   await open();
-  await link("w4").waitFor();
+  await link("service-0").waitFor();
   expect(new Set(responses.map((response) => new URL(response.url()).origin)).size).toBe(1);
   const bytes = responses.reduce((sum, response) => sum + Number(response.headers()["content-length"] ?? 0), 0);
   expect(bytes).toBeGreaterThan(50_000);
@@ -119,7 +119,7 @@ test("renders only the visible rows of a service's 5,000 tasks", async () => {
     change.table === "task" ? put("task", { ...change.row, serviceId: "s0", slot: at }) : change,
   );
   cluster.write(rows);
-  await open("/services/s0");
+  await open("/services/s0/tasks");
   await page.locator("tbody tr").first().waitFor();
   await page.locator("tbody").last().scrollIntoViewIfNeeded();
   await link(`stack-0_service-0.${rows.length - 1}`).waitFor();
@@ -160,15 +160,15 @@ test("truncates a long problem list so that nodes and services stay visible", as
   );
   await open();
   await user.waitForText("4 of 5 tasks are running");
-  expect(await page.locator(".problems li").count()).toBe(6);
+  expect(await page.locator("li.problem").count()).toBe(6);
   await user.press("Show 94 more problems");
-  await page.locator(".problems li").nth(99).waitFor();
+  await page.locator("li.problem").nth(99).waitFor();
 });
 
 test("shows neither a healthy status nor a leader when the cluster has no leader", async () => {
   cluster.write(edgeCaseCluster().filter(({ id }) => id === "n1"));
   await open();
-  await user.waitForText("No problems detected.");
+  await user.waitForText("No problems detected");
   const headers = { authorization: `Bearer ${await page.evaluate("localStorage.session")}` };
   let sent = "";
   for await (const part of (await fetch(`${page.url()}api/skein/v1/live`, { headers })).body) {
@@ -184,7 +184,7 @@ test("shows neither a healthy status nor a leader when the cluster has no leader
   expect(await page.getByRole("main").textContent()).toMatch(
     /The cluster has no leader.*Too few managers.*m1readymanager ·/,
   );
-  expect(await page.getByText("No problems detected.").count()).toBe(0);
+  expect(await page.getByText("No problems detected").count()).toBe(0);
 });
 
 describe("routes", () => {
@@ -333,13 +333,13 @@ test("does not show a down node as the leader", async () => {
 
 test("wraps a long node name only on a card", async () => {
   cluster.write(edgeCaseCluster());
-  for (const [path, lines] of Object.entries({ "/nodes": 2, "/services/paused": 1 })) {
+  for (const [path, lines] of Object.entries({ "/nodes": 2, "/services/paused/tasks": 1 })) {
     await open(path);
     await link(cluster.rows.node(asId("n2")).description.hostname).waitFor();
     const heights = await page
-      .locator("main a[href='/nodes/n2']")
+      .locator("main a[href^='/nodes/ip-']")
       .evaluateAll((all) => all.map((item) => item.offsetHeight));
-    expect(Math.round(Math.max(...heights) / 22.5), path).toBe(lines);
+    expect(Math.round(Math.max(...heights) / 21), path).toBe(lines);
   }
 });
 
@@ -367,7 +367,7 @@ test("shows the reason when a node cannot serve the cluster state", async () => 
 
 test("disconnects while the browser tab is hidden", async () => {
   await open();
-  await user.waitForText("No problems detected.");
+  await user.waitForText("No problems detected");
   const hide = (value) =>
     page.evaluate(
       `Object.defineProperty(document, "hidden", { value: ${value}, configurable: true }).dispatchEvent(new Event("visibilitychange"))`,
@@ -601,7 +601,7 @@ describe("with the real planner", () => {
   });
 
   test("does not scale a service when the replica field is empty", async () => {
-    await user.open("web");
+    await user.open("web", "Tasks");
     await user.press("Scale");
     const field = page.getByRole("spinbutton", { name: "Replicas" });
     await field.press("End");
@@ -618,7 +618,7 @@ describe("with the real planner", () => {
 
   test("does not show a stopping or unreachable task as running", async () => {
     planned.play("create kept constraint=node.hostname==w1 skein.on-lost=keep", "work");
-    await user.open("kept");
+    await user.open("kept", "Tasks");
     const state = (name) => page.getByRole("row", { name }).first().locator(".badge").textContent();
     await link("kept.1").waitFor();
     planned.play("kill w1");
@@ -626,12 +626,12 @@ describe("with the real planner", () => {
     await user.open("kept.1");
     await page.locator(".title").getByText("unknown").waitFor();
     planned.play("stop shop_db");
-    await user.open("Services", "db");
+    await user.open("Services", "db", "Tasks");
     expect(await state("shop_db.1")).toBe("stopping");
   });
 
   test("finds every kind of object with keyboard search", async () => {
-    await user.waitForText("No problems detected.");
+    await user.waitForText("No problems detected");
     const found = {
       passw: "shop_password",
       "site config": "shop_site",

@@ -82,7 +82,9 @@ test("blocks an invalid form with an inline error, and submits it after the corr
   const field = page.getByLabel("Name", { exact: true });
   await field.fill("x".repeat(64));
   await field.press("Enter");
-  await user.waitForText("at most 63 characters");
+  await field.press("Enter");
+  await page.locator(".field-error").getByText("at most 63 characters").waitFor();
+  expect(await page.getByRole("alert").count()).toBe(0);
   expect(await field.getAttribute("aria-invalid")).toBe("true");
   expect(await user.findAxeViolations()).toEqual([]);
   await field.fill("staging");

@@ -1,6 +1,7 @@
 import { Boxes, Layers, Plus, Rocket } from "lucide-react";
 import { memo, type ReactNode } from "react";
 import { Link } from "wouter";
+import type { LiveUpdate } from "../../../../../model/api/live.ts";
 import { compare, isJob, type ServiceRow } from "../../data/derive.ts";
 import { useClusterSelector } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
@@ -9,6 +10,7 @@ import { Badge, getTaskTone, RelativeTime, StackLink, TaskSquares, type Tone } f
 import { stripStackPrefix } from "../format.ts";
 import { splitIntoSections, TableSection } from "../table-section.tsx";
 import { EmptyState } from "../ui/layout.tsx";
+import { describeUpdate } from "./update-label.ts";
 
 interface ServiceTableProps {
   readonly rows: readonly ServiceRow[];
@@ -141,14 +143,19 @@ function getServiceStatus(
   { service, tasks, running, desired }: ServiceRow,
   hasProblem: boolean,
 ): readonly [Tone, string] {
-  const update = service.update?.state;
+  const { update } = service;
   if (service.isStopped) return ["off", "stopped"];
-  if (update === "paused" || update === "rollback_paused") return ["bad", "paused"];
-  if (update === "updating" || update === "rollback_started")
-    return ["busy", update === "updating" ? "updating" : "rolling back"];
+  const isSettled = update?.state === "completed" || update?.state === "rollback_completed";
+  if (update !== undefined && !isSettled) return getUpdateStatus(update);
   if (running === 0) return tasks.length === 0 && !hasProblem ? ["off", "no tasks"] : ["bad", "not running"];
   if (running < desired) return ["busy", "degraded"];
-  return hasProblem ? ["busy", "warning"] : ["good", "running"];
+  if (!hasProblem) return ["good", "running"];
+  return update?.state === "rollback_completed" ? getUpdateStatus(update) : ["busy", "warning"];
+}
+
+function getUpdateStatus(update: LiveUpdate): readonly [Tone, string] {
+  const { tone, label } = describeUpdate(update);
+  return [tone, label];
 }
 
 function getJobStatus({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {

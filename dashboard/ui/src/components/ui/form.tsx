@@ -18,10 +18,20 @@ export function Form({ onSubmit, className = "fields", ...form }: FormProps): Re
         event.preventDefault();
         // React events bubble through portals, so a dialog's form would otherwise also submit the page's form.
         event.stopPropagation();
-        onSubmit?.();
+        if (reportErrors(event.currentTarget)) onSubmit?.();
       }}
     />
   );
+}
+
+/**
+ * Shows the errors of all fields, and returns whether the form is valid. Radix clears a field's custom validity on
+ * `change` and `invalid` events, so the browser's own check before the submission can miss an error.
+ */
+function reportErrors(form: HTMLFormElement): boolean {
+  for (const control of form.querySelectorAll<HTMLInputElement>("[data-error]"))
+    control.setCustomValidity(control.dataset["error"] ?? "");
+  return form.reportValidity();
 }
 
 interface FrameProps {
@@ -110,6 +120,7 @@ function FieldFrame(props: FrameProps & { readonly className?: string; readonly 
         <Control
           asChild
           ref={control}
+          data-error={error}
           aria-invalid={message !== ""}
           aria-describedby={hint === undefined ? undefined : `${name}hint`}
           onBlur={({ target }) => target.value !== "" && setTouched(true)}
