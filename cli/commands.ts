@@ -304,6 +304,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       rm: entry("Remove one or more alert webhooks", async () => (await import("./alert/remove.ts")).remove, [
         "remove",
       ]),
+      test: entry("Send a test message to alert webhooks", async () => (await import("./alert/send-test.ts")).sendTest),
     },
   },
   context: {
@@ -378,7 +379,7 @@ function entry(summary: string, load: () => Promise<Command>, aliases: readonly 
 }
 
 function secretConfigGroup(kind: "secret" | "config", summary: string): CommandGroup {
-  const loadCommand = async (name: "create" | "list" | "inspect" | "remove") =>
+  const loadCommand = async (name: "create" | "list" | "inspect" | "remove" | "rotate") =>
     (await import("./secret-config/commands.ts")).secretConfigCommands[kind][name];
   return {
     summary,
@@ -387,6 +388,7 @@ function secretConfigGroup(kind: "secret" | "config", summary: string): CommandG
       ls: entry(`List ${kind}s`, () => loadCommand("list"), ["list"]),
       inspect: entry(`Display detailed information on one or more ${kind}s`, () => loadCommand("inspect")),
       rm: entry(`Remove one or more ${kind}s`, () => loadCommand("remove"), ["remove"]),
+      rotate: entry(`Replace the content of a ${kind} in all services`, () => loadCommand("rotate")),
     },
   };
 }

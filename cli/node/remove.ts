@@ -26,7 +26,7 @@ export const remove = command({
     }),
 });
 
-async function findVolumesWithData({ api }: Context, node: string): Promise<readonly VolumeCopy[]> {
+export async function findVolumesWithData({ api }: Context, node: string): Promise<readonly VolumeCopy[]> {
   try {
     const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
     return copies.filter(

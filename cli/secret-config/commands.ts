@@ -3,12 +3,13 @@ import { defineCreateCommand } from "./create.ts";
 import { defineInspectCommand } from "./inspect.ts";
 import { defineListCommand } from "./list.ts";
 import { defineRemoveCommand } from "./remove.ts";
+import { defineRotateCommand } from "./rotate.ts";
 
 export type SecretConfigKind = "secret" | "config";
 
 /** Secrets and configs share the same command implementations. */
 export const secretConfigCommands: Readonly<
-  Record<SecretConfigKind, Readonly<Record<"create" | "list" | "inspect" | "remove", Command>>>
+  Record<SecretConfigKind, Readonly<Record<"create" | "list" | "inspect" | "remove" | "rotate", Command>>>
 > = {
   secret: defineCommands("secret"),
   config: defineCommands("config"),
@@ -20,5 +21,6 @@ function defineCommands(kind: SecretConfigKind) {
     list: defineListCommand(kind),
     inspect: defineInspectCommand(kind),
     remove: defineRemoveCommand(kind),
+    rotate: defineRotateCommand(kind),
   };
 }

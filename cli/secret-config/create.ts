@@ -48,7 +48,7 @@ export function defineCreateCommand(kind: "secret" | "config") {
   });
 }
 
-async function readContent(file: string, directory: string): Promise<Buffer> {
+export async function readContent(file: string, directory: string): Promise<Buffer> {
   if (file === "-") return readStdin();
   try {
     return readFileLimited(resolve(directory, file), file);

@@ -47,7 +47,8 @@ interface StoredFile {
   readonly older: readonly SecretOrConfig[];
 }
 
-async function storeFile(context: Context, kind: Kind, spec: SecretOrConfigSpec): Promise<StoredFile> {
+/** Stores the content as the next version, unless the newest version already has that content. */
+export async function storeFile(context: Context, kind: Kind, spec: SecretOrConfigSpec): Promise<StoredFile> {
   const { api, terminal } = context;
   const versions = await listVersions(api, kind, spec.Name);
   const newest = versions.at(-1);
@@ -68,7 +69,10 @@ async function storeFile(context: Context, kind: Kind, spec: SecretOrConfigSpec)
   }
 }
 
-function getNextVersionName({ Name }: SecretOrConfigSpec, newest: SecretOrConfig | undefined): string {
+export function getNextVersionName(
+  { Name }: Pick<SecretOrConfigSpec, "Name">,
+  newest: SecretOrConfig | undefined,
+): string {
   return newest === undefined ? Name : `${Name}.${getVersionNumber(newest) + 1}`;
 }
 
@@ -121,7 +125,7 @@ export async function removeOutdatedVersions(
 }
 
 /** Lists all versions, oldest first. */
-async function listVersions(api: Api, kind: Kind, name: string): Promise<readonly SecretOrConfig[]> {
+export async function listVersions(api: Api, kind: Kind, name: string): Promise<readonly SecretOrConfig[]> {
   const first = await findByName(api, kind, name);
   const filters = encodeFilters([], { label: [`${versionLabel}=${name}`] });
   const labeledVersions = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters });

@@ -74,6 +74,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/containers/{}
     GET /skein/v1/access       POST /skein/v1/access         DELETE /skein/v1/access/{}
     GET /skein/v1/alerts       POST /skein/v1/alerts         DELETE /skein/v1/alerts/{}
+    POST /skein/v1/alerts/{}/test
     GET /skein/v1/ingress      POST /skein/v1/ingress
     GET /skein/v1/backup       POST /skein/v1/restore        POST /skein/v1/reconnect     POST /skein/v1/resume
     POST /skein/v1/backups/targets     POST /skein/v1/backups/targets/{}/update

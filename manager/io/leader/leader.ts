@@ -32,6 +32,7 @@ import type {
   SwarmEvent,
 } from "../../api/backend.ts";
 import { createEngine } from "../../api/engine/engine.ts";
+import { post } from "../../api/overview/webhook.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { SnapshotLister } from "../../backup/io/repository.ts";
 import { startBackupLoop } from "../../backup/io/start.ts";
@@ -57,7 +58,6 @@ import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.t
 import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
 import { UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
-import { post } from "../monitoring/webhook.ts";
 import { ImageCacheCoordinator } from "../registry/cache-coordinator.ts";
 import { followTags } from "../registry/follow-loop.ts";
 import { checkTag } from "../registry/tag-source.ts";

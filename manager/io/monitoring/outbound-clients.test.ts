@@ -12,11 +12,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi 
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { version } from "../../../base/version.ts";
 import { AcmeClient } from "../../acme/io/acme-client.ts";
+import { post } from "../../api/overview/webhook.ts";
 import { createRoot, Issuer } from "../../ca/io/certificate.ts";
 import { generateKey, getPublicKey } from "../../ca/io/key.ts";
 import { postJson } from "../../ca/io/post-json.ts";
 import { getNodeValidity } from "../../ca/renewal.ts";
-import { post } from "./webhook.ts";
 
 const run = promisify(execFile);
 const proxy = createServer(record);
@@ -116,7 +116,7 @@ test("trusts a webhook's certificate only if its CA is in the host's trust store
 
   // Node reads the store once per process. SSL_CERT_FILE is OpenSSL's setting for its location.
   received = [];
-  const script = `import { post } from "${import.meta.dirname}/webhook.ts";
+  const script = `import { post } from "${import.meta.dirname}/../../api/overview/webhook.ts";
     await post(${JSON.stringify(request)}, new AbortController().signal);`;
   await run(process.execPath, ["--input-type=module", "-e", script], { env: { ...process.env, SSL_CERT_FILE: cert } });
   expect(received).toEqual([`CONNECT hooks.invalid:443 Basic ${btoa("joe:secret")}`, `POST /path Skein/${version}`]);

@@ -1,12 +1,16 @@
-import { SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type * as answer from "../../../../model/api/responses.ts";
-import { type AlertFormat, alertFormats, detectAlertFormat } from "../../../../model/cluster/alert.ts";
+import { type Alert, type AlertFormat, alertFormats, detectAlertFormat } from "../../../../model/cluster/alert.ts";
 import { objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
 import type { ManagerBackend, ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../../call.ts";
 import { buildResponse, convertWarnings, requireCreatedId } from "../../convert/meta.ts";
 import { findByIdOrName } from "../../find.ts";
 import { readJson } from "../../http/body.ts";
+import { buildWebhookRequest } from "../../overview/alert-message.ts";
+import { post } from "../../overview/webhook.ts";
+
+type AlertTestResult = Pick<answer.Alert, "Arrives" | "Error">;
 
 /** Routes that manage alert webhooks. */
 export function alertRoutes(): readonly ClusterRoute[] {
@@ -14,6 +18,7 @@ export function alertRoutes(): readonly ClusterRoute[] {
     readRoute("/skein/v1/alerts", listAlerts),
     { method: "POST", path: "/skein/v1/alerts", handle: addAlert },
     { method: "DELETE", path: "/skein/v1/alerts/:id", handle: removeAlert },
+    { method: "POST", path: "/skein/v1/alerts/:id/test", isRepeatable: true, handle: testAlert },
   ];
 }
 
@@ -57,15 +62,28 @@ function parseFormat(input: string): AlertFormat {
   throw new SkeinError("BAD_REQUEST", { reason: `Format: "${input}" is not one of ${alertFormats.join(", ")}` });
 }
 
-/** Removes an alert webhook by ID or URL. */
-async function removeAlert(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  const rows = manager.view().alerts();
-  const { id } = findByIdOrName(params["id"] ?? "", {
-    kind: "alert",
-    rows,
-    id: (row) => row.id,
-    name: (row) => row.url,
-  });
-  await manager.submit({ kind: "removeAlert", id }, signal);
+async function removeAlert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  await manager.submit({ kind: "removeAlert", id: findAlert(manager, call).id }, call.signal);
   return empty(204);
+}
+
+/**
+ * Sends a test message from the leader, which also sends the alerts. A failed delivery is a result, not an error
+ * status, because clients would retry a status such as 502.
+ */
+async function testAlert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const request = buildWebhookRequest(findAlert(manager, call), { kind: "greeting" });
+  try {
+    await post(request, call.signal);
+    return json(200, { Arrives: true } satisfies AlertTestResult);
+  } catch (error) {
+    call.signal.throwIfAborted();
+    return json(200, { Arrives: false, Error: getErrorMessage(error) } satisfies AlertTestResult);
+  }
+}
+
+/** Finds an alert webhook by ID or URL. */
+function findAlert(manager: ReadBackend, { params }: Call): Alert {
+  const rows = manager.view().alerts();
+  return findByIdOrName(params["id"] ?? "", { kind: "alert", rows, id: (row) => row.id, name: (row) => row.url });
 }

@@ -1,5 +1,5 @@
 import { postOutbound } from "../../../base/io/outbound-request.ts";
-import type { WebhookRequest } from "../../api/overview/alert-message.ts";
+import type { WebhookRequest } from "./alert-message.ts";
 
 const timeoutMs = 15_000;
 

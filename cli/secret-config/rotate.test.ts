@@ -1,0 +1,144 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { Cluster } from "../test/cluster.ts";
+import { type Outcome, skein } from "../test/session.ts";
+
+/* Tests `secret rotate` and `config rotate` against the real API and planner. */
+
+let cluster: Cluster;
+let directory: string;
+beforeEach(async () => {
+  cluster = await Cluster.start();
+  directory = mkdtempSync(join(tmpdir(), "skein-rotate-"));
+  for (const name of ["old", "new"]) writeFileSync(join(directory, name), name);
+});
+afterEach(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+const attempt = (line: string): Promise<Outcome> => skein(line.split(" "), { host: cluster.host, directory });
+
+async function run(line: string): Promise<Outcome> {
+  const outcome = await attempt(line);
+  expect(outcome.exitCode, outcome.stderr).toBe(0);
+  return outcome;
+}
+
+const createService = (name: string, flags: string) =>
+  run(`service create -d --no-resolve-image --name ${name} ${flags} nginx`);
+const getContainer = (name: string) => cluster.world.state.serviceByName(name)?.spec.TaskTemplate.ContainerSpec;
+const listSecrets = () => [...cluster.world.state.secrets()].map(({ spec }) => `${spec.Name}=${atob(spec.Data ?? "")}`);
+
+function getMountedContent(service: string): string {
+  const [file] = getContainer(service)?.Secrets ?? [];
+  return atob((file && cluster.world.state.secret(file.SecretID)?.spec.Data) ?? "");
+}
+
+test("gives every service the new secret with the same target, owner and mode", async () => {
+  await run("secret create key old");
+  await run("secret create other old");
+  await createService("a", "--secret key --secret other");
+  await createService("b", "--secret source=key,target=/etc/key,uid=7,mode=0400");
+  const { stdout } = await run("secret rotate key new");
+  expect(stdout).toContain("Creating secret key.2\nUpdating service a\nUpdating service b\n");
+  expect(listSecrets().sort()).toEqual(["key.2=new", "key=old", "other=old"]);
+  expect(getContainer("a")?.Secrets).toMatchObject([
+    { SecretName: "key.2", File: { Name: "key" } },
+    { SecretName: "other" },
+  ]);
+  expect(getContainer("b")?.Secrets).toMatchObject([{ File: { Name: "/etc/key", UID: "7", Mode: 0o400 } }]);
+  expect(getMountedContent("b")).toBe("new");
+});
+
+test("keeps the labels and the template driver of a config, and continues the numbering", async () => {
+  await run("config create --label team=a --template-driver golang site old");
+  await createService("a", "--config site");
+  await run("config rotate -d site new");
+  await run("config rm site");
+  await run("config rotate -d site.2 old");
+  expect(getContainer("a")?.Configs).toMatchObject([{ ConfigName: "site.3", File: { Name: "site" } }]);
+  expect([...cluster.world.state.configs()].find(({ spec }) => spec.Name === "site.3")?.spec).toMatchObject({
+    Labels: { team: "a", "skein.version-of": "site" },
+    Templating: { Name: "golang" },
+  });
+});
+
+test("updates an HTTP route that refers to the config", async () => {
+  await run("config create page old");
+  const route = "-l skein.http.host=a.test -l skein.http.port=80 -l skein.http.tls=off";
+  await run("network create front");
+  await createService("a", `--network front ${route} -l skein.http.maintenance=config:page`);
+  await run("config rotate -d page new");
+  expect(cluster.world.state.serviceByName("a")?.spec.Labels["skein.http.maintenance"]).toBe("config:page.2");
+});
+
+test("updates the remaining services when one update is rejected, and finishes with --resume", async () => {
+  const stack = "-l com.docker.stack.namespace=shop";
+  await run("secret create --label skein.stack=shop shop_key old");
+  await createService("shop_a", `${stack} --secret shop_key --mount type=bind,src=/,dst=/host`);
+  await createService("shop_b", `${stack} --secret shop_key`);
+  cluster.callAs({ name: "ci", role: "deploy", stacks: ["shop"] });
+  const { exitCode, stderr } = await attempt("secret rotate -d shop_key new");
+  expect(exitCode).toBe(1);
+  expect(stderr).toMatch(/failed to update service shop_a: .*--privileged/);
+  expect(stderr).toContain("skein secret rotate --resume shop_key.2");
+  expect(["shop_a", "shop_b"].map(getMountedContent)).toEqual(["old", "new"]);
+  cluster.callAs({ name: "root", role: "admin" });
+  expect((await run("secret rotate -d --resume shop_key.2")).stdout).toBe("Updating service shop_a\n");
+  expect(getMountedContent("shop_a")).toBe("new");
+});
+
+test("creates no further version when it is repeated with the same content", async () => {
+  await run("secret create key old");
+  await run("secret rotate key new");
+  expect((await run("secret rotate key new")).stdout).toBe("No service uses a version older than key.2\n");
+  expect(listSecrets()).toHaveLength(2);
+});
+
+test.each([
+  ["a file", { file: "source" }, "put the new content into the source", { file: "new" }],
+  [
+    "an external secret",
+    { external: true, name: "shop_key" },
+    'set "name: shop_key.2"',
+    { external: true, name: "shop_key.2" },
+  ],
+])("warns correctly about the next deploy of a stack that uses %s", async (_, secret, warning, fixed) => {
+  const deploy = (key: object): Promise<Outcome> => {
+    const file = { services: { web: { image: "nginx", secrets: ["key"] } }, secrets: { key } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+    return run("stack deploy -d --resolve-image=never -c compose.yml shop");
+  };
+  writeFileSync(join(directory, "source"), "old");
+  if ("external" in secret) await run("secret create shop_key old");
+  await deploy(secret);
+  expect((await run("secret rotate -d shop_key new")).stderr).toContain(warning);
+  await deploy(fixed);
+  expect(getContainer("shop_web")?.Secrets).toMatchObject([{ SecretName: "shop_key.2" }]);
+  await deploy(secret);
+  expect(getMountedContent("shop_web")).toBe("old");
+});
+
+test("warns that the ingress settings keep the older version", async () => {
+  await run("secret create token old");
+  await run("ingress update --dns-provider cloudflare --dns-secret token");
+  expect((await run("secret rotate token new")).stderr).toContain("skein ingress update --dns-secret token.2");
+});
+
+test.each([
+  ["key empty", "the new content of secret key is empty"],
+  ["key", "a file is required"],
+  ["--resume key new", "cannot combine --resume with a file"],
+  ["missing new", "missing not found"],
+  [`${"k".repeat(63)} new`, "exceeds 64 characters"],
+])("rejects `secret rotate %s` and changes nothing", async (args, message) => {
+  writeFileSync(join(directory, "empty"), "");
+  for (const name of ["key", "k".repeat(63)]) await run(`secret create ${name} old`);
+  const { exitCode, stderr } = await attempt(`secret rotate ${args}`);
+  expect(stderr).toContain(message);
+  expect(exitCode).not.toBe(0);
+  expect(listSecrets()).toHaveLength(2);
+});

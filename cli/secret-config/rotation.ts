@@ -1,0 +1,170 @@
+import type { SecretOrConfig, Service } from "../../model/api/responses.ts";
+import type { IngressResponse } from "../../model/http/ingress.ts";
+import { type Api, ApiError } from "../api/client.ts";
+import type { ServiceSpec } from "../api/service-spec.ts";
+import type { Context } from "../command.ts";
+import { listLabelReferences, renameRouteReferences, toRouteKeys } from "../compose/convert/route-references.ts";
+import { CliError } from "../error.ts";
+import { sendSpec } from "../service/spec/send.ts";
+import { getNextVersionName, listVersions, storeFile, versionLabel } from "../stack/secret-config.ts";
+import type { SecretConfigKind } from "./commands.ts";
+
+/*
+ * Rotates a secret or config: stores a new version, as `stack deploy` does, and points every service at that version.
+ * A rotation has no state of its own. It is incomplete while a service uses an older version, so any client can resume
+ * it. The dashboard also runs this code.
+ */
+
+const stackLabel = "com.docker.stack.namespace";
+const maxNameLength = 64;
+
+export interface RotationPlan {
+  readonly kind: SecretConfigKind;
+  /** The name of the first version. */
+  readonly baseName: string;
+  /** All versions, oldest first. */
+  readonly versions: readonly SecretOrConfig[];
+  readonly newest: SecretOrConfig;
+  readonly nextName: string;
+  /** The services that use any version, sorted by name. */
+  readonly users: readonly RotationUser[];
+  /** The ingress settings that refer to a version. A rotation does not change them. */
+  readonly ingressFlags: readonly string[];
+}
+
+export interface RotationUser {
+  readonly service: Service;
+  /** The paths in the container, and "HTTP route" if a route refers to a version. */
+  readonly targets: readonly string[];
+  readonly mountsFile: boolean;
+  /** Whether the service uses a version other than the newest. */
+  readonly isOutdated: boolean;
+}
+
+/** Reads the versions of a secret or config and the services that use them. `nameOrId` can be any version. */
+export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: string): Promise<RotationPlan> {
+  const selected = await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(nameOrId)}`);
+  const baseName = selected.Spec.Labels[versionLabel] ?? selected.Spec.Name;
+  const [found, services, ingress] = await Promise.all([
+    listVersions(api, kind, baseName),
+    api.get<readonly Service[]>("/services"),
+    kind === "secret" ? readIngress(api) : undefined,
+  ]);
+  // If the first version was removed, the lookup of its name can match the ID prefix of an unrelated object.
+  const versions = found.filter(({ Spec }) => (Spec.Labels[versionLabel] ?? Spec.Name) === baseName);
+  const newest = versions.at(-1) ?? selected;
+  const names = new Set(versions.map(({ Spec }) => Spec.Name));
+  const users = services.flatMap((service): RotationUser[] => {
+    const uses = listUses(kind, service).filter(({ name }) => names.has(name));
+    if (uses.length === 0) return [];
+    const targets = [...new Set(uses.map(({ path = "HTTP route" }) => path))];
+    const mountsFile = uses.some(({ path }) => path !== undefined);
+    return [{ service, targets, mountsFile, isOutdated: uses.some(({ name }) => name !== newest.Spec.Name) }];
+  });
+  users.sort((left, right) => left.service.Spec.Name.localeCompare(right.service.Spec.Name));
+  const settings = { "--acme-eab-secret": ingress?.AcmeEabSecret, "--dns-secret": ingress?.DnsSecret };
+  const ingressFlags = Object.entries(settings).flatMap(([flag, name = ""]) => (names.has(name) ? [flag] : []));
+  const nextName = getNextVersionName({ Name: baseName }, newest);
+  return { kind, baseName, versions, newest, nextName, users, ingressFlags };
+}
+
+/** Returns undefined unless the caller is an admin, because other roles cannot read the settings. */
+async function readIngress(api: Api): Promise<IngressResponse | undefined> {
+  try {
+    // A denied request would appear in the audit log, so check the role first.
+    const { Role } = await api.get<{ readonly Role: string }>("/skein/v1/access/whoami");
+    return Role === "admin" ? await api.get<IngressResponse>("/skein/v1/ingress") : undefined;
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return undefined; // Older managers have no ingress.
+    throw error;
+  }
+}
+
+function listUses(kind: SecretConfigKind, { Spec }: Service): readonly { name: string; path?: string }[] {
+  const { Secrets = [], Configs = [] } = Spec.TaskTemplate.ContainerSpec;
+  const resolve = (directory: string, target = ""): string => (target.startsWith("/") ? target : directory + target);
+  const files =
+    kind === "secret"
+      ? Secrets.map(({ SecretName, File }) => ({ name: SecretName, path: resolve("/run/secrets/", File?.Name) }))
+      : Configs.map(({ ConfigName, File }) => ({ name: ConfigName, path: resolve("/", File?.Name) }));
+  return [...files, ...listLabelReferences(Spec.Labels).filter((reference) => reference.kind === kind)];
+}
+
+/** Returns the follow-up steps without which a rotation to the version `newName` would be undone or incomplete. */
+export function listRotationWarnings(plan: RotationPlan, newName: string): readonly string[] {
+  const { kind, newest, users, ingressFlags } = plan;
+  const owner = newest.Spec.Labels[stackLabel];
+  const stacks = new Set(users.flatMap(({ service }) => service.Spec.Labels[stackLabel] ?? []));
+  return [
+    ...(owner === undefined
+      ? []
+      : [
+          `The next deploy of stack ${owner} undoes this rotation, unless you also put the new content into the source that the compose file specifies for this ${kind}.`,
+        ]),
+    ...[...stacks]
+      .filter((stack) => stack !== owner)
+      .map(
+        (stack) =>
+          `The next deploy of stack ${stack} undoes this rotation, unless you set "name: ${newName}" for this external ${kind} in the compose file.`,
+      ),
+    ...ingressFlags.map(
+      (flag) => `The ingress settings are not updated. To update them, run: skein ingress update ${flag} ${newName}`,
+    ),
+  ];
+}
+
+/** Stores the base64 content as a new version, unless the newest version has that content. Returns the version's name. */
+export async function storeVersion(context: Context, plan: RotationPlan, content: string): Promise<string> {
+  const { kind, baseName, newest, nextName } = plan;
+  // The managers treat empty content as unchanged content, so the rotation would silently do nothing.
+  if (content === "") throw new CliError(`the new content of ${kind} ${baseName} is empty`);
+  if (nextName.length > maxNameLength)
+    throw new CliError(
+      `the name of the next version, ${nextName}, exceeds ${maxNameLength} characters: create a ${kind} with a shorter name and update the services`,
+    );
+  const { [versionLabel]: _, ...Labels } = newest.Spec.Labels;
+  return (await storeFile(context, kind, { ...newest.Spec, Name: baseName, Labels, Data: content })).name;
+}
+
+export interface SwitchResult {
+  /** The service as it was before the update. */
+  readonly service: Service;
+  readonly warnings: readonly string[];
+  readonly error?: string;
+}
+
+/** Updates every outdated service to the newest version. A rejected update does not stop the remaining updates. */
+export async function switchServices(api: Api, plan: RotationPlan): Promise<readonly SwitchResult[]> {
+  const results: SwitchResult[] = [];
+  for (const { service } of plan.users.filter(({ isOutdated }) => isOutdated)) {
+    try {
+      const spec = withNewestVersion(service.Spec, plan);
+      const { before, warnings } = await sendSpec(api, service, spec, { query: { registryAuthFrom: "spec" } });
+      results.push({ service: before, warnings });
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      results.push({ service, warnings: [], error: error instanceof ApiError ? error.reason : error.message });
+    }
+  }
+  return results;
+}
+
+/** Keeps each file's target, owner and mode, so that only the content changes in the container. */
+function withNewestVersion(spec: Service["Spec"], { kind, versions, newest }: RotationPlan): ServiceSpec {
+  const { ID, Spec } = newest;
+  const isVersion = (name: string): boolean => versions.some((version) => version.Spec.Name === name);
+  const container = spec.TaskTemplate.ContainerSpec;
+  const Secrets = container.Secrets?.map((file) =>
+    kind === "secret" && isVersion(file.SecretName) ? { ...file, SecretID: ID, SecretName: Spec.Name } : file,
+  );
+  const Configs = container.Configs?.map((file) =>
+    kind === "config" && isVersion(file.ConfigName) ? { ...file, ConfigID: ID, ConfigName: Spec.Name } : file,
+  );
+  const routeKeys = renameRouteReferences(toRouteKeys(spec.Labels), (reference) =>
+    reference.kind === kind && isVersion(reference.name) ? Spec.Name : reference.name,
+  );
+  const routeLabels = Object.entries(routeKeys).map(([key, value]) => [`skein.${key}`, value] as const);
+  const ContainerSpec = { ...container, ...(Secrets && { Secrets }), ...(Configs && { Configs }) };
+  const Labels = { ...spec.Labels, ...Object.fromEntries(routeLabels) };
+  return { ...spec, Labels, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
+}
