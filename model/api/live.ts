@@ -44,6 +44,10 @@ export interface LiveSecretOrConfig {
   readonly name: string;
   readonly stack: string;
   readonly createdAt: Instant;
+  /** The name of the first version, if this object is a later version. */
+  readonly versionOf?: string | undefined;
+  /** The stack whose users may use this object, although the stack did not create it. */
+  readonly owner?: string | undefined;
 }
 
 export interface LiveService {
@@ -64,6 +68,8 @@ export interface LiveService {
   /** Formatted like "8080→80/tcp". */
   readonly ports: readonly string[];
   readonly hasRoutes?: true;
+  /** The secrets and configs that the service's HTTP routes use. */
+  readonly routeReferences?: readonly { readonly kind: "secret" | "config"; readonly name: string }[];
   readonly networks: readonly string[];
   readonly secrets: readonly string[];
   readonly configs: readonly string[];

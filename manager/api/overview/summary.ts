@@ -17,6 +17,7 @@ import type {
   LiveTask,
 } from "../../../model/api/live.ts";
 import type { TableName, View } from "../../../model/cluster/view.ts";
+import { listRouteReferences } from "../../../model/http/claims.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -29,6 +30,7 @@ import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
+import { ownerLabel } from "../../authz/rbac/stack-owner.ts";
 import { getStack } from "./problem.ts";
 
 /*
@@ -131,7 +133,8 @@ function summarizeNetwork({ id, spec, kind, subnet, removedAt }: Network): LiveN
 }
 
 function summarizeSecretOrConfig({ id, meta, spec }: Secret | Config): LiveSecretOrConfig {
-  return { id, name: spec.Name, stack: getStack(spec.Labels), createdAt: meta.createdAt };
+  const { "skein.version-of": versionOf, [ownerLabel]: owner } = spec.Labels;
+  return { id, name: spec.Name, stack: getStack(spec.Labels), createdAt: meta.createdAt, versionOf, owner };
 }
 
 /** Returns undefined for services that are hidden from clients. */
@@ -140,6 +143,10 @@ function summarizeService(service: Service): LiveService | undefined {
   if (removedAt !== undefined || attachedTo !== undefined) return undefined;
   const { ContainerSpec } = spec.TaskTemplate;
   const mode = getMode(spec.Mode);
+  const routeReferences = listRouteReferences(getServiceSettings(spec).routes).map(({ kind, name }) => ({
+    kind,
+    name,
+  }));
   return {
     id,
     name: spec.Name,
@@ -161,6 +168,7 @@ function summarizeService(service: Service): LiveService | undefined {
       ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort}→${TargetPort}/${Protocol}`,
     ),
     ...(getServiceSettings(spec).routes.length > 0 && { hasRoutes: true }),
+    ...(routeReferences.length > 0 && { routeReferences }),
     networks: (spec.TaskTemplate.Networks ?? spec.Networks ?? []).map(({ Target }) => Target),
     secrets: (ContainerSpec.Secrets ?? []).map(({ SecretID }) => SecretID),
     configs: (ContainerSpec.Configs ?? []).map(({ ConfigID }) => ConfigID),

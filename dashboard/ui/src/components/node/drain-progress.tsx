@@ -5,9 +5,12 @@ import type { Task } from "../../../../../model/api/responses.ts";
 import { withFilters } from "../../data/api.ts";
 import { groupTasksBy, isRunning } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
+import { getServicePath } from "../../data/navigation.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { pluralize } from "../format.ts";
+import { Card } from "../ui/layout.tsx";
+import "../resource/resource.css";
 
 const maxVisibleMoves = 30;
 
@@ -29,31 +32,33 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
   });
   const remainingCount = moves.filter(({ isOnNode }) => isOnNode).length;
   return (
-    <section className="panel" aria-label="Drain">
-      <div className="title">
-        <h2>{remainingCount === 0 ? "Drained" : "Draining"}</h2>
+    <Card
+      title={remainingCount === 0 ? "Drained" : "Draining"}
+      className="drain-progress"
+      description={
         <span role="status">
           {remainingCount === 0
             ? `No tasks are running on ${node.name}.`
             : `${pluralize(remainingCount, "task")} remaining.`}
         </span>
-      </div>
+      }
+    >
       {moves.length > 0 && <progress aria-label="Tasks moved" value={slots.size - moves.length} max={slots.size} />}
-      <ul className="steps">
+      <ul className="service-rows">
         {moves
           .toSorted((item, other) => item.tone.localeCompare(other.tone))
           .slice(0, maxVisibleMoves)
           .map(({ id, service, slot, tone, label, reason }) => (
             <li key={id}>
-              <Link href={`/services/${service.id}`}>
+              <Link href={getServicePath(service)}>
                 {service.name}.{slot || node.name}
               </Link>
+              <span className="soft">{reason}</span>
               <Badge tone={tone}>{label}</Badge>
-              <span className="said soft">{reason}</span>
             </li>
           ))}
       </ul>
-    </section>
+    </Card>
   );
 }
 

@@ -1,34 +1,44 @@
+import { LogOut, Pause, Play, Tag } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { LiveNode } from "../../../../../model/api/live.ts";
-import type { Node } from "../../../../../model/api/responses.ts";
 import type { NodeSpec } from "../../../../../model/node/node.ts";
-import { callApi } from "../../data/api.ts";
 import { Action } from "../action.tsx";
-import { Checkbox, Field } from "../field.tsx";
 import { quoteShellArgument } from "../format.ts";
+import { formatLabelFlags, LabelFields, type LabelRow, toLabels } from "../resource/label-fields.tsx";
+import { ActionMenu } from "../ui/action-menu.tsx";
+import { RemoveNodeAction, RoleAction } from "./membership-actions.tsx";
+import { formatNodeArgument, updateNode } from "./node-update.ts";
 import { OutageImpact } from "./outage.tsx";
 
-export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
+/** Shows the most common actions as buttons and the rest in a menu. `isCompact` puts all actions in the menu. */
+export function NodeActions({
+  node,
+  isCompact = false,
+}: {
+  readonly node: LiveNode;
+  readonly isCompact?: boolean;
+}): ReactNode {
   const { id, name, availability } = node;
   const availabilityProps = (Availability: NodeSpec["Availability"]) => ({
+    requiresAdmin: true,
     command: `skein node update --availability ${Availability} ${formatNodeArgument(node)}`,
-    run: () => updateNode(id, () => ({ Availability })),
+    run: (signal: AbortSignal) => updateNode(id, () => ({ Availability }), signal),
   });
-  return (
+  const common = (
     <>
       <LabelAction node={node} />
       {availability !== "active" && (
         <Action
-          requiresAdmin
           label="Activate"
+          icon={Play}
           description={`Allows new tasks to be scheduled on ${name}.`}
           {...availabilityProps("active")}
         />
       )}
       {availability !== "drain" && (
         <Action
-          requiresAdmin
           label="Drain"
+          icon={LogOut}
           description={`Moves the tasks on ${name} to other nodes and stops scheduling new tasks on it.`}
           {...availabilityProps("drain")}
         >
@@ -37,51 +47,57 @@ export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
       )}
     </>
   );
-}
-
-/**
- * Returns the node's name for a CLI command. Uses the ID for a node that is down, because the host may have rejoined as
- * a new node with the same hostname.
- */
-function formatNodeArgument({ id, name, state }: LiveNode): string {
-  return state === "down" ? id : quoteShellArgument(name);
+  return (
+    <>
+      {!isCompact && common}
+      <ActionMenu label={`Actions for ${name}`}>
+        {isCompact && common}
+        {availability !== "pause" && (
+          <Action
+            label="Pause"
+            icon={Pause}
+            description={`Stops scheduling new tasks on ${name}. Its current tasks keep running.`}
+            {...availabilityProps("pause")}
+          />
+        )}
+        <RoleAction key={node.role} node={node} />
+        <RemoveNodeAction node={node} />
+      </ActionMenu>
+    </>
+  );
 }
 
 function LabelAction({ node }: { readonly node: LiveNode }): ReactNode {
-  const [key, setKey] = useState("");
-  const [value, setValue] = useState("");
-  const [isMarkedForRemoval, setMarkedForRemoval] = useState(false);
-  const labelExists = Object.hasOwn(node.labels, key);
-  const isRemoval = labelExists && isMarkedForRemoval;
-  const flag = isRemoval
-    ? `--label-rm ${quoteShellArgument(key)}`
-    : `--label-add ${quoteShellArgument(`${key || "KEY"}=${value}`)}`;
-  const run = (): Promise<void> =>
-    updateNode(node.id, ({ Labels: { [key]: _, ...others } }) => ({
-      Labels: isRemoval ? others : { ...others, [key]: value },
-    }));
+  // Only the differences from these labels are sent, so that labels that another client sets concurrently are kept.
+  const [original, setOriginal] = useState(node.labels);
+  const [rows, setRows] = useState<readonly LabelRow[]>([]);
+  const labels = toLabels(rows);
+  const removed = Object.keys(original).filter((key) => !Object.hasOwn(labels, key));
+  const added = Object.fromEntries(Object.entries(labels).filter(([key, value]) => original[key] !== value));
+  const flags = [
+    ...formatLabelFlags(added, "--label-add"),
+    ...removed.map((key) => `--label-rm ${quoteShellArgument(key)}`),
+  ];
+  const change = ({ Labels }: NodeSpec): Partial<NodeSpec> => ({
+    Labels: { ...Object.fromEntries(Object.entries(Labels).filter(([key]) => !removed.includes(key))), ...added },
+  });
+  const reset = (): void => {
+    const current = Object.entries(node.labels).map(([key, value]) => ({ key, value }));
+    setOriginal(node.labels);
+    setRows(current.length === 0 ? [{ key: "", value: "" }] : current);
+  };
   return (
     <Action
       requiresAdmin
       label="Edit labels"
-      description="Adds, updates or removes a label. Tasks whose constraints no longer match are moved off the node."
-      command={`skein node update ${flag} ${formatNodeArgument(node)}`}
-      run={run}
-      onOpen={() => setMarkedForRemoval(false)}
+      icon={Tag}
+      description={`Changes the labels of ${node.name}. Tasks whose constraints no longer match are moved off the node.`}
+      command={["skein node update", ...flags, formatNodeArgument(node)].join(" ")}
+      isSubmitDisabled={rows.every(({ key, value }) => key !== "" || value === "") && flags.length === 0}
+      run={(signal) => updateNode(node.id, change, signal)}
+      onOpen={reset}
     >
-      <Field label="Key" required pattern="[^=]+" list="labels" value={key} set={setKey} />
-      <datalist id="labels">
-        {Object.keys(node.labels).map((known) => (
-          <option key={known} value={known} />
-        ))}
-      </datalist>
-      <Field label="Value" disabled={isRemoval} value={value} set={setValue} />
-      {labelExists && <Checkbox label="Remove this label" value={isMarkedForRemoval} set={setMarkedForRemoval} />}
+      <LabelFields hint="Placement constraints refer to a label as node.labels.KEY." rows={rows} set={setRows} />
     </Action>
   );
-}
-
-async function updateNode(id: string, part: (spec: NodeSpec) => Partial<NodeSpec>): Promise<void> {
-  const { Version, Spec } = await callApi<Node>(`/nodes/${id}`);
-  await callApi(`/nodes/${id}/update?version=${Version.Index}`, { method: "POST", body: { ...Spec, ...part(Spec) } });
 }

@@ -4,30 +4,19 @@ import type { NodeUsageSummary } from "../../../../../model/usage/usage.ts";
 import { getSortedNodes, groupTasksBy, isRunning } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
 import { usePolling } from "../../data/use-polling.ts";
-import { Badge, NodeLink, TaskSquares, type Tone } from "../common.tsx";
+import { NodeLink, TaskSquares } from "../common.tsx";
 import { formatMemory, pluralize } from "../format.ts";
 import { Gauges } from "../usage/gauges.tsx";
+import { NodeRole, NodeState } from "./node-status.tsx";
 
 export function NodeCards(): ReactNode {
   const cluster = useCluster();
   const tasks = groupTasksBy(cluster, "node");
-  // Ignore a leader whose node is down. The leader information can be stale because it is updated only every ten
-  // seconds, whereas node failures are reported immediately.
-  const leader = cluster.managers.find(
-    ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
-  )?.NodeID;
-  const { data = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
-  const usageByNode = new Map(error === "" ? data.map((usage) => [usage.id, usage]) : []);
+  const usageByNode = useNodeUsage();
   return (
     <ul className="cards">
       {getSortedNodes(cluster).map((node) => (
-        <Card
-          key={node.id}
-          node={node}
-          isLeader={node.id === leader}
-          tasks={tasks.get(node.id)}
-          usage={usageByNode.get(node.id)}
-        />
+        <Card key={node.id} node={node} tasks={tasks.get(node.id)} usage={usageByNode.get(node.id)} />
       ))}
     </ul>
   );
@@ -35,14 +24,13 @@ export function NodeCards(): ReactNode {
 
 interface CardProps {
   readonly node: LiveNode;
-  readonly isLeader: boolean;
   readonly usage: NodeUsageSummary | undefined;
   readonly tasks: readonly LiveTask[] | undefined;
 }
 
 const noTasks: readonly LiveTask[] = [];
 
-const Card = memo(function Card({ node, isLeader, usage, tasks = noTasks }: CardProps): ReactNode {
+const Card = memo(function Card({ node, usage, tasks = noTasks }: CardProps): ReactNode {
   return (
     <li>
       <h3>
@@ -50,7 +38,7 @@ const Card = memo(function Card({ node, isLeader, usage, tasks = noTasks }: Card
       </h3>
       <NodeState node={node} />
       <p className="soft">
-        {node.isManager ? (isLeader ? "leader" : "manager") : "worker"} · {node.cpus} CPU · {formatMemory(node.memory)}
+        <NodeRole node={node} /> · {node.cpus} CPU · {formatMemory(node.memory)}
       </p>
       <Gauges node={node} usage={node.state === "ready" ? usage : undefined} />
       <p className="count">
@@ -60,15 +48,8 @@ const Card = memo(function Card({ node, isLeader, usage, tasks = noTasks }: Card
   );
 });
 
-const states: Readonly<Record<LiveNode["state"], Tone>> = {
-  ready: "good",
-  down: "bad",
-  disconnected: "bad",
-  unknown: "busy",
-};
-
-export function NodeState({ node }: { readonly node: LiveNode }): ReactNode {
-  if (node.state === "ready" && node.isDiskFull) return <Badge tone="bad">disk full</Badge>;
-  if (node.state === "ready" && node.availability !== "active") return <Badge tone="off">{node.availability}</Badge>;
-  return <Badge tone={states[node.state]}>{node.state}</Badge>;
+/** Returns the current usage by node ID. The map is empty after a failed request, so that no stale usage is shown. */
+export function useNodeUsage(): ReadonlyMap<string, NodeUsageSummary> {
+  const { data = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
+  return new Map(error === "" ? data.map((usage) => [usage.id, usage]) : []);
 }

@@ -4,7 +4,8 @@ import type { Outage as OutageResponse, ServiceOutage } from "../../../../../mod
 import { useCluster } from "../../data/live.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { CommandLine } from "../common.tsx";
-import { pluralize, quoteShellArgument } from "../format.ts";
+import { pluralize } from "../format.ts";
+import { formatNodeArgument } from "./node-update.ts";
 
 /** Simulates a failure of the node. The simulation is requested only when the section is expanded. */
 export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
@@ -12,10 +13,10 @@ export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
   const { caller } = useCluster();
   if (caller?.role !== "admin") return undefined;
   return (
-    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+    <details className="card node-outage" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>What if {node.name} fails?</summary>
       {isOpen && <OutageImpact node={node} />}
-      <CommandLine text={`skein node outage ${quoteShellArgument(node.name)}`} />
+      <CommandLine text={`skein node outage ${formatNodeArgument(node)}`} />
     </details>
   );
 }

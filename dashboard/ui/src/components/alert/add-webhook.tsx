@@ -1,0 +1,64 @@
+import { type ReactNode, useState } from "react";
+import type { Alert } from "../../../../../model/api/responses.ts";
+import { type AlertFormat, alertFormats, detectAlertFormat } from "../../../../../model/cluster/alert.ts";
+import { callApi } from "../../data/api.ts";
+import { ActionDialog } from "../action.tsx";
+import { SelectField, TextField } from "../ui/form.tsx";
+
+const formatNames: Readonly<Record<string, string>> = {
+  json: "JSON",
+  slack: "Slack",
+  discord: "Discord",
+  ntfy: "ntfy",
+};
+
+export function getFormatName(format: string): string {
+  return formatNames[format] ?? format;
+}
+
+interface AddWebhookProps {
+  readonly existing: readonly Alert[];
+  readonly onAdded: () => void;
+  readonly onClose: () => void;
+}
+
+export function AddWebhookDialog({ existing, onAdded, onClose }: AddWebhookProps): ReactNode {
+  const [input, setInput] = useState("");
+  const [format, setFormat] = useState<AlertFormat | "">("");
+  const url = input.trim();
+  const isValid = URL.canParse(url) && /^https?:$/.test(new URL(url).protocol);
+  const duplicateError = existing.some((alert) => alert.URL === url) ? "This webhook is already configured." : "";
+  const automatic = isValid ? `Automatic (${getFormatName(detectAlertFormat(url))})` : "Automatic";
+  const run = async (signal: AbortSignal): Promise<void> => {
+    await callApi("/skein/v1/alerts", { method: "POST", body: { URL: url, Format: format }, signal });
+    onAdded();
+  };
+  return (
+    <ActionDialog
+      label="Add webhook"
+      description="The webhook receives a test message within a few seconds, and all alerts after that."
+      // The command has a placeholder, because the URL usually contains a credential.
+      command={`skein alert add ${format === "" ? "" : `--format ${format} `}URL`}
+      {...{ run, onClose }}
+    >
+      <TextField
+        label="URL"
+        placeholder="https://hooks.slack.com/services/…"
+        hint="The managers must be able to reach this address."
+        value={input}
+        set={setInput}
+        error={isValid ? duplicateError : "Enter an HTTP or HTTPS URL such as https://example.com/hook."}
+      />
+      <SelectField<AlertFormat | "">
+        label="Format"
+        hint="Slack, Discord and ntfy are detected from the URL. Other webhooks receive JSON."
+        options={[
+          { value: "", label: automatic },
+          ...alertFormats.map((value) => ({ value, label: getFormatName(value) })),
+        ]}
+        value={format}
+        set={setFormat}
+      />
+    </ActionDialog>
+  );
+}

@@ -1,0 +1,100 @@
+import { BellOff, Plus, Send, Trash2 } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import type { Alert } from "../../../../../model/api/responses.ts";
+import { callApi } from "../../data/api.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import { Action } from "../action.tsx";
+import { Badge, LoadingOrError } from "../common.tsx";
+import { DialogButton } from "../resource/dialog-button.tsx";
+import { HiddenText } from "../resource/hidden-text.tsx";
+import { Card, EmptyState } from "../ui/layout.tsx";
+import { AddWebhookDialog, getFormatName } from "./add-webhook.tsx";
+import "./webhooks.css";
+
+const pollIntervalMs = 5_000;
+
+/** Lists and manages the alert webhooks. Requires the admin role. */
+export function Webhooks(): ReactNode {
+  const [changeCount, setChangeCount] = useState(0);
+  const { data, error } = usePolling<readonly Alert[]>("/skein/v1/alerts", `${changeCount}`, pollIntervalMs);
+  const refresh = (): void => setChangeCount((before) => before + 1);
+  const add = (
+    <DialogButton
+      label="Add webhook"
+      icon={Plus}
+      renderDialog={(close) => <AddWebhookDialog existing={data ?? []} onAdded={refresh} onClose={close} />}
+    />
+  );
+  return (
+    <Card title="Webhooks" actions={add}>
+      {(data === undefined || error !== "") && <LoadingOrError error={error} />}
+      {data?.length === 0 && (
+        <EmptyState icon={BellOff} title="No webhooks yet">
+          Add a webhook to receive alerts in Slack, Discord, ntfy or your own service.
+        </EmptyState>
+      )}
+      <ul className="webhooks">
+        {data?.map((alert) => (
+          <Webhook key={alert.ID} alert={alert} onRemoved={refresh} />
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemoved: () => void }): ReactNode {
+  const { ID, URL: url, Format, Open, Arrives, Error: failure } = alert;
+  const [isTestDelivered, setTestDelivered] = useState(false);
+  const { host, origin } = new URL(url);
+  // The path, the query and the user information can all contain credentials.
+  const before = url.startsWith(`${origin}/`) ? `${origin}/` : "";
+  const test = async (signal: AbortSignal): Promise<void> => {
+    setTestDelivered(false);
+    const path = `/skein/v1/alerts/${ID}/test`;
+    const result = await callApi<Pick<Alert, "Arrives" | "Error">>(path, { method: "POST", signal });
+    if (!result.Arrives) throw new Error(`The test message was not delivered: ${result.Error}`);
+    setTestDelivered(true);
+  };
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    await callApi(`/skein/v1/alerts/${ID}`, { method: "DELETE", signal });
+    onRemoved();
+  };
+  return (
+    <li aria-label={host}>
+      <div className="webhook-title">
+        <b>{host}</b>
+        <span className="soft">{getFormatName(Format)}</span>
+        {failure === undefined ? (
+          <Badge tone={Arrives ? "good" : "busy"}>{Arrives ? "delivered" : "pending"}</Badge>
+        ) : (
+          <Badge tone="bad">failing</Badge>
+        )}
+        <div className="actions">
+          <Action
+            requiresAdmin
+            label="Send test"
+            icon={Send}
+            description={`Sends a test message from the leader to the webhook at ${host}.`}
+            command={`skein alert test ${ID}`}
+            run={test}
+          />
+          <Action
+            requiresAdmin
+            isIrreversible
+            label="Remove"
+            icon={Trash2}
+            description={`Stops sending alerts to the webhook at ${host}.`}
+            command={`skein alert rm ${ID}`}
+            run={remove}
+          />
+        </div>
+      </div>
+      <HiddenText noun="URL" before={before} secret={url.slice(before.length)} />
+      {failure !== undefined && <p className="error">The last delivery failed and will be retried: {failure}</p>}
+      {Open.length > 0 && <p className="soft">Sent and not yet resolved: {Open.join("; ")}</p>}
+      <p role="status" className="webhook-result">
+        {isTestDelivered && "The test message was delivered."}
+      </p>
+    </li>
+  );
+}

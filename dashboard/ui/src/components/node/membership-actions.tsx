@@ -1,0 +1,127 @@
+import { ArrowDown, ArrowUp, Trash2 } from "lucide-react";
+import { type ReactNode, useEffect, useState } from "react";
+import { useLocation } from "wouter";
+import { findVolumesWithData } from "../../../../../cli/node/remove.ts";
+import type { LiveNode } from "../../../../../model/api/live.ts";
+import type { Node } from "../../../../../model/api/responses.ts";
+import { callApi } from "../../data/api.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import { Action } from "../action.tsx";
+import { LoadingOrError } from "../common.tsx";
+import { Callout } from "../resource/callout.tsx";
+import { useCliQuery } from "../resource/use-cli-query.ts";
+import { CheckboxField } from "../ui/form.tsx";
+import { formatNodeArgument, updateNode } from "./node-update.ts";
+import { describeDemotion, describePromotion } from "./quorum.ts";
+
+/** Promotes a worker or demotes a manager. */
+export function RoleAction({ node }: { readonly node: LiveNode }): ReactNode {
+  const [isPossible, setPossible] = useState(false);
+  const isPromotion = node.role === "worker";
+  return (
+    <Action
+      requiresAdmin
+      label={isPromotion ? "Promote" : "Demote"}
+      icon={isPromotion ? ArrowUp : ArrowDown}
+      description={
+        isPromotion
+          ? `Promotes ${node.name} to manager. A manager stores the cluster state, including all secrets.`
+          : `Demotes ${node.name} to worker. Its tasks keep running unless they require a manager, but it stops serving the cluster's API and the dashboard.`
+      }
+      command={`skein node ${isPromotion ? "promote" : "demote"} ${formatNodeArgument(node)}`}
+      isSubmitDisabled={!isPossible}
+      onOpen={() => setPossible(false)}
+      run={(signal) => updateNode(node.id, () => ({ Role: isPromotion ? "manager" : "worker" }), signal)}
+    >
+      <QuorumPreview node={node} setPossible={setPossible} />
+    </Action>
+  );
+}
+
+const quorumPollIntervalMs = 3_000;
+
+function QuorumPreview(props: { readonly node: LiveNode; readonly setPossible: (value: boolean) => void }): ReactNode {
+  const { node, setPossible } = props;
+  // The live stream reports reachability only every ten seconds, so request the current state.
+  const { data, error } = usePolling<readonly Node[]>("/nodes", "", quorumPollIntervalMs);
+  const isPromotion = node.role === "worker";
+  const effect = data && (isPromotion ? describePromotion(data) : describeDemotion(data, node.id));
+  const isPossible = effect !== undefined && effect.level !== "blocked";
+  useEffect(() => setPossible(isPossible), [setPossible, isPossible]);
+  if (effect === undefined) return <LoadingOrError error={error} />;
+  const isLeader = data?.find(({ ID }) => ID === node.id)?.ManagerStatus?.Leader === true;
+  return (
+    <>
+      <Callout level={effect.level}>{effect.text}</Callout>
+      {isLeader && isPossible && <p>{node.name} is the leader, so another manager takes over first.</p>}
+      {isPromotion && node.state !== "ready" && (
+        <Callout level="warning">
+          {node.name} is not ready. The promotion takes effect when the node reconnects.
+        </Callout>
+      )}
+    </>
+  );
+}
+
+export function RemoveNodeAction({ node }: { readonly node: LiveNode }): ReactNode {
+  const [, navigate] = useLocation();
+  const [isForced, setForced] = useState(false);
+  const isManager = node.role === "manager" || node.isManager;
+  const needsForce = node.state !== "down" && node.state !== "disconnected";
+  const forces = needsForce && isForced;
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    await callApi(`/nodes/${node.id}${forces ? "?force=1" : ""}`, { method: "DELETE", signal });
+    navigate("/nodes");
+  };
+  return (
+    <Action
+      requiresAdmin
+      isIrreversible
+      label="Remove"
+      title="Remove node"
+      icon={Trash2}
+      description={`Removes ${node.name} from the cluster and rejects its certificate. To use the host again, join it as a new node.`}
+      command={`skein node rm ${forces ? "--force " : ""}${formatNodeArgument(node)}`}
+      isSubmitDisabled={isManager || (needsForce && !isForced)}
+      onOpen={() => setForced(false)}
+      run={remove}
+    >
+      {isManager ? (
+        <Callout level="blocked">
+          {node.role === "manager"
+            ? `${node.name} is a manager and counts towards quorum. Demote it first.`
+            : `${node.name} is still being demoted. Wait until it is a worker.`}
+        </Callout>
+      ) : (
+        <>
+          <p>The node is a worker, so the quorum does not change.</p>
+          <VolumeWarning id={node.id} />
+          {needsForce && (
+            <>
+              <Callout level="warning">
+                {node.name} is not down. To remove it without interrupting its tasks, drain it, and then run{" "}
+                <code>skein swarm leave</code> on the host.
+              </Callout>
+              <CheckboxField label="Force the removal" value={isForced} set={setForced} />
+            </>
+          )}
+        </>
+      )}
+    </Action>
+  );
+}
+
+const maxVisibleVolumes = 10;
+
+function VolumeWarning({ id }: { readonly id: string }): ReactNode {
+  const { data = [] } = useCliQuery((context) => findVolumesWithData(context, id));
+  if (data.length === 0) return undefined;
+  const names = data.slice(0, maxVisibleVolumes).map(({ Name }) => Name);
+  return (
+    <Callout level="warning">
+      The data of these volumes becomes unavailable: {names.join(", ")}
+      {data.length > names.length && ` and ${data.length - names.length} more`}. Tasks that need the data wait until the
+      host joins again.
+    </Callout>
+  );
+}

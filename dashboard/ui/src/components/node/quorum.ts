@@ -1,0 +1,62 @@
+import type { Node } from "../../../../../model/api/responses.ts";
+import { pluralize } from "../format.ts";
+
+export interface QuorumEffect {
+  /** "blocked" means that the managers would reject the change. */
+  readonly level: "info" | "warning" | "blocked";
+  readonly text: string;
+}
+
+/** Returns how many of the reachable managers can fail before the cluster loses quorum. */
+export function countTolerableFailures(managers: number, reachable: number): number {
+  return reachable - getQuorum(managers);
+}
+
+function getQuorum(managers: number): number {
+  return Math.floor(managers / 2) + 1;
+}
+
+/** Describes the quorum after a node has been promoted, or has joined as a manager. */
+export function describePromotion(nodes: readonly Node[]): QuorumEffect {
+  const voters = listVoters(nodes);
+  return describeQuorum(voters.length + 1, voters.filter(isReachable).length + 1);
+}
+
+/** Applies the same rules as `validateDemotion` on the managers. */
+export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffect {
+  if (nodes.filter(({ Spec }) => Spec.Role === "manager").length <= 1)
+    return { level: "blocked", text: "This node is the last manager. Promote another node first." };
+  if (!listVoters(nodes).some(({ ID }) => ID === id))
+    return { level: "info", text: "The node has not joined the managers yet, so the quorum does not change." };
+  const staying = listVoters(nodes).filter(({ ID }) => ID !== id);
+  const reachable = staying.filter(isReachable).length;
+  if (countTolerableFailures(staying.length, reachable) >= 0) return describeQuorum(staying.length, reachable);
+  const names = staying.filter((node) => !isReachable(node)).map(({ ID, Description }) => Description.Hostname ?? ID);
+  const cause =
+    names.length === 0
+      ? "no other node has joined the managers yet. Wait until the promoted nodes are reachable"
+      : `these managers are unreachable: ${names.join(", ")}. Recover or demote them first`;
+  return { level: "blocked", text: `The cluster would lose quorum, because ${cause}.` };
+}
+
+function describeQuorum(managers: number, reachable: number): QuorumEffect {
+  const tolerated = countTolerableFailures(managers, reachable);
+  const sentences = [
+    `The cluster will have ${pluralize(managers, "manager")}, with a quorum of ${getQuorum(managers)}.`,
+    reachable < managers && `Only ${reachable} of them will be reachable.`,
+    tolerated > 0
+      ? `It will tolerate the failure of ${pluralize(tolerated, "manager")}.`
+      : "If one reachable manager fails, running tasks continue, but the cluster cannot be changed.",
+    managers % 2 === 0 && `${managers} managers tolerate no more failures than ${managers - 1}, so use an odd number.`,
+  ];
+  return { level: tolerated > 0 && managers % 2 === 1 ? "info" : "warning", text: sentences.filter(Boolean).join(" ") };
+}
+
+/** Excludes recently demoted nodes, which are about to lose their vote. */
+function listVoters(nodes: readonly Node[]): readonly Node[] {
+  return nodes.filter(({ Spec, ManagerStatus }) => Spec.Role === "manager" && ManagerStatus !== undefined);
+}
+
+function isReachable({ ManagerStatus }: Node): boolean {
+  return ManagerStatus?.Reachability === "reachable";
+}

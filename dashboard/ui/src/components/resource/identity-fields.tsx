@@ -1,0 +1,69 @@
+import { type ReactNode, useId, useState } from "react";
+import { validateName } from "../../../../../model/parse/name.ts";
+import { validateSecretOrConfigSpec } from "../../../../../model/parse/secret-spec.ts";
+import { getStackNames } from "../../data/derive.ts";
+import { useCluster } from "../../data/live.ts";
+import { SelectField, TextField } from "../ui/form.tsx";
+import { hasStackPrefix, type ResourceKind } from "./usage.ts";
+import type { FieldRejection } from "./use-rejection.ts";
+
+interface Identity {
+  readonly name: string;
+  readonly stack: string;
+  readonly fields: ReactNode;
+}
+
+/** Provides the name and stack fields of a new network, secret or config. */
+export function useIdentity(kind: ResourceKind, stackHint: string, rejection: FieldRejection): Identity {
+  const cluster = useCluster();
+  const ownStacks = cluster.caller?.stacks;
+  const [name, setName] = useState("");
+  const [stack, setStack] = useState(ownStacks?.[0] ?? "");
+  // The list is read once. Otherwise the name would be marked as taken as soon as the new object appears.
+  const [takenNames] = useState(() => [...cluster.tables[kind].values()].map((row) => row.name.toLowerCase()));
+  const listId = useId();
+  const getNameError = (): string => {
+    if (name === "") return "Enter a name.";
+    if (!isValidName(kind, name))
+      return kind === "network"
+        ? 'Use up to 63 letters, digits, "-" and "_". Start and end with a letter or digit.'
+        : 'Use up to 64 letters, digits, "-", "_" and ".". Start and end with a letter or digit.';
+    if (takenNames.includes(name.toLowerCase())) return `A ${kind} with this name already exists.`;
+    if (ownStacks !== undefined && !hasStackPrefix(name, stack)) return `The name must start with "${stack}_".`;
+    return rejection.getError(name);
+  };
+  const stackProps = { label: "Stack", hint: stackHint, value: stack, set: setStack };
+  const fields = (
+    <>
+      <TextField
+        ref={rejection.ref}
+        label="Name"
+        placeholder={ownStacks === undefined ? undefined : `${stack}_`}
+        value={name}
+        set={setName}
+        error={getNameError()}
+      />
+      {ownStacks === undefined ? (
+        <TextField {...stackProps} placeholder="None" list={listId} />
+      ) : (
+        <SelectField {...stackProps} options={ownStacks} />
+      )}
+      <datalist id={listId}>
+        {getStackNames(cluster).map((known) => (
+          <option key={known} value={known} />
+        ))}
+      </datalist>
+    </>
+  );
+  return { name, stack: stack.trim(), fields };
+}
+
+function isValidName(kind: ResourceKind, name: string): boolean {
+  try {
+    if (kind === "network") validateName(name);
+    else validateSecretOrConfigSpec(kind, { Name: name, Labels: {}, Data: btoa("any content") });
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,82 @@
+import type { ReactNode } from "react";
+import { quoteShellArgument } from "../format.ts";
+import { RepeatableRows, TextField } from "../ui/form.tsx";
+import "./resource.css";
+
+type Labels = Readonly<Record<string, string>>;
+
+export interface LabelRow {
+  readonly key: string;
+  readonly value: string;
+}
+
+interface LabelFieldsProps {
+  readonly hint?: string;
+  readonly rows: readonly LabelRow[];
+  readonly set: (rows: readonly LabelRow[]) => void;
+  /** Keys that other fields of the form set, with the label of each field. */
+  readonly reserved?: Labels;
+}
+
+export function LabelFields({ hint, rows, set, reserved = {} }: LabelFieldsProps): ReactNode {
+  const getKeyError = ({ key, value }: LabelRow, index: number): string => {
+    if (key === "") return value === "" ? "" : "Enter a key.";
+    if (key.includes("=")) return 'A key cannot contain "=".';
+    if (Object.hasOwn(reserved, key)) return `The ${reserved[key]} field sets this label.`;
+    return rows.findIndex((row) => row.key === key) < index ? "Another label has this key." : "";
+  };
+  return (
+    <RepeatableRows
+      label="Labels"
+      noun="label"
+      {...{ hint, rows, set }}
+      newRow={{ key: "", value: "" }}
+      renderRow={(row, update, index) => (
+        <>
+          <TextField
+            isLabelHidden
+            label="Key"
+            placeholder="key"
+            value={row.key}
+            set={(key) => update({ key })}
+            error={getKeyError(row, index)}
+          />
+          <TextField
+            isLabelHidden
+            label="Value"
+            placeholder="value"
+            value={row.value}
+            set={(value) => update({ value })}
+          />
+        </>
+      )}
+    />
+  );
+}
+
+/** Converts the rows to labels, and skips the rows that were left empty. */
+export function toLabels(rows: readonly LabelRow[]): Labels {
+  return Object.fromEntries(rows.filter(({ key }) => key !== "").map(({ key, value }) => [key, value]));
+}
+
+export function formatLabelFlags(labels: Labels, flag = "--label"): readonly string[] {
+  return Object.entries(labels).map(([key, value]) => `${flag} ${quoteShellArgument(`${key}=${value}`)}`);
+}
+
+export function LabelList({ labels }: { readonly labels: Labels }): ReactNode {
+  const entries = Object.entries(labels);
+  if (entries.length === 0) return <span className="soft">none</span>;
+  return (
+    <ul className="label-list">
+      {entries.map(([key, value]) => (
+        <li key={key}>{value === "" ? key : `${key}=${value}`}</li>
+      ))}
+    </ul>
+  );
+}
+
+/** Omits the labels and options that have their own place on the page, or that only Skein uses. */
+export function omitAutomaticLabels(labels: Labels): Labels {
+  const isAutomatic = /\.(?:stack\.namespace|vxlanid_list)$|^(?:skein\.(?:stack|version-of)|encrypted)$/;
+  return Object.fromEntries(Object.entries(labels).filter(([key]) => !isAutomatic.test(key)));
+}

@@ -1,0 +1,29 @@
+import { type RefObject, useEffect, useRef, useState } from "react";
+import { ApiResponseError } from "../../data/api.ts";
+
+export interface FieldRejection {
+  /** Must be attached to the field. */
+  readonly ref: RefObject<HTMLInputElement | null>;
+  /** Returns the managers' error for as long as the field has the rejected value. */
+  readonly getError: (value: string) => string;
+  /** If the error concerns the field, shows it there and throws a short summary for the dialog. */
+  readonly capture: (error: unknown, value: string) => void;
+}
+
+/** Shows an API error that matches the pattern at the field that caused it. */
+export function useRejection(fieldName: string, pattern: RegExp): FieldRejection {
+  const ref = useRef<HTMLInputElement>(null);
+  const [rejected, setRejected] = useState<{ readonly value: string; readonly message: string }>();
+  useEffect(() => {
+    if (rejected !== undefined) ref.current?.reportValidity();
+  }, [rejected]);
+  return {
+    ref,
+    getError: (value) => (rejected?.value === value ? rejected.message : ""),
+    capture: (error, value) => {
+      if (!(error instanceof ApiResponseError) || !pattern.test(error.message)) return;
+      setRejected({ value, message: error.message.replace(/^rpc error: code = \w+ desc = /, "") });
+      throw new Error(`Nothing was created. Correct the ${fieldName} and try again.`);
+    },
+  };
+}
