@@ -121,7 +121,8 @@ function Row({ entry, isAudit }: { readonly entry: ActivityEntry; readonly isAud
       </td>
       <td className="said">
         <div className="soft">{details}</div>
-        {error} {count > 1 && <span className="soft">({count} times)</span>}
+        {error}
+        {count > 1 && <span className="soft"> ({count} times)</span>}
       </td>
       {isAudit && <td>{error === "" ? <Badge tone="good">succeeded</Badge> : <Badge tone="bad">rejected</Badge>}</td>}
     </tr>

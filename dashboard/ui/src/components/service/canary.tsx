@@ -55,7 +55,12 @@ export function CanaryPanel({ row }: { readonly row: ServiceRow }): ReactNode {
   );
   const title = canary?.receivesTraffic === false ? "Blue-green update" : "Canary update";
   return (
-    <Card title={title} className="canary" description={description} actions={actions}>
+    <Card
+      title={title}
+      className={tone === "bad" ? "canary is-failed" : "canary"}
+      description={description}
+      actions={actions}
+    >
       {error !== "" && <p className="error">{error}</p>}
       {details?.PreviousSpec !== undefined && (
         <Comparison service={service} before={details.PreviousSpec} after={details.Spec} tasks={tasks} />
