@@ -38,7 +38,10 @@ export function diagnoseSettings(host: string, settings: IngressSettings): Diagn
   }
   if ([defaultAcmeDirectory, stagingAcmeDirectory].includes(getDirectory(settings)) && privateNamePattern.test(host)) {
     const fix = "use a public domain that you own, or set tls to internal";
-    return { code: "other", message: `Let's Encrypt issues no certificates for the reserved name ${host}: ${fix}` };
+    return {
+      code: "other",
+      message: `Let's Encrypt does not issue certificates for the reserved name ${host}: ${fix}`,
+    };
   }
   return undefined;
 }
@@ -123,7 +126,10 @@ function guessCause(host: string, challenge: ChallengeType, { type, address = ""
   }
   return type === "connection"
     ? { code: "port-closed", message: `the CA failed to connect to ${host}: open port 80 to the internet` }
-    : { code: "wrong-a-record", message: `the CA reached another server: point ${host} to an ingress node` };
+    : {
+        code: "wrong-a-record",
+        message: `the CA connected to a server outside this cluster: point ${host} to an ingress node`,
+      };
 }
 
 const fixesByType: ReadonlyMap<string, string> = new Map([

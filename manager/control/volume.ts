@@ -166,7 +166,7 @@ export function rejectRemovalWithData(
   );
   if (neededCopies.length === 0) return;
   const names = neededCopies.slice(0, 10).map(({ name }) => name);
-  const cause = `it has the data of volume ${names.join(", ")}${neededCopies.length > names.length ? " and more" : ""}`;
+  const cause = `it stores the data of volume ${names.join(", ")}${neededCopies.length > names.length ? " and more" : ""}`;
   const fix = `with --force, tasks that need the data wait until the host joins again or "skein volume forget" abandons the data`;
   throw precondition(`node ${getHostname(node) || id} can't be removed without --force: ${cause}; ${fix}`);
 }

@@ -153,7 +153,7 @@ export class VolumeLocator {
     if (first === undefined) {
       const places = volumes.map(({ withData }) => `${withData[0]?.name} on ${this.#formatHosts(withData)}`);
       const fix = 'copy them to one node, then run "skein volume use VOLUME --node NODE" for each';
-      return { kind: "wait", reason: `no node has all volumes of the task (${places.join("; ")}); ${fix}` };
+      return { kind: "wait", reason: `no node has all of the task's volumes (${places.join("; ")}); ${fix}` };
     }
     // All copies of a remote volume have the same data.
     if (second === undefined || copies.every(({ content }) => content === "remote")) {
@@ -345,7 +345,7 @@ function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeI
 }
 
 function waitForReports(hostnames: readonly string[]): VolumeLocation {
-  return { kind: "wait", reason: `waiting for the volume report of ${formatShortList(hostnames)}`, isBrief: true };
+  return { kind: "wait", reason: `waiting for a volume report from ${formatShortList(hostnames)}`, isBrief: true };
 }
 
 function formatShortList(names: readonly string[]): string {

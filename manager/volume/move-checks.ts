@@ -71,7 +71,7 @@ export function findServiceProblem({ spec }: Service): string | undefined {
   if (getMode(spec.Mode).kind !== "replicated") return "only replicated services can be moved";
   if (!hasNodeVolumes(spec.TaskTemplate)) return "the service has no named local volume";
   const { keepsVolumes, isAllNeeded } = getServiceSettings(spec);
-  if (!keepsVolumes) return "the service does not follow its volumes: remove the label skein.volume-affinity";
+  if (!keepsVolumes) return "volume affinity is disabled for the service: remove the label skein.volume-affinity";
   return isAllNeeded ? `label ${minAvailableLabel} does not allow any task to stop: use a lower value` : undefined;
 }
 

@@ -16,14 +16,14 @@ export async function checkHttpChallenge(context: JobContext, host: string): Pro
   const { proxies, account, ingress, tuning, random, view, signal } = context;
   const { thumbprint } = account;
   if (!(await proxies.wait(thumbprint))) {
-    const message = `no ingress node serves port 80 for the validation of ${host}: run "skein service explain" for the state of the proxies`;
+    const message = `no ingress node serves port 80 for the validation of ${host}: run "skein service explain" to check the proxies`;
     throw new SetbackError({ kind: "no-proxy", code: "port-closed", message });
   }
   let addresses: readonly string[];
   try {
     addresses = await resolveAddresses(createResolver(ingress.settings.dnsResolver), host);
   } catch (error) {
-    const fix = "check the domain's nameservers and the resolver of the managers";
+    const fix = "check the domain's nameservers and the managers' DNS resolver";
     return { code: "no-record", message: `failed to resolve ${host} (${getErrorMessage(error)}): ${fix}` };
   }
   const request = {

@@ -108,7 +108,7 @@ export class OrderJob {
       if (!isPermanent(error)) throw error;
       // Discard the order. The next attempt places a new order if the rate limits allow it.
       await this.#writer.save(omit(this.#writer.row, ["order"]));
-      const message = `the CA no longer has the order for ${this.#host}; Skein places a new order`;
+      const message = `the CA no longer has the order for ${this.#host}; Skein will place a new order`;
       throw new SetbackError({ kind: "error", code: "other", message });
     }
   }
@@ -196,14 +196,14 @@ export class OrderJob {
       if (authorization.status === "invalid") return this.#explainValidation(authorization);
     }
     const { problem } = order;
-    if (problem === undefined) return reject(`the order for ${this.#host} has expired; Skein places a new order`);
+    if (problem === undefined) return reject(`the order for ${this.#host} has expired; Skein will place a new order`);
     return { kind: "rejection", isProbeFailing: false, ...diagnoseProblem(this.#host, problem) };
   }
 
   #explainValidation({ status, challenges }: Authorization): Setback {
     const problem = challenges.find((challenge) => challenge.problem !== undefined)?.problem;
     if (problem === undefined)
-      return reject(`the CA's authorization for ${this.#host} is ${status}; Skein places a new order`);
+      return reject(`the CA's authorization for ${this.#host} is ${status}; Skein will place a new order`);
     const isProbeFailing =
       this.#challengeType === "http-01" && this.#selfCheckFailure !== undefined && isValidationProblem(problem);
     return {
@@ -214,7 +214,7 @@ export class OrderJob {
   }
 
   #describeDelay({ retryAfterMs }: Order | Authorization): Setback {
-    const message = `the CA is still processing the order for ${this.#host}; Skein keeps checking the order`;
+    const message = `the CA is still processing the order for ${this.#host}; Skein will keep checking the order`;
     return { kind: "error", code: "other", message, retryAfterMs };
   }
 

@@ -115,7 +115,9 @@ function readRequest(call: Call): unknown {
 function selectSlot(view: View, service: Service, requested: number | undefined): number {
   const { spec } = service;
   if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
-    throw fail(`service ${spec.Name} is not a replicated service whose tasks stay with their named local volumes`);
+    throw fail(
+      `service ${spec.Name} must be a replicated service with named local volumes, and with volume affinity enabled`,
+    );
   return selectRestoreSlot(view, service, requested);
 }
 

@@ -93,7 +93,7 @@ export function getUnusedPushWarnings(view: View, { Labels, TaskTemplate }: Serv
   if (pushedImage === undefined) return [];
   const name = normalizeTag(reference);
   return [
-    `the service uses ${name} from a registry, and not the pushed image with that name: to use the pushed image, specify ${name}@${pushedImage.id}`,
+    `the service uses ${name} from a registry instead of the pushed image with that name: to use the pushed image, specify ${name}@${pushedImage.id}`,
   ];
 }
 

@@ -24,7 +24,7 @@ const expiryFamily: MetricFamily<CertificateState> = [
 ];
 const failureFamily: MetricFamily<CertificateState> = [
   "order_failed",
-  "Whether the most recent order of the certificate failed",
+  "Whether the most recent attempt to obtain the certificate failed",
   ({ failure }) => Number(failure !== undefined),
 ];
 const proxyFamily: MetricFamily<{ readonly isUp: boolean }> = [

@@ -25,7 +25,7 @@ const hostFamilies: readonly MetricFamily<HostSample>[] = [
   ["disk_size_bytes", "Size of the Docker Engine disk in bytes", ({ diskSize }) => diskSize],
   [
     "image_store_bytes",
-    "Size of the node's part of the image store in bytes",
+    "Disk space that the image store uses on the node, in bytes",
     ({ imageStoreBytes = 0 }) => imageStoreBytes,
   ],
 ];

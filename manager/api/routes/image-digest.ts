@@ -88,7 +88,7 @@ async function updateUnpinnedService(
   const [image, name] = [getImage(service), service.Spec.Name];
   const cause =
     lookupError === undefined ? `image ${image} is not pinned to a digest` : describeFailure(image, lookupError);
-  const effect = `The tasks of ${name} keep the image that they started with`;
+  const effect = `The tasks of ${name} keep running the image that they were started with`;
   return withWarning(
     response,
     `${cause}. ${effect}. To pull the tag again, run: docker service update --force ${name}`,

@@ -52,7 +52,8 @@ function tryStart(draft: Draft, run: BackupRun, context: AdvanceContext): Instan
   const blockingRun = findBlockingRun(draft, run);
   if (blockingRun !== undefined) return wait(draft, run, `${blockingRun.kind} ${blockingRun.id} has not ended yet`);
   const node = selectNode(draft, run, leaderId);
-  if (typeof node === "string" && isNodeBusy(draft, run, node)) return wait(draft, run, "the node runs other backups");
+  if (typeof node === "string" && isNodeBusy(draft, run, node))
+    return wait(draft, run, "the node is busy with other backups");
   const startObstacle = typeof node === "string" ? startRun(draft, run, node, context) : node;
   if (startObstacle === undefined) return never;
   const blockedSince = Math.min(run.blockedSince ?? now, now);

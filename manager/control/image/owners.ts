@@ -59,7 +59,9 @@ export function removeImage(
   const current = users.find(({ isCurrent }) => isCurrent);
   const blockingReference = removed.length === 0 ? (current ?? users[0]) : force ? undefined : current;
   if (tags.length === 0 && blockingReference !== undefined) {
-    const cause = blockingReference.isCurrent ? "uses it" : "has it in its history or in a task that is still running";
+    const cause = blockingReference.isCurrent
+      ? "uses it"
+      : "still refers to it in its revision history or in a running task";
     const fix =
       removed.length === 0 ? "it is deleted automatically when it is unused" : "use --force to remove only the tag";
     const reason = `failed to remove image ${name}: service ${blockingReference.service} ${cause}; ${fix}`;

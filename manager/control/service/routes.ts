@@ -36,7 +36,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck):
   return [
     ...(conflict === undefined
       ? []
-      : [`${conflict}. Until that service changes too, the older service takes precedence`]),
+      : [`${conflict}. Until that service is also updated, the older of the two services takes precedence`]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
   ];
 }
@@ -72,7 +72,7 @@ function listNodeWarnings(draft: Draft): readonly string[] {
   const warnings: string[] = [];
   if (outdatedManagers.length > 0)
     warnings.push(
-      `routes are not served while a manager of an older version is the leader: upgrade ${formatNames(outdatedManagers)}`,
+      `routes are not served while the leader runs an older version: upgrade ${formatNames(outdatedManagers)}`,
     );
   if (nodes.length === 0)
     warnings.push(`no node serves routes: upgrade the nodes, or check their ${ingressLabel} labels`);

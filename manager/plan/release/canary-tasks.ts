@@ -56,7 +56,7 @@ export function advanceCanaries(
     return setPhase(
       service,
       "canary_ready",
-      `no canary task runs, because the service has no tasks${formatHint(service)}`,
+      `no canary task is running, because the service has no tasks${formatHint(service)}`,
     );
   }
   const activeCanaries = tasks.canaries.filter(isDesiredAlive);

@@ -114,7 +114,9 @@ test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deplo
 
 test("warns when an update of a service without a digest leaves the image unchanged", async () => {
   await run("stack deploy -d s");
-  expect((await run("stack deploy -d s")).stderr).toMatch(/--with-registry-auth\. The tasks of s_app keep the image/);
+  expect((await run("stack deploy -d s")).stderr).toMatch(
+    /--with-registry-auth\. The tasks of s_app keep running the image/,
+  );
   expect((await updateLikeDocker29(tag)).body.Warnings.at(-1)).toContain("docker service update --force s_app");
   expect((await run("stack deploy -d --resolve-image never s")).stderr).toBe("");
 });

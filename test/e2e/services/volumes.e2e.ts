@@ -106,7 +106,7 @@ test("finds a volume's data after its node rejoins the swarm", async () => {
   const second = await nodeId();
   await docker("w1", "swarm", "leave");
   await waitsWith("rejoin", "which is down");
-  expect((await dockerTry("m1", "node", "rm", second)).stderr).toContain("has the data of volume follow_rejoin");
+  expect((await dockerTry("m1", "node", "rm", second)).stderr).toContain("stores the data of volume follow_rejoin");
   expect((await skeinTry("m1", "node", "rm", "--force", second)).stderr).toContain("follow_rejoin (used by rejoin)");
   await waitsWith("rejoin", "skein volume forget follow_rejoin --node w1");
   await docker("w1", "swarm", "join", "--token", token, manager);
