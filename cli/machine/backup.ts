@@ -29,10 +29,12 @@ export async function downloadBackup(session: Session, { host }: Member, options
   if (options.recipient === undefined) session.log(`The backup can be restored only with this key: ${key}`);
 }
 
-/** Restarts a manager that has no backup API, and archives its state directory while it is stopped. */
+/** Archives the state directory of a manager that has no backup API. The manager is suspended during the copy. */
 export async function copyStateDirectory(session: Session, { host, name }: Member): Promise<void> {
   const file = `state-${formatTimestamp(session)}.tar.gz`;
-  session.log(`${name}: restarting skeind to copy its state directory, because its version has no backup command`);
+  session.log(
+    `${name}: suspending skeind briefly to copy its state directory, because its version has no backup command`,
+  );
   await runJob(host, scripts.copyState, [file]);
   session.log(`Saved the cluster state to /var/backups/skein/${file} on ${name}`);
 }

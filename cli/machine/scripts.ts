@@ -200,21 +200,25 @@ for file in *.deb *.legacy upload.*; do
 done`;
 
 /**
- * A job. Argument: NAME. Archives the state directory of a manager that has no backup API. The archive is written
- * between the stop and the start of a restart, so that systemd keeps the API socket open.
+ * A job. Argument: NAME. Archives the state directory of a manager that has no backup API. skeind is suspended during
+ * the copy, so the archive is as consistent as the state after a crash. Unlike a restart, this loses no DNS query.
  */
 const copyState = `
 umask 077
 file=/var/backups/skein/$1
-settings=/run/systemd/system/skeind.service.d/skein-machine-backup.conf
-mkdir -p /var/backups/skein "\${settings%/*}"
-trap 'rm -f "$settings" "$file.part"; systemctl daemon-reload' EXIT
-archive="tar --create --gzip --one-file-system --exclude=./network/netns --directory=/var/lib/skein --file=$file.part ."
-printf '[Service]\\nExecStartPre=-/bin/sh -c "umask 077; %s && mv %s.part %s"\\n' "$archive" "$file" "$file" >"$settings"
-systemctl daemon-reload
-systemctl restart skeind.service
-[ -e "$file" ] || { echo "E: failed to write $file. For details, run: journalctl -u skeind"; exit 1; }
-sync "$file"`;
+mkdir -p /var/backups/skein
+pid=$(systemctl show --property=MainPID --value skeind.service)
+[ "$pid" != 0 ] || { echo "E: failed to copy the state directory: skeind is not running"; exit 1; }
+trap 'kill -CONT $pid; rm -f "$file.part" "$file.part.gz"' EXIT
+trap 'exit 1' HUP INT TERM
+kill -STOP $pid
+# A thread stops only when its current system call, such as a write, has finished.
+while grep -hs ^State: /proc/$pid/task/*/status | grep -qv stopped; do sleep 0.01; done
+tar --create --one-file-system --exclude=./network/netns --exclude=./cache --directory=/var/lib/skein --file="$file.part" .
+kill -CONT $pid
+gzip "$file.part"
+sync "$file.part.gz"
+mv "$file.part.gz" "$file"`;
 
 /** Argument: RECIPIENT. Prints a backup of the cluster state in base64. */
 const backUp = `

@@ -151,7 +151,7 @@ async function installAll(rollout: Rollout, members: readonly Member[]): Promise
   }
 }
 
-/** Runs an action that restarts skeind as soon as quorum allows it, and waits until the node is healthy again. */
+/** Runs an action that interrupts skeind as soon as quorum allows it, and waits until the node is healthy again. */
 async function restart(
   { request, cluster, lock, unlockKey }: Rollout,
   member: Member,
