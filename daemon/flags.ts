@@ -23,7 +23,7 @@ export interface Settings extends RemoteSettings {
 
 export type ParsedFlags =
   | { readonly kind: "run"; readonly settings: Settings }
-  | { readonly kind: "clear"; readonly settings: Settings }
+  | { readonly kind: "clear" | "standby-dns"; readonly settings: Settings }
   | { readonly kind: "install-systemd" }
   | { readonly kind: "say"; readonly text: string };
 
@@ -133,7 +133,7 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
     return { source: `--${name}`, values: [fromArguments].flat().map(String) };
   };
   return {
-    kind: values["clear"] === true ? "clear" : "run",
+    kind: (["clear", "standby-dns"] as const).find((action) => values[action] === true) ?? "run",
     settings: {
       stateDir: parsePath(resolve(flags.stateDir)),
       socket: parsePath(resolve(flags.socket)),
@@ -185,6 +185,7 @@ function readArguments(argv: readonly string[]): Readonly<Record<string, Value>>
   const actionFlags = { clear: { type: "boolean" }, version: { type: "boolean" } } as const;
   const booleanFlags = {
     ...actionFlags,
+    "standby-dns": { type: "boolean" },
     "install-systemd": { type: "boolean" },
     help: { type: "boolean", short: "h" },
   } as const;
@@ -245,6 +246,8 @@ ${rows.join("\n")}
                      The node keeps its identity. Use this to uninstall skeind, or to run
                      Docker Engine without it
   --install-systemd  Install, enable and start the systemd units after installing with npm
+  --standby-dns      Answer the DNS queries of running tasks until skeind has been restarted,
+                     then exit. The package scripts run this during an upgrade
   -h, --help         Show this help
   --version          Show the version
 

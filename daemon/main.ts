@@ -35,6 +35,11 @@ async function main(): Promise<void> {
   process.on("uncaughtException", onFatalError);
   process.on("unhandledRejection", onFatalError);
   configureGarbageCollector();
+  if (parsed.kind === "standby-dns") {
+    const { serveStandbyDns } = await import("./standby-dns.ts");
+    await serveStandbyDns(settings, log);
+    return;
+  }
   await createDurableDirectory(settings.stateDir);
   // Caches compiled code on disk, which halves the restart time.
   enableCompileCache(join(settings.stateDir, "cache"));

@@ -92,7 +92,8 @@ function getChunkName(program: string, { facadeModuleId }: PreRenderedChunk): st
 }
 
 function copyHostFiles(): void {
-  for (const name of ["apply-sysctl", "create-proxy-user", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
+  for (const name of ["apply-sysctl", "create-proxy-user", "find-node", "skein", "skeind", "start-standby-dns"])
+    copyScript(`bin/${name}`);
   // `skeind --install-systemd` reads these files, so they have the same paths as in a clone.
   for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
     cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });

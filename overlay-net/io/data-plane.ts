@@ -212,11 +212,7 @@ class KernelDataPlane implements DataPlane {
       isSkeinResolver: (address) => this.#isMesh(address),
       zone: () => this.#zone,
       ready: (client) => this.#waitForRules(client),
-      // Only a standalone container can have its default route on another network. See EndpointRecord.
-      hasOtherEgress: (client) =>
-        [...this.#store.endpoints.values()].some(
-          ({ address, mesh = address, isAside = false }) => isAside && mesh === client,
-        ),
+      hasOtherEgress: (client) => this.#store.hasOtherEgress(client),
     });
   }
 

@@ -1,7 +1,7 @@
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
 import { gatewayGroup } from "../links/names.ts";
-import { type Script, script, token } from "./script.ts";
+import { joinScripts, type Script, script, token } from "./script.ts";
 
 /*
  * Tasks send DNS queries to port 53 of their node's mesh address, but the resolver listens on a different port. On
@@ -45,6 +45,37 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
     script`chain patient {`,
     script`  type filter hook output priority 0;`,
     script`  oifgroup ${group} ip saddr ${gateway} icmp type destination-unreachable icmp code port-unreachable drop`,
+    script`}`,
+  ];
+}
+
+/** The ports for the standby resolver. Two standby resolvers overlap if a rollback quickly follows an upgrade. */
+export const standbyPorts = [61_553, 61_653, 61_753, 61_853] as const;
+
+export function getStandbyTable(port: number): Script {
+  return script`ip skein-standby-${token.port(port)}`;
+}
+
+/**
+ * The chains that redirect the UDP queries of `clients` to the standby resolver. They run just before `dns_in`. TCP is
+ * not redirected, because changing the port would break open connections.
+ */
+export function buildStandbyRules(address: string, listenPort: number, clients: readonly string[]): readonly Script[] {
+  const [gateway, port] = [token.address(address), token.port(listenPort)];
+  const sources = joinScripts([...new Set(clients)].map(token.address), ", ");
+  const toResolver = script`iifgroup ${token.number(gatewayGroup)} ip saddr { ${sources} } ip daddr ${gateway}`;
+  return [
+    script`chain deny_direct_access {`,
+    script`  type filter hook input priority 999998;`,
+    script`  ip daddr ${gateway} meta l4proto { tcp, udp } th dport ${port} drop`,
+    script`}`,
+    script`chain redirect_queries {`,
+    script`  type filter hook input priority 999999;`,
+    script`  ${toResolver} udp dport 53 udp dport set ${port}`,
+    script`}`,
+    script`chain restore_port {`,
+    script`  type filter hook output priority -1000000;`,
+    script`  ip saddr ${gateway} udp sport ${port} udp sport set 53`,
     script`}`,
   ];
 }

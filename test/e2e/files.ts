@@ -36,6 +36,7 @@ export const featureFiles = toPaths([
   "security/read-only-socket",
   "networking/connect",
   "networking/dns-records",
+  "networking/standby-dns",
   "networking/dual-stack",
   "networking/encryption",
   "networking/local-networks",

@@ -42,6 +42,7 @@ if [ -d /run/systemd/system ]; then
   if [ "$1" = 1 ]; then
     systemctl start skeind.socket skeind.service || :
   else
+    /usr/lib/skein/bin/start-standby-dns || :
     systemctl try-restart skeind.service || :
   fi
   systemctl is-active --quiet skeind.service || systemctl start skeind-stopped.socket || :

@@ -130,6 +130,13 @@ export class AttachmentStore {
     return undefined;
   }
 
+  /** Whether the container with this mesh address has its default route on a network that Skein does not manage. */
+  hasOtherEgress(meshAddress: string): boolean {
+    return [...this.#endpoints.values()].some(
+      ({ address, mesh = address, isAside = false }) => isAside && mesh === meshAddress,
+    );
+  }
+
   endpoint(id: string): EndpointRecord | undefined {
     return this.#endpoints.get(id);
   }

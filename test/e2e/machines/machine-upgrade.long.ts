@@ -104,6 +104,16 @@ test("has restarted no container and failed no request", async () => {
   expect(await listContainers()).toEqual(containers);
 });
 
+test("leaves no standby DNS resolver running", async () => {
+  for (const host of lab.hosts) {
+    expect(await lab.sh(host, "journalctl --unit 'skeind-standby-dns-*'")).toContain("standby DNS resolver started");
+    await until({ what: `the standby resolver on ${host} to exit`, timeoutMs: 60_000, everyMs: 500 }, async () => {
+      return (await lab.sh(host, "systemctl list-units --no-legend 'skeind-standby-dns-*'")) === "";
+    });
+    expect(await lab.sh(host, "nft list tables")).not.toContain("skein-standby");
+  }
+});
+
 test("stops at the first node that does not start, and rolls that node back", async () => {
   expect((await upgrade(`--package ${root}/${current} --skip w1`)).code).toBe(0);
   const breakDaemon = "sed -i '2i exit 1' broken/usr/lib/skein/bin/skeind && echo '# broken' >>broken/DEBIAN/postinst";

@@ -1,0 +1,67 @@
+import { execFileSync } from "node:child_process";
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Assignments } from "../model/task/assignment.ts";
+import type { Logger } from "../node/log.ts";
+import { readIdentity, statePaths } from "../node/state/identity.ts";
+import { driverName } from "../overlay-net/container-networking.ts";
+import { startStandbyResolver } from "../overlay-net/io/dns/standby-resolver.ts";
+import { StateStore } from "../worker/io/state/store.ts";
+import type { Settings } from "./flags.ts";
+
+/** How long the new skeind process gets to restore the data plane. After this time, the node would be marked down. */
+const startupMs = 15_000;
+/** Ends the standby process if skeind is never restarted, for example because the installation failed. */
+const lifetimeMsMax = 300_000;
+/** Long enough to answer a query that was forwarded to an external nameserver. */
+const drainMs = 4_000;
+const pollMs = 250;
+
+/**
+ * Implements `skeind --standby-dns`: answers the DNS queries of running tasks from the worker's saved state, until
+ * skeind has been restarted. Changes nothing in the state directory.
+ */
+export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Logger): Promise<void> {
+  const paths = statePaths(stateDir);
+  const identity = await readIdentity(stateDir);
+  const loadAssignments = async (): Promise<Assignments> =>
+    identity === undefined ? new Map() : (await new StateStore(paths.worker, identity.nodeId).load()).assignments;
+  // Every version of skeind recreates its plugin socket when it starts.
+  const pluginSocket = join(pluginDir, `${driverName}.sock`);
+  let socketVersion = getFileVersion(pluginSocket);
+  const resolver = await startStandbyResolver(paths.network, await loadAssignments());
+  log.info(resolver === undefined ? "no task uses this node's DNS resolver" : "standby DNS resolver started");
+  if (process.env["NOTIFY_SOCKET"] !== undefined) execFileSync("systemd-notify", ["--ready"]);
+  if (resolver === undefined) return;
+
+  const latestEnd = performance.now() + lifetimeMsMax;
+  let end = latestEnd;
+  let stateVersion = "";
+  while (performance.now() < end) {
+    await sleep(pollMs);
+    const currentSocketVersion = getFileVersion(pluginSocket);
+    if (currentSocketVersion !== socketVersion && currentSocketVersion !== "")
+      end = Math.min(latestEnd, performance.now() + startupMs);
+    socketVersion = currentSocketVersion;
+    const currentStateVersion = getDirectoryVersion(paths.worker);
+    if (currentStateVersion !== stateVersion) resolver.update(await loadAssignments());
+    stateVersion = currentStateVersion;
+  }
+  await resolver.stopRedirecting();
+  await sleep(drainMs);
+  await resolver.close();
+  log.info("standby DNS resolver stopped");
+}
+
+/** Returns a string that changes when the file is replaced or modified. It is empty if the file does not exist. */
+function getFileVersion(path: string): string {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  return stats === undefined ? "" : `${stats.ino}:${stats.ctimeMs}`;
+}
+
+function getDirectoryVersion(path: string): string {
+  // The directory is removed when the node leaves the swarm.
+  const names = getFileVersion(path) === "" ? [] : readdirSync(path);
+  return names.map((name) => getFileVersion(join(path, name))).join();
+}

@@ -1,0 +1,66 @@
+import type { Assignments } from "../../../model/task/assignment.ts";
+import { computeDesiredState, type DesiredDataPlane } from "../../desired-state.ts";
+import { NameserverHealth } from "../../dns/nameserver-order.ts";
+import { dockerFallback } from "../../dns/resolv-conf.ts";
+import { buildZone } from "../../dns/zone.ts";
+import { isMeshAddress } from "../../nft/host-rules.ts";
+import { buildStandbyRules, getStandbyTable, standbyPorts } from "../../nft/resolver-rules.ts";
+import { script } from "../../nft/script.ts";
+import { AttachmentStore } from "../driver/attachment-store.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { createProcessTable } from "../nft/process-table.ts";
+import { Resolver } from "./resolver.ts";
+
+/** Answers the UDP DNS queries of this node's tasks from a separate process, while skeind restarts. */
+export interface StandbyResolver {
+  /** Replaces the DNS records. The set of tasks whose queries are redirected does not change. */
+  update(assignments: Assignments): void;
+  /** Returns new queries to skeind. Queries that have already arrived are still answered. */
+  stopRedirecting(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** DNS records do not depend on the MTU. */
+const anyMtu = 1_500;
+
+/**
+ * Redirects the queries of the tasks in `assignments` to this process. Tasks that start later keep using skeind's
+ * resolver, which delays its response until their nftables rules exist. Returns undefined if the node has no tasks.
+ * `stateDir` is the data plane's state directory, which is only read.
+ */
+export async function startStandbyResolver(
+  stateDir: string,
+  assignments: Assignments,
+): Promise<StandbyResolver | undefined> {
+  const initial = computeDesiredState(assignments, anyMtu);
+  const clients = initial?.tasks.flatMap(({ gatewayAddress }) => gatewayAddress || []) ?? [];
+  if (initial === undefined || clients.length === 0) return undefined;
+  let desired: DesiredDataPlane = initial;
+  let zone = buildZone(desired);
+  const store = new AttachmentStore(stateDir);
+  const resolver = new Resolver({
+    resolvConf: "/etc/resolv.conf",
+    fallback: dockerFallback,
+    health: new NameserverHealth(),
+    isSkeinResolver: (address) => isMeshAddress(address, desired),
+    zone: () => Promise.resolve(zone),
+    ready: () => Promise.resolve(),
+    hasOtherEgress: (client) => store.hasOtherEgress(client),
+  });
+  const host = new NetworkStack();
+  const port = await resolver.listen(zone.self, standbyPorts);
+  const table = await createProcessTable(host, getStandbyTable(port), buildStandbyRules(zone.self, port, clients));
+  return {
+    update(changed) {
+      // The assignments are briefly missing while a stopping worker moves its state from one file to another.
+      desired = computeDesiredState(changed, anyMtu) ?? desired;
+      zone = buildZone(desired);
+    },
+    stopRedirecting: () => host.nft(script`flush chain ${getStandbyTable(port)} redirect_queries`),
+    async close() {
+      await table.release();
+      await resolver.close();
+      await host.close();
+    },
+  };
+}
