@@ -70,7 +70,7 @@ export interface ManagerOptions {
 
 /**
  * The minimum time that a request waits for a leader, even if the swarm has had no leader for a long time. An election
- * takes one or two seconds and may have just started.
+ * takes one or two seconds, and may have just started.
  */
 const minLeaderTimeoutMs = 5_000;
 const transferTimeoutMs = 2_000;
@@ -212,7 +212,8 @@ export class Manager {
   /** Whether this manager is a member of the swarm, with or without a leader. False while it is joining. */
   get isReady(): boolean {
     if (this.store.state.cluster() !== undefined) return true;
-    // After a restart, the log is not applied until a leader is elected.
+    // After a restart, the state is empty until a leader is elected and the log is applied, so check the Raft
+    // membership instead.
     const { leaderId, members, id } = this.raft.status();
     return leaderId === 0 && members.some((member) => member.id === id);
   }
@@ -291,7 +292,10 @@ export class Manager {
     await this.#leader.submit(command, signal);
   }
 
-  /** Resolves when this node's row contains its current Raft ID. Rejects with the signal's reason. */
+  /**
+   * Resolves when this manager's current Raft ID has been recorded in the cluster state. Rejects with the signal's
+   * reason.
+   */
   async waitUntilRegistered(signal: AbortSignal): Promise<void> {
     const { nodeId, raftId } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<void>();

@@ -7,7 +7,10 @@ import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { queryIngressNodes } from "./query-nodes.ts";
 
-/** Merges the newest entries of all ingress nodes. A proxy logs a request when it finishes, so that time orders them. */
+/**
+ * Merges the newest access log entries of all ingress nodes. Entries are sorted by the time at which the request
+ * finished, because that is when a proxy logs them.
+ */
 export async function fetchAccessLog(manager: ManagerBackend, request: AccessLogRequest): Promise<AccessLogResponse> {
   const { replies, warnings } = await queryIngressNodes(manager, async (client, signal) =>
     parseAccessLog(await client.sendQuery(accessLogTopic, request, signal)),
@@ -38,7 +41,7 @@ function convertEntry(node: Node, entry: AccessLogEntry, routeIdPrefix: string):
     Time: new Date(entry.time).toISOString(),
     NodeID: node.id,
     Node: getHostname(node),
-    // The ID of a redirect has a suffix after the name.
+    // The ID of a redirect route has the form "NAME/redirect", so drop the suffix.
     Route: entry.routeId.slice(routeIdPrefix.length).split("/")[0] ?? "",
     Client: entry.client,
     Method: entry.method,

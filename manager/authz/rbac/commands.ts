@@ -135,7 +135,10 @@ function authorizeSpec(caller: Caller, command: SpecCommand, rows: Views): void 
 }
 
 const backupCommandLabels = [backupLabel.command, backupLabel.restoreCommand, backupLabel.verifyCommand];
-/** The labels whose values run as commands, with the privileges, mounts and secrets of the service's containers. */
+/**
+ * The labels that contain commands. These commands run with the privileges, mounts and secrets of the service's
+ * containers.
+ */
 const commandLabels = [...backupCommandLabels, releaseLabels.command, releaseLabels.entrypoint];
 
 /** Whether the update adds or changes one of the labels. */
@@ -143,7 +146,10 @@ function setsLabel(before: ServiceSpec, { Labels }: ServiceSpec, labels: readonl
   return labels.some((label) => Labels[label] !== undefined && Labels[label] !== before.Labels[label]);
 }
 
-/** A backup command also runs in the containers of an earlier spec, for as long as an update has not replaced them. */
+/**
+ * Throws unless the caller may run commands in all of the service's current tasks. Tasks with an earlier spec are
+ * checked too, because a backup command also runs in their containers until an update replaces them.
+ */
 function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpec, rows: Views): void {
   const tasks = [...rows.all.tasksOfService(service.id)].filter((task) => !isTerminal(task));
   const templates = new Set([getServingService(service).spec.TaskTemplate, ...tasks.map((task) => task.spec)]);
@@ -154,7 +160,10 @@ function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpe
   }
 }
 
-/** An admin may have given a service another stack's volume, which the caller must not back up or replace. */
+/**
+ * Throws if the service mounts another stack's volume. An admin may have set up such a mount, but the caller must not
+ * back up or overwrite that volume.
+ */
 function requireOwnData(caller: Caller, { Labels, TaskTemplate }: ServiceSpec, all: View): void {
   if (caller.stacks === undefined || caller.privileged === true) return;
   const stacks = listStacks(all);
@@ -165,7 +174,10 @@ function requireOwnData(caller: Caller, { Labels, TaskTemplate }: ServiceSpec, a
     throw permissionError(caller, `permission to back up or restore volume ${foreign}, which is not in its stack`);
 }
 
-/** An admin may have given the service a volume of another stack. Only an admin may move such a volume. */
+/**
+ * Throws if the service mounts another stack's volume. An admin may have set up such a mount, and only an admin may
+ * move that volume.
+ */
 function requireMovableVolumes(caller: Caller, spec: ServiceSpec, { all, visible }: Views): void {
   if (caller.stacks === undefined) return;
   const stacks = listStacks(all);
@@ -247,8 +259,8 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
   const { all, visible, before } = rows;
   const hasSameAffinity = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
   if (caller.stacks !== undefined && !hasSameAffinity) requireOwnAffinityTargets(caller, spec, rows);
-  // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same.
-  // Starting to follow the tag counts as a change, because it replaces the image later.
+  // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same. Enabling
+  // automatic updates from the image tag is treated as a container change, because it replaces the image later.
   const isUnchanged =
     before !== undefined &&
     !setsLabel(before, spec, commandLabels) &&
@@ -268,7 +280,10 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
   if (isLimited && !isUnchanged) requireOwnContainers(caller, spec, rows);
 }
 
-/** Throws unless the caller can see the secrets and configs that the routes start to use. Returns the secrets' names. */
+/**
+ * Throws unless the caller can see all secrets and configs that this change adds to the service's HTTP routes. Returns
+ * the names of those secrets.
+ */
 function authorizeRouteReferences(spec: ServiceSpec, { visible, before }: SpecContext): readonly string[] {
   const references = listNewReferences(
     getServiceSettings(spec).routes,
@@ -281,7 +296,10 @@ function authorizeRouteReferences(spec: ServiceSpec, { visible, before }: SpecCo
   return references.filter(({ kind }) => kind === "secret").map(({ name }) => name);
 }
 
-/** The credentials in the ingress settings can obtain certificates for the hosts of every stack. */
+/**
+ * Throws if one of the secrets is used by the ingress settings. Such a secret holds credentials that can obtain
+ * certificates for every stack's hosts.
+ */
 function rejectIngressSecrets(caller: Caller, names: readonly string[], all: View): void {
   const reserved = getIngressSecretNames(all.ingress()?.settings ?? {}).map((name) => name.toLowerCase());
   const name = names.find((candidate) => reserved.includes(candidate.toLowerCase()));
@@ -328,7 +346,7 @@ function mayBeOfOtherStack(caller: Caller, name: string): boolean {
   return name.includes("_") && findStackByPrefix(caller, name) === undefined;
 }
 
-/** An alias or a hostname must not take over the DNS name of another stack's service. */
+/** Throws if an alias or the hostname would take over the DNS name of another stack's service. */
 function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, before }: SpecContext): void {
   const getAttachments = (candidate: ServiceSpec | undefined) => [
     ...(candidate?.Networks ?? []),
@@ -336,8 +354,8 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
   ];
   const stack = spec.Labels[stackLabel] ?? "";
   const [hostname, previousHostname] = [getSampleHostname(spec), before && getSampleHostname(before)];
-  // These names are always expected: `stack deploy` adds the service's short name from the compose file as an alias,
-  // and an existing service keeps its aliases and hostname.
+  // These names are always allowed: the service's short name from the compose file, which `stack deploy` adds as an
+  // alias, and the current aliases and hostname of an existing service.
   const expected = new Set([
     spec.Name.slice(stack.length + 1),
     ...getAttachments(before).flatMap(({ Aliases = [] }) => Aliases),
@@ -472,7 +490,10 @@ function permissionError({ name, role }: Caller, subject: string): SkeinError {
   return new SkeinError("FORBIDDEN", { reason: `${name} (role ${role}) lacks ${subject}` });
 }
 
-/** A forwarded connection comes from inside the container, so it requires the same privileges as `docker exec`. */
+/**
+ * Throws unless the caller may forward a port to this task. A forwarded connection originates inside the container, so
+ * it requires the same privileges as `docker exec`.
+ */
 function requireTaskPrivileges(caller: Caller, id: TaskId, all: View): void {
   const task = all.task(id);
   if (task === undefined) throw notFoundError("task", id);

@@ -129,7 +129,10 @@ const engineRoles = nonAdminRoles.flatMap((role) =>
   }),
 );
 
-/** A permission error raised before the request reaches the leader as a command, so it is not in the audit log yet. */
+/**
+ * A permission error that is thrown before the request is submitted to the leader as a command. The denial has
+ * therefore not been recorded in the audit log yet.
+ */
 export class PermissionDeniedError extends SkeinError<"FORBIDDEN"> {
   constructor(reason: string) {
     super("FORBIDDEN", { reason });

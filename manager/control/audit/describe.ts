@@ -14,7 +14,8 @@ import { auditedBackupCommands, describeTargetChanges } from "../backup/audit.ts
 import { describeIngressUpdate } from "../ingress/settings.ts";
 
 /**
- * The user commands that appear in the audit log, with the table that each changes. All other commands are internal.
+ * The user commands that appear in the audit log, each mapped to the table that it changes. All other commands are
+ * internal.
  */
 const auditedCommands = {
   createService: { table: "service", cliCommand: "service create" },
@@ -236,7 +237,10 @@ function describeClusterChanges(
   ];
 }
 
-/** The encryption and image cache settings are stored in labels. Their values are not secret, and an omitted label keeps its value. */
+/**
+ * Describes changes to the encryption and image cache settings, which are stored in labels. Their values can be shown,
+ * because they are not secret. If an update omits such a label, the setting is unchanged.
+ */
 function describeSettingChanges(before: SwarmSpec, after: SwarmSpec): readonly string[] {
   const names = [...Object.values(encryptionLabels), imageCacheLabel];
   const withoutEncryptionLabels = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });

@@ -30,9 +30,15 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 
-/* Starts, continues and ends held updates on behalf of users. See model/release/hold.ts. */
+/*
+ * User commands for held updates, which leave the replicas unchanged until a release command has succeeded or canary
+ * tasks are promoted. See model/release/hold.ts.
+ */
 
-/** Returns the status of a new service, whose tasks wait for its release command. */
+/**
+ * Returns the initial update status of a new service. If the service has a release command, its tasks wait until that
+ * command has succeeded.
+ */
 export function getInitialHold(draft: Draft, spec: ServiceSpec, now: Instant): Pick<Service, "updateStatus"> {
   if (getServiceSettings(spec).release === undefined) return {};
   requireCurrentManagers(draft, spec);
@@ -41,11 +47,14 @@ export function getInitialHold(draft: Draft, spec: ServiceSpec, now: Instant): P
 
 interface UpdateOptions {
   readonly now: Instant;
-  /** Whether the user asked for this spec again, so that a failed stage is retried. */
+  /** True if the user submitted the same spec again, which retries a failed release command or canary. */
   readonly isRetry: boolean;
 }
 
-/** Holds an update if it needs a release command or canary tasks. `updated` is the row after an ordinary update. */
+/**
+ * Puts an update on hold if it must first run a release command or canary tasks. `updated` is the service as an
+ * ordinary update would have stored it.
+ */
 export function holdUpdate(draft: Draft, before: Service, updated: Service, options: UpdateOptions): Service {
   const next = isHeld(before) ? keepServingSpec(before, updated) : updated;
   const status = isHeld(before) ? continueHold(draft, before, next, options) : startHold(next, options.now);
@@ -63,12 +72,15 @@ function startHold(service: Service, now: Instant): HeldStatus | undefined {
   return countRequiredCanaries(service) > 0 ? startCanaries(now) : undefined;
 }
 
-/** The held spec never ran on the replicas, so it must become neither the spec of restarts nor the rollback target. */
+/**
+ * Keeps the spec that the replicas are running as the previous spec when a new update replaces an update that is on
+ * hold. The replaced spec never ran on the replicas, so it must not be used for restarts or as the rollback target.
+ */
 function keepServingSpec(before: HeldService, updated: Service): Service {
   const { previousSpec, previousSpecVersion, previousRegistryAuth } = before;
   const rest = omit(updated, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
   if (previousSpec === undefined || previousSpecVersion === undefined) return rest;
-  // Scaling is not part of the held update, so a rollback must not undo it.
+  // Scaling is independent of the update that is on hold, so rolling back that update must not undo the scaling.
   const isScaled = updated.specVersion === before.specVersion && !isSame(updated.spec.Mode, before.spec.Mode);
   return {
     ...rest,
@@ -97,13 +109,17 @@ function continueHold(
   }
   if (release === undefined || !hasSameCommand(before.spec, next.spec)) return startHold(next, now);
   const { releaseTaskId, phase } = updateStatus.hold;
-  // A task that has not been allowed to start is replaced, because its timeout or its placement may have changed.
+  // Replace a release task that has not been allowed to start yet, because the update may have changed its timeout or
+  // placement.
   const isPrepared = releaseTaskId !== undefined && draft.task(releaseTaskId)?.desiredState === "ready";
   if (isPrepared && phase === "release_pending") return startRelease(updateStatus.startedAt);
   return retry(before, options) ?? updateStatus;
 }
 
-/** Returns the status of another attempt, or undefined if the update has not failed. */
+/**
+ * Returns the update status for retrying a failed release command or canary. Returns undefined if the update has not
+ * failed.
+ */
 export function retry(
   { updateStatus: { hold } }: HeldService,
   { now, isRetry }: UpdateOptions,
@@ -113,7 +129,10 @@ export function retry(
   return hold.phase === "canary_failed" ? startCanaries(now) : undefined;
 }
 
-/** A restart would have to replace the old tasks, which the hold protects. */
+/**
+ * Rejects a forced restart while an update is on hold. A restart would replace the old tasks, which must keep running
+ * until the update is promoted.
+ */
 function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
   const { ForceUpdate } = spec.TaskTemplate;
   if (!hasSameTasks(spec, { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate } })) return;
@@ -123,7 +142,10 @@ function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
   );
 }
 
-/** An older manager that becomes the leader would start tasks with the new spec. */
+/**
+ * Throws if a manager's version does not support release commands and canaries. If that manager became the leader, it
+ * would start tasks with the new spec too early.
+ */
 function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
   const older = [...draft.nodes()].find(
     ({ manager, description }) =>
@@ -135,8 +157,9 @@ function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
 }
 
 /**
- * Finishes the row of a manual rollback. The spec of an aborted held update is not kept as the previous spec, because a second
- * rollback would deploy it without its release command and its canary tasks.
+ * Returns the service to store after a manual rollback. If that aborts an update that was on hold, the update's spec
+ * is not kept as the previous spec. Otherwise a second rollback would deploy it without running its release command or
+ * canary tasks.
  */
 export function afterRollback(before: Service, rolledBack: Service): Service {
   const next = rolledBack.specVersion === before.specVersion ? rolledBack : omit(rolledBack, ["automaticRollback"]);
@@ -144,7 +167,10 @@ export function afterRollback(before: Service, rolledBack: Service): Service {
   return omit(next, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
 }
 
-/** Call after a restore from a backup. A release command without a result may have run after the backup was taken. */
+/**
+ * Marks unfinished release commands as failed. Call this after restoring the cluster from a backup, because such a
+ * command may already have run after the backup was taken.
+ */
 export function failUnfinishedReleases(draft: Draft): void {
   for (const service of [...draft.services()].filter(isHeld)) {
     const { spec, updateStatus } = service;
@@ -160,7 +186,7 @@ export function failUnfinishedReleases(draft: Draft): void {
   }
 }
 
-/** Continues a held update. */
+/** Promotes an update that is on hold, so that it proceeds to the replicas. */
 export function promoteService(draft: Draft, command: Command & { kind: "promoteService" }): CommandResult {
   const service = requireRow(draft, "service", command.id);
   if (command.attempt !== undefined && !isAttempt(service, command.attempt, ["canary_observing"])) return done;
@@ -178,7 +204,7 @@ export function promoteService(draft: Draft, command: Command & { kind: "promote
   return done;
 }
 
-/** Fails a canary update because of its error rate. */
+/** Marks a canary update as failed because its error rate is too high. */
 export function failCanary(draft: Draft, { id, attempt, reason }: Command & { kind: "failCanary" }): CommandResult {
   const service = requireRow(draft, "service", id);
   if (isAttempt(service, attempt, ["canary_starting", "canary_observing", "canary_ready"]))
@@ -186,7 +212,9 @@ export function failCanary(draft: Draft, { id, attempt, reason }: Command & { ki
   return done;
 }
 
-/** Whether the leader's observations are still about the service's current canary tasks. */
+/**
+ * Whether the leader's measurements belong to the service's current canary attempt, rather than to an earlier attempt.
+ */
 function isAttempt(
   service: Service,
   attempt: string,

@@ -41,7 +41,7 @@ import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJ
 import { checkRoutes } from "./routes.ts";
 import { asComposeSpec, isFromComposeFile } from "./stack.ts";
 
-/** Creates a service's row. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
+/** Stores a new service. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
 export function createService(
   draft: Draft,
   command: Command & { kind: "createService" },
@@ -182,7 +182,10 @@ function compareSafely(
   }
 }
 
-/** Hides the service at once, which frees its name and ports. Its row is deleted after its last task. */
+/**
+ * Hides the service immediately, which frees its name and ports. The stored service is deleted after its last task has
+ * been deleted.
+ */
 export function removeService(
   draft: Draft,
   command: Command & { kind: "removeService" },
@@ -197,7 +200,7 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Origin["
   const { now } = context;
   const previous = getRollbackTarget(service);
   if (previous === undefined) throw precondition(`service ${service.id} does not have a previous spec`);
-  // The networks, secrets and configs of the previous spec may have been removed.
+  // Validate the previous spec again, because its networks, secrets and configs may have been removed since.
   const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
   const warnings = checkRoutes(draft, previousSpec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
@@ -232,7 +235,10 @@ export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service:
   return resolved;
 }
 
-/** The engine cannot connect a container on `host` or `none` to any other network, including the routing mesh. */
+/**
+ * Throws if a service on the `host` or `none` network also needs another network, including the routing mesh. Docker
+ * Engine does not support that combination.
+ */
 function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void {
   const networks = getNetworks({ spec }).map(({ Target }) => draft.get("network", Target));
   const name = networks.find(isExclusive)?.spec.Name;
@@ -243,7 +249,10 @@ function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void 
   throw notImplemented(`EndpointSpec.Ports: cannot publish ports on network ${name}`);
 }
 
-/** Older versions can run a task on `bridge` but do not route published ports to it. */
+/**
+ * Throws if the service publishes ports on the `bridge` network while a node runs an older version. Older versions can
+ * run such a task, but do not route published ports to it.
+ */
 function rejectBridgePortsOnOlderNodes(draft: Draft, spec: ServiceSpec): void {
   const isOnBridge = getNetworks({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
   const isPublished = (spec.EndpointSpec?.Ports ?? []).length > 0;
@@ -263,8 +272,8 @@ function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
 }
 
 /**
- * Handles a no-op update. It creates no new version or event and keeps the previous spec for rollback. A paused update
- * resumes, unless it is held.
+ * Handles a no-op update. It creates no new version or event, and keeps the previous spec for rollback. It resumes a
+ * paused update, unless that update is on hold for a release command or canary.
  */
 function keepSpec(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
   const { updateStatus, ...rest } = service;
@@ -279,8 +288,8 @@ function keepSpec(draft: Draft, service: Service, registryAuth: string | undefin
 }
 
 /**
- * Returns a spec version that no revision or remaining task uses, because a task with the same version would count as
- * up to date.
+ * Returns a spec version that no revision or remaining task uses, because a task with the same version would be
+ * considered up to date.
  */
 function nextSpecVersion(draft: Draft, service: Service): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(
