@@ -74,7 +74,7 @@ export function ListInputs({ list, editor }: { readonly list: List; readonly edi
     );
     const advanced = columns.filter(({ isAdvanced }) => isAdvanced === true);
     return (
-      <div className={`service-row ${list.name}-row`}>
+      <div className={`service-row ${"key" in row.values ? "pairs" : `${list.name}-row`}`}>
         {columns.filter((column) => !advanced.includes(column)).map(renderColumn)}
         {advanced.length > 0 && (
           <details className="more-options">

@@ -75,8 +75,9 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
         if (String(reason).includes("modified concurrently")) return await review(signal);
         throw reason;
       }
-      const errors = locateServerError(reason.reason, draft.form, catalog);
-      if (errors[wholeForm] !== undefined) throw reason;
+      const message = reason.reason.replace(/^rpc error: code = \w+ desc = /, "");
+      const errors = locateServerError(message, draft.form, catalog);
+      if (errors[wholeForm] !== undefined) throw new Error(message, { cause: reason });
       setStep({ kind: "editing", errors });
     }
   };

@@ -53,6 +53,8 @@ async function expectError(input: Locator, message: RegExp): Promise<void> {
 
 test("creates a service in a stack, and shows hostile text as text", async () => {
   const hostile = `<img src=x onerror="alert(1)">'; reboot`;
+  // HTTP routes need port 443, which this service publishes.
+  planned.play("rm shop_proxy");
   await open("/services/new");
   await field("Name").fill("api");
   await field("Stack").fill("shop");
@@ -77,10 +79,11 @@ test("creates a service in a stack, and shows hostile text as text", async () =>
   expect(text).toContain("not in the compose file of stack shop");
   expect(await user.findAxeViolations()).toEqual([]);
   await user.press("Create service", page.getByRole("dialog"));
-  // The server warns that each of the two replicas may get its own copy of the volume.
+  // The server warns that the simulated nodes have no HTTP proxy.
   await page
     .getByRole("dialog", { name: "Saved shop_api with warnings" })
-    .getByText(/shop_files/)
+    .getByText(/HTTP|HAProxy/)
+    .first()
     .waitFor();
   await apply("Open the service", "shop_api");
   expect(getService("shop_api").spec).toMatchObject({
@@ -126,6 +129,17 @@ test("pins a changed tag to its own digest, which the next deploy reverts", asyn
   expect(getContainer().Image).toBe(`shop/web:1.5@${newDigest}`);
   await planned.skein("stack", "deploy", "--detach", "--resolve-image", "changed");
   expect(getContainer().Image).toMatch(/^shop\/web:1.4@/);
+});
+
+test("drops the old digest and warns when a changed tag cannot be looked up", async () => {
+  setRegistryResponse(404, { message: "manifest unknown" });
+  await open("/services/shop_web/edit");
+  await field("Image").fill("shop/web:typo");
+  expect(await review()).toMatch(/could not be looked up.*manifest unknown/);
+  await user.press("Apply changes");
+  await user.waitForText("is no longer pinned to a digest");
+  await apply("Open the service");
+  expect(getContainer().Image).toBe("shop/web:typo");
 });
 
 test("pulls the latest digest of a tag only if the tag has moved", async () => {

@@ -301,7 +301,7 @@ describe("errors", () => {
     ["name", "name conflicts with an existing object: service web already exists"],
     ["ports.published", "port '8080' is already in use by service 'other' (id) as an ingress port"],
     ["routes.host", "label skein.http.api.host: host api.example.com is in use outside stack shop"],
-    ["secrets.secret", "rpc error: code = InvalidArgument desc = secret not found: key"],
+    ["secrets.secret", "secret not found: key"],
     ["networks.network", "network back-id not found"],
     ["mounts.source", "alice lacks permission to use a bind mount of /etc from the host"],
     ["", "the disk is full"],

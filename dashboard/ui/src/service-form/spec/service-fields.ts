@@ -374,7 +374,7 @@ export const canaryFields: readonly Field[] = [
   }),
   canaryField("Canary traffic", canaryLabels.traffic, {
     options: [
-      ["", "A share of the requests"],
+      ["", "A share of requests"],
       ["0%", "None (blue-green)"],
     ],
   }),

@@ -70,7 +70,7 @@ function locateMessage(message: string, form: Form, catalog: Catalog): string | 
   if (/^(?:meta: )?name must|name conflicts with|permission to create service/.test(message)) return "name";
   if (/permission to put service/.test(message)) return "stack";
   if (/(?:failed to resolve|pushed) image /.test(message)) return "image";
-  const label = /(?:^|desc = |: )label ([\w.-]*\w)/.exec(message)?.[1] ?? /\buse (skein\.[\w.-]*\w)/.exec(message)?.[1];
+  const label = /(?:^|: )label ([\w.-]*\w)/.exec(message)?.[1] ?? /\buse (skein\.[\w.-]*\w)/.exec(message)?.[1];
   const route = splitRouteLabel(label ?? "");
   const network = catalog.network.find(({ id, name }) =>
     [`network ${id} `, `network ${name} `, `network ${name}:`, `the ${name} network`].some((text) =>
