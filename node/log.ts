@@ -36,7 +36,7 @@ export function createLogger({ level, now, print }: LoggerOptions): Logger {
   };
 }
 
-/** Replaces errors with their message, because JSON.stringify renders an Error as {}. */
+/** Replaces Error objects with their message, because JSON.stringify renders an Error as {}. */
 function replaceErrors(_: string, value: unknown): unknown {
   return value instanceof Error ? getErrorMessage(value) : value;
 }

@@ -23,8 +23,9 @@ export function toStatus(error: unknown): grpc.StatusObject {
 }
 
 /**
- * Makes an error message safe for a gRPC status, which is sent in HTTP/2 headers with up to nine bytes per character.
- * Headers above 64 KiB are not delivered, and the encoder throws on a lone surrogate.
+ * Truncates an error message and makes it well-formed for use in a gRPC status. The status is sent in HTTP/2 headers,
+ * where a character takes up to nine bytes, and headers above 64 KiB are not delivered. The encoder also throws on a
+ * lone surrogate.
  */
 function truncateMessage(message: string): string {
   const { reportedTextMax: max } = limits;

@@ -41,13 +41,13 @@ export interface Service extends Meta {
   readonly UpdateStatus?: UpdateStatus;
   /** The reason for the autoscaler's last change. Skein extension. */
   readonly AutoscaleStatus?: { readonly ChangedAt: string; readonly Message: string };
-  /** The state of the label `skein.follow`. Skein extension. */
+  /** The status of automatic image updates, which the label `skein.follow` enables. Skein extension. */
   readonly FollowStatus?: {
     /** The time of the last automatic update. */
     readonly UpdatedAt?: string;
-    /** The digests that are not deployed automatically. */
+    /** Image digests that were rolled back, and are therefore not deployed automatically again. */
     readonly RolledBack: readonly string[];
-    /** Why the service receives no updates. */
+    /** The reason why automatic updates are currently not being applied. */
     readonly Message?: string;
   };
   /** Included only when a list request sets `status`. */
@@ -62,7 +62,10 @@ export interface UpdateStatus {
   readonly Message: string;
   /** Set while the update waits for its release command or for the promotion of its canary tasks. Skein extension. */
   readonly Phase?: HoldPhase;
-  /** The task of the release command that holds the update, or that caused its rollback. Skein extension. */
+  /**
+   * The ID of the release command's task, if the update is waiting for that command or was rolled back because of it.
+   * Skein extension.
+   */
   readonly ReleaseTaskID?: string;
 }
 
@@ -85,7 +88,7 @@ export interface Task extends Meta {
   readonly ServiceID: string;
   /** Absent for tasks of global services. */
   readonly Slot?: number;
-  /** Set if the task is not a replica, but belongs to a held update. Skein extension. */
+  /** Set if the task runs a release command or is a canary, instead of being a regular replica. Skein extension. */
   readonly Role?: "release" | "canary";
   readonly NodeID?: string;
   readonly Status: TaskStatus;
@@ -136,7 +139,10 @@ export interface AttachedNetwork extends Meta {
 
 export interface Node extends Meta {
   readonly Spec: NodeSpec;
-  /** Empty until the node has sent its description, which requires a running Docker Engine. */
+  /**
+   * Empty until the node has reported its details (hostname, resources and so on), which requires a running Docker
+   * Engine.
+   */
   readonly Description: Partial<NodeDescription>;
   readonly Status: { readonly State: StoredNode["status"]["state"]; readonly Message?: string; readonly Addr: string };
   readonly ManagerStatus?: ManagerStatus;
@@ -279,7 +285,7 @@ export interface Warnings {
 
 export interface ServiceUpdateResponse extends Warnings {
   /**
-   * Skein extension. Set if the requested image tag could not be resolved. The value is the pinned image that the
+   * Skein extension. Set if the requested image tag could not be resolved. Contains the digest-pinned image that the
    * service continues to use.
    */
   readonly KeptImage?: string;
@@ -345,7 +351,7 @@ export interface Alert {
 export interface Explanation {
   readonly ServiceID: string;
   readonly ServiceName: string;
-  /** The status of a held update. */
+  /** The status of an update that has not progressed past its release command or canary stage. */
   readonly Update?: UpdateStatus;
   readonly Nodes: readonly NodeEligibility[];
   /** Absent if the service has no HTTP routes. */

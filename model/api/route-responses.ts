@@ -3,7 +3,7 @@ import type { CertificateFailure } from "../http/certificate.ts";
 export const routeStatuses = ["ready", "degraded", "maintenance", "no-backends", "pending", "failed"] as const;
 export type RouteStatus = (typeof routeStatuses)[number];
 
-/** An item of `GET /skein/v1/routes`. */
+/** One entry in the response to `GET /skein/v1/routes`. */
 export interface RouteSummary {
   /** "SERVICE_ID/NAME". */
   readonly ID: string;
@@ -21,7 +21,7 @@ export interface RouteSummary {
   readonly DesiredBackends: number;
   readonly Certificates: readonly RouteCertificate[];
   readonly Status: RouteStatus;
-  /** Failures of certificates and proxies that affect the route, each with its cause. */
+  /** Certificate and proxy errors that affect the route. Each message includes the cause. */
   readonly Problems: readonly string[];
 }
 
@@ -32,19 +32,24 @@ export interface RouteCertificate {
   readonly NotAfter?: string;
   /** The organization and common name of the CA, such as "Let's Encrypt R11". Absent until the certificate is issued. */
   readonly Issuer?: string;
-  /** Present if the most recent order failed. `RetryAt` is absent if the user must change something first. */
+  /**
+   * Present if the most recent certificate order failed. `RetryAt` is absent if the user has to fix the cause before a
+   * retry.
+   */
   readonly Failure?: { readonly Code: CertificateFailure["code"]; readonly Message: string; readonly RetryAt?: string };
 }
 
 /** The response of `GET /skein/v1/routes/traffic`. */
 export interface TrafficResponse {
-  /** Routes are omitted until a node has been sampled twice. */
+  /**
+   * A route appears only after a node's counters have been sampled twice, because rates are computed from two samples.
+   */
   readonly Routes: readonly RouteTraffic[];
   /** One message for each ingress node that did not reply. */
   readonly Warnings: readonly string[];
 }
 
-/** The sum over all ingress nodes. */
+/** The traffic of one route, summed over all ingress nodes. */
 export interface RouteTraffic {
   readonly ID: string;
   readonly RequestsPerSecond: number;
@@ -79,9 +84,9 @@ export interface AccessLogLine {
   readonly DurationMs: number;
   /** The task's mesh address, or "" if the proxy responded itself. */
   readonly Backend: string;
-  /** The task that had this address. Absent if that task has been removed. */
+  /** The ID of the task that had the `Backend` address. Absent if the task has been removed. */
   readonly TaskID?: string;
 }
 
-/** The largest `tail` of an access log request. */
+/** The maximum value of the `tail` parameter in an access log request. */
 export const accessLogTailMax = 5_000;

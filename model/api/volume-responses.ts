@@ -7,26 +7,26 @@ export interface VolumeCopy {
   readonly Hostname: string;
   readonly Availability: "available" | "unreachable" | "missing" | "removed";
   readonly Content: VolumeContent;
-  /** True if a user has marked this copy as abandoned. */
+  /** True if a user has marked this node's copy of the volume as abandoned. */
   readonly Stale: boolean;
-  /** True if a move or a restore has replaced this copy. No task mounts it. */
+  /** True if a volume move or a restore has replaced this copy of the volume. Tasks no longer mount it. */
   readonly Superseded?: boolean;
-  /** True while a move is copying to this node, or has failed and is being cleaned up. */
+  /** True while the volume is being moved to this node, or while a failed move to this node is being cleaned up. */
   readonly Reserved?: boolean;
-  /** When the copy that a move has left behind is deleted. */
+  /** After a volume move, the time at which the old copy on the source node will be deleted. */
   readonly ExpiresAt?: string;
-  /** True if a user has selected this copy for future tasks, and no task has used the copy yet. */
+  /** True if a user has selected this copy of the volume for future tasks, and no task has mounted it yet. */
   readonly Chosen: boolean;
   /** In bytes. Absent if the node could not measure the volume. */
   readonly Size?: number;
   readonly Stack?: string;
   /** The services that mount a volume of this name. */
   readonly Services: readonly string[];
-  /** The tasks that mount this copy now. */
+  /** The tasks that currently mount this copy of the volume. */
   readonly Tasks: readonly { readonly ID: string; readonly Name: string }[];
   /**
-   * The containers that mount this copy, including standalone containers. Present only when a single volume is
-   * inspected.
+   * The containers that mount this copy of the volume, including standalone containers. Present only when a single
+   * volume is inspected.
    */
   readonly Containers?: readonly string[];
 }
@@ -46,7 +46,10 @@ export interface ServiceMove {
   readonly ID: string;
   readonly Slot: number;
   readonly Volumes: readonly string[];
-  /** Hostnames. `To` is absent if a drain found no target. */
+  /**
+   * `From` and `To` are the hostnames of the source and target nodes. `To` is absent if the source is being drained and
+   * no target node was found.
+   */
   readonly From: string;
   readonly To?: string;
   readonly State: "copying" | "switching" | "completed" | "failed";
@@ -55,14 +58,19 @@ export interface ServiceMove {
   readonly StoppedAt?: string;
   readonly EndedAt?: string;
   readonly Error?: string;
-  /** Absent until the source has measured the volumes, and after the move has ended. Sizes are in bytes. */
+  /**
+   * Absent until the source node has measured the volumes, and absent again once the move has ended. Sizes are in
+   * bytes.
+   */
   readonly Progress?: {
     readonly Size: number;
-    /** 0 while the target is being prepared. */
+    /** The number of the current copy pass. It is 0 while the target node is being prepared. */
     readonly Pass: number;
     readonly PassSize: number;
     readonly PassDone: number;
-    /** The estimated duration of the copy while the task is stopped. Known after the second pass. */
+    /**
+     * The estimated duration of the final copy pass, during which the task is stopped. Available after the second pass.
+     */
     readonly ExpectedCopyMs?: number;
   };
 }

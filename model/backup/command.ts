@@ -5,7 +5,7 @@ import type { BackupTarget } from "./target.ts";
 
 export type BackupCommand =
   | { readonly kind: "addBackupTarget"; readonly id: string; readonly target: TargetSettings }
-  /** Fails if the target has changed since `version`. */
+  /** Fails if the backup target has been modified since `version` was read. */
   | {
       readonly kind: "updateBackupTarget";
       readonly id: string;
@@ -13,7 +13,7 @@ export type BackupCommand =
       readonly target: TargetSettings;
     }
   | { readonly kind: "removeBackupTarget"; readonly id: string }
-  /** `id` is the target's name. */
+  /** `id` is the name of the backup target. */
   | { readonly kind: "backUpCluster"; readonly id: string }
   | { readonly kind: "backUpService"; readonly id: ServiceId; readonly slot?: number }
   | {
@@ -24,11 +24,17 @@ export type BackupCommand =
     }
   | ({ readonly kind: "restoreService" | "recoverService"; readonly id: ServiceId } & RestoreRequest)
   | { readonly kind: "cancelBackupRun"; readonly id: string }
-  /** Sent by the leader when a run or a schedule can advance. `leaderId` is the node that stores the cluster state. */
+  /**
+   * Sent by the leader when a backup run can move to its next step or a schedule is due. `leaderId` is the node that
+   * runs cluster state backups.
+   */
   | { readonly kind: "advanceBackups"; readonly leaderId: NodeId }
-  /** Sent by the leader with a node's report. Has no effect unless the job is still the run's current job. */
+  /**
+   * Sent by the leader to record a node's report on a backup job. Ignored if the backup run has already moved on to
+   * another job.
+   */
   | { readonly kind: "reportBackupJob"; readonly id: string; readonly jobId: string; readonly report: JobReport }
-  /** Sent by the leader with the result of a run's step `list`. */
+  /** Sent by the leader to record the result of a backup run's `list` step. */
   | {
       readonly kind: "reportSnapshots";
       readonly id: string;
@@ -41,6 +47,6 @@ interface RestoreRequest {
   readonly target: string;
   readonly backup: StoredBackup;
   readonly slot: number;
-  /** The node that receives the data. */
+  /** The node to which the data is restored. */
   readonly nodeId: NodeId;
 }

@@ -3,15 +3,16 @@ import type { TaskItem } from "../task/assignment.ts";
 import type { RepositoryAccess } from "./target.ts";
 
 /*
- * The contract between the leader and the node that runs restic. A backup run is a sequence of jobs. The current job is
- * an assignment item, which contains no credentials. The leader polls the job with the query `backupJobTopic`, and that
- * query carries the credentials.
+ * The protocol between the leader and the node that runs restic. A backup run is a sequence of jobs. The leader sends
+ * the current job to the node as an assignment, which contains no credentials. The leader then polls the job with the
+ * `backupJobTopic` query, which carries the credentials.
  *
- * A node starts a job when it has both the item and a poll. It stores the final report on disk until the item is
- * removed. When the item is removed, the node cancels the job and unpauses the task. If skeind restarts during a job,
- * the node either runs the job again or reports a failure, except that an `install` job is always completed.
+ * A node starts a job once it has received both the assignment and a poll. It keeps the job's final report on disk
+ * until the assignment is removed. When the assignment is removed, the node cancels the job and unpauses the task. If
+ * skeind restarts during a job, the node either runs the job again or reports a failure. The exception is an `install`
+ * job, which is always completed.
  *
- * The leader runs at most one job that writes to a repository at a time.
+ * For each repository, the leader runs at most one writing job at a time.
  */
 
 /** Key "backupJob/<id>". */
@@ -19,13 +20,17 @@ export interface BackupJobItem {
   readonly kind: "backupJob";
   /** Unique for each job. Consists of lowercase letters, digits and hyphens. */
   readonly id: string;
-  /** The node removes a run's staging volumes when it no longer has any job of that run. */
+  /**
+   * The backup run that this job belongs to. The node removes the run's staging volumes once none of the run's jobs is
+   * assigned to it.
+   */
   readonly runId: string;
   readonly job: BackupJob;
   /**
-   * Set if the job has a restore command or a check command. The node starts a scratch container from this task, without
-   * networks and ports, with the staging volumes in place of the task's volumes, and without its other writable mounts.
-   * The task is not assigned to the node, but its secrets and configs are.
+   * Set if the job has a restore command or a check command. The node runs the command in a temporary container that it
+   * creates from this task. The container has no networks or ports, mounts the staging volumes instead of the task's
+   * volumes, and omits all other writable mounts. The task itself is not assigned to the node, but its secrets and
+   * configs are.
    */
   readonly scratchTask?: TaskItem;
 }
@@ -41,13 +46,22 @@ export interface VolumesJob {
    * snapshots of the second pass. After `maxMs`, the node unpauses the tasks and fails the job.
    */
   readonly pause?: { readonly taskIds: readonly TaskId[]; readonly maxMs: number };
-  /** If set, the job fails if a container that can write to a volume runs during the last pass and is not paused. */
+  /**
+   * If set, the job fails if a container with write access to one of the volumes is running (and not paused) during the
+   * last pass.
+   */
   readonly isExclusive?: true;
-  /** Set if the job only shortens a later job. Its snapshots are never committed, so unreadable files are no error. */
+  /**
+   * Set if the job only uploads data in advance to speed up a later job. Its snapshots are never committed, so
+   * unreadable files are ignored.
+   */
   readonly isWarmUp?: true;
 }
 
-/** Runs `sh -c command` in the task's container, and stores its output as `dumpFileName`. Fails unless it exits with 0. */
+/**
+ * Runs `sh -c command` in the task's container, and stores its output as `dumpFileName`. The job fails if the exit code
+ * is not 0.
+ */
 export interface DumpJob {
   readonly kind: "dump";
   readonly taskId: TaskId;
@@ -55,22 +69,25 @@ export interface DumpJob {
   readonly tags: readonly string[];
 }
 
-/** Stores the file that arrives through `backupStateTopic` as `stateFileName`. Runs only on the leader's own node. */
+/**
+ * Backs up the cluster state file, which the leader sends through `backupStateTopic`, under the name `stateFileName`.
+ * Runs only on the leader's node.
+ */
 export interface StateJob {
   readonly kind: "state";
   readonly tags: readonly string[];
 }
 
 /**
- * Adds `completeTag` to the snapshots. A snapshot without that tag is never listed or restored. Tagging changes a
- * snapshot's ID, so a repeated job must also accept a snapshot whose `original` field has the ID.
+ * Adds `completeTag` to the snapshots. A snapshot without that tag is never listed or restored. Tagging gives a
+ * snapshot a new ID, so a retried job must also look for the old ID in each snapshot's `original` field.
  */
 interface CommitJob {
   readonly kind: "commit";
   readonly snapshotIds: readonly string[];
 }
 
-/** Removes the snapshots that still exist, and prunes the repository. */
+/** Removes the listed snapshots, skipping any that no longer exist, and then prunes the repository. */
 interface ForgetJob {
   readonly kind: "forget";
   readonly snapshotIds: readonly string[];
@@ -81,9 +98,14 @@ export interface RestoreJob {
   readonly kind: "restore";
   /** A volume without a snapshot starts empty. */
   readonly volumes: readonly (StagedVolume & { readonly snapshot?: Snapshot })[];
-  /** Runs `sh -c command` in the scratch container, with the dump as input. Without a command, the dump is only read. */
+  /**
+   * Runs `sh -c command` in the temporary container, with the dump as its input. If there is no command, the dump is
+   * read but not loaded.
+   */
   readonly dump?: { readonly snapshot: Snapshot; readonly command?: string };
-  /** Runs `sh -c checkCommand` in the scratch container after the restore. The job fails unless it exits with 0. */
+  /**
+   * After the restore, runs `sh -c checkCommand` in the temporary container. The job fails if the exit code is not 0.
+   */
   readonly checkCommand?: string;
 }
 
@@ -94,9 +116,10 @@ export interface StagedVolume {
 }
 
 /**
- * For each volume, moves the current data (if any) into the new volume `previousName`, and moves the staged data into the
- * volume `name`, which is created if necessary. The leader keeps the service stopped until the job has ended. The node
- * reports a failure only if all volumes have their original data.
+ * Replaces the data of each volume with the restored data. The current data, if any, is moved to a new volume called
+ * `previousName`. The staged data is then moved to the volume `name`, which is created if necessary. The leader keeps
+ * the service stopped until the job has ended. The node reports a failure only when all volumes contain their original
+ * data.
  */
 export interface InstallJob {
   readonly kind: "install";
@@ -109,7 +132,10 @@ export const dumpFileName = "dump";
 export const stateFileName = "swarm.age";
 export const completeTag = "complete";
 
-/** A snapshot as `restic snapshots --json` lists it. A node may add its own tags, such as the owner of a volume's root. */
+/**
+ * A snapshot in the format of `restic snapshots --json`. A node may add its own tags, such as the owner of a volume's
+ * root directory.
+ */
 export interface Snapshot {
   readonly id: string;
   readonly tags: readonly string[];
@@ -118,7 +144,10 @@ export interface Snapshot {
 /** Query: `JobPoll`. Reply: `JobReport`. */
 export const backupJobTopic = "backupJob";
 
-/** The node replies when the job has ended, or after `waitMs`. A job whose item has not arrived yet counts as running. */
+/**
+ * Polls a backup job. The node replies when the job has ended, or after `waitMs`. If the job's assignment has not
+ * arrived yet, the node reports the job as running.
+ */
 export interface JobPoll {
   readonly id: string;
   readonly repository: RepositoryAccess;
@@ -130,7 +159,7 @@ export interface JobReport {
   readonly error?: string;
   /** What a running job is waiting for, such as a repository lock. */
   readonly message?: string;
-  /** The progress of a running job, or the size of the data that a completed job has processed. */
+  /** The number of bytes that the job has processed so far, or in total if the job has completed. */
   readonly bytes?: number;
   readonly totalBytes?: number;
   /** The bytes that were added to the repository. */
@@ -138,7 +167,7 @@ export interface JobReport {
   readonly pausedMs?: number;
   /** The snapshots that a `volumes`, `dump` or `state` job has stored, one for each volume. Each ID has 8 to 64 digits. */
   readonly snapshotIds?: readonly string[];
-  /** The volumes in which an `install` job has kept previous data. */
+  /** The volumes in which an `install` job has saved the data from before the restore. */
   readonly previousVolumes?: readonly string[];
 }
 
@@ -151,12 +180,15 @@ export interface SnapshotQuery {
   readonly tags: readonly string[];
 }
 
-/** Query: `StateChunk`. Reply: null. The leader sends the chunks in order, possibly before the job's item arrives. */
+/**
+ * Query: `StateChunk`. Reply: null. The leader sends the chunks in order. They may arrive before the job's assignment
+ * does.
+ */
 export const backupStateTopic = "backupState";
 
 export interface StateChunk {
   readonly id: string;
-  /** An offset of 0 starts the file again. */
+  /** The position of this chunk in the file. An offset of 0 restarts the transfer. */
   readonly offset: number;
   /** Standard base64. The file is already encrypted. */
   readonly data: string;

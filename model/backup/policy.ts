@@ -48,13 +48,15 @@ const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 export const defaultRunTimeoutMs = 12 * hourMs;
 export const defaultMaxDowntimeMs = 5 * minuteMs;
-/** Nodes use these durations for timers, which overflow after 24 days. */
+/** The upper limit for backup durations. Nodes use the durations in timers, which overflow above 24 days. */
 const durationMsMax = 7 * 24 * hourMs;
-/** Every replica has its own runs, which are stored in the cluster state. */
+/**
+ * The replica count is limited because each replica has its own backup runs, which take up space in the cluster state.
+ */
 const replicasMax = 100;
 const modes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
 
-/** Whether the name can be a directory in a repository's path and a part of a shell command without quoting. */
+/** Whether the name is safe to use as a directory in a repository path, and unquoted in a shell command. */
 export function isPlainName(name: string): boolean {
   return /^[a-zA-Z0-9][\w.-]{0,62}$/.test(name);
 }
@@ -90,14 +92,17 @@ export function parseBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
 
 const storedPolicies = new WeakMap<ServiceSpec, BackupPolicy | undefined>();
 
-/** Like `parseBackupPolicy`, but cached, and a stored spec with invalid labels has no policy. */
+/**
+ * A cached version of `parseBackupPolicy` for stored specs. Returns undefined instead of throwing if the labels are
+ * invalid.
+ */
 export function getBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
   if (spec.Labels[backupLabel.to] === undefined) return undefined;
   if (storedPolicies.has(spec)) return storedPolicies.get(spec);
   try {
     storedPolicies.set(spec, parseBackupPolicy(spec));
   } catch {
-    storedPolicies.set(spec, undefined); // `findServiceBackupProblems` reports the error.
+    storedPolicies.set(spec, undefined); // Ignore the error here, because `findServiceBackupProblems` reports it.
   }
   return storedPolicies.get(spec);
 }
@@ -111,8 +116,8 @@ export function requireBackupPolicy(spec: ServiceSpec): BackupPolicy {
 }
 
 /**
- * Returns the time at which a backup from `lastGoodAt` becomes too old. By default, that is an hour after the second
- * scheduled run, so that a single slow or failed run does not count.
+ * Returns the time at which the last successful backup (made at `lastGoodAt`) becomes too old. The default is one hour
+ * after the second scheduled run that follows it, so that a single slow or failed run is tolerated.
  */
 export function getStaleTime(
   { schedule, maxAgeMs }: Pick<BackupPolicy, "schedule" | "maxAgeMs">,
@@ -136,7 +141,10 @@ function requireEligibleService(spec: ServiceSpec): void {
   requirePlainStack(spec, subject);
 }
 
-/** The stack's name is part of the repository's path. Throws INVALID with a message that starts with `subject`. */
+/**
+ * Checks that the stack name can be used in a repository path. Throws INVALID with a message that starts with
+ * `subject`.
+ */
 export function requirePlainStack({ Labels }: ServiceSpec, subject: string): void {
   const stack = Labels[stackLabel];
   if (stack !== undefined && !isPlainName(stack))
@@ -174,7 +182,7 @@ function parseCommands(labels: Labels): Commands {
   };
 }
 
-/** A volume may be named as in the compose file, without the stack's prefix. */
+/** Parses the list of volumes to back up. A volume name may omit the stack prefix, as it does in the compose file. */
 function parseSources({ Labels: labels, TaskTemplate }: ServiceSpec): readonly string[] {
   const sources = getNodeVolumeSources(TaskTemplate);
   const names = labels[backupLabel.volumes]?.split(",").map((name) => name.trim());

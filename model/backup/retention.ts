@@ -3,7 +3,10 @@ import { invalid } from "../../base/error.ts";
 
 const dayMs = 86_400_000;
 
-/** Maps a backup to its period in UTC. For `l` (last), every backup is its own period. */
+/**
+ * For each retention unit, a function that returns the period (in UTC) that a backup falls into. For `l` (last), each
+ * backup has its own period.
+ */
 const periods = {
   l: (_time: Instant, position: number) => position,
   h: (time: Instant) => Math.floor(time / 3_600_000),
@@ -21,7 +24,7 @@ export type Retention = readonly { readonly unit: Unit; readonly count: number }
 export function parseRetention(text: string, subject: string): Retention {
   const rules = text.split("/").map((part) => {
     const [, count, unit] = /^([1-9]\d{0,3})([lhdwmy])$/.exec(part.trim()) ?? [];
-    if (count !== undefined) return { unit: unit as Unit, count: Number(count) }; // The pattern matches only units.
+    if (count !== undefined) return { unit: unit as Unit, count: Number(count) }; // The cast is safe because the regular expression matches only valid units.
     const units = "l (last), h (hourly), d (daily), w (weekly), m (monthly) and y (yearly)";
     throw invalid(`${subject}: "${text}" is not a retention policy such as 7d/4w/6m; the units are ${units}`);
   });
@@ -35,8 +38,9 @@ export function formatRetention(retention: Retention): string {
 }
 
 /**
- * Returns the backups that the policy keeps: for each rule, the newest backup in each of the last periods that have a
- * backup. Periods without a backup do not count, so neither an outage nor a clock jump makes old backups expire.
+ * Returns the backups that the retention policy keeps. A rule such as `7d` keeps the newest backup from each of the
+ * last 7 days that have a backup. Periods without a backup are skipped, so that an outage or a clock jump cannot make
+ * old backups expire.
  */
 export function selectRetained<Backup extends { readonly time: Instant }>(
   backups: readonly Backup[],

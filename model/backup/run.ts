@@ -9,40 +9,43 @@ import type { StoredBackup } from "./stored-backup.ts";
 import { clusterRepositoryPath, getRepositoryPath } from "./target.ts";
 
 /**
- * One backup, restore, recovery, verification or pruning, for one replica or for the cluster state. The row holds
- * everything that a new leader needs to continue the run.
+ * One backup, restore, recovery, verification or prune operation, for one replica or for the cluster state. The stored
+ * object contains everything that a new leader needs to continue the operation.
  */
 export interface BackupRun extends Pick<JobReport, "bytes" | "totalBytes" | "addedBytes" | "previousVolumes"> {
   readonly id: string;
   readonly meta: Meta;
-  /** Orders the runs regardless of clock jumps. */
+  /** A sequence number, which keeps the runs in order even if the clock jumps. */
   readonly number: number;
   readonly kind: RunKind;
   readonly state: RunState;
   readonly target: string;
-  /** The repository's path in the target. */
+  /** The path of the repository within the backup target. */
   readonly repository: string;
-  /** Absent for the cluster state. */
+  /** The service that is backed up. Absent in backups of the cluster state. */
   readonly service?: { readonly id: ServiceId; readonly name: string; readonly stack?: string };
-  /** 0 for the cluster state, and for pruning, which covers all replicas. */
+  /** The replica's slot number. It is 0 for cluster state backups, and for pruning, which covers all replicas. */
   readonly slot: number;
   readonly isScheduled?: true;
-  /** The node that runs the jobs. A queued run has a node only if it was chosen in advance. */
+  /** The node that runs the jobs. While the run is queued, this is set only if the node was chosen in advance. */
   readonly nodeId?: NodeId;
   readonly hostname?: string;
-  /** Why a queued run cannot start, or what the job of a running run is waiting for. */
+  /** Why the run cannot start yet or, if it has started, what its current job is waiting for. */
   readonly waitingFor?: string;
   /** Set while the run's node or task is unavailable. */
   readonly blockedSince?: Instant;
   readonly startedAt?: Instant;
   readonly step?: RunStep;
-  /** The job that is assigned to the node. During the step `stopping`, it is the previous job, which has ended. */
+  /**
+   * The job that is currently assigned to the node. During the `stopping` step, this field still holds the previous,
+   * finished job.
+   */
   readonly job?: { readonly id: string; readonly spec: BackupJob };
   /** The ID of the backup to restore or verify. */
   readonly backupId?: string;
-  /** That backup's snapshots. Removed when the run ends. */
+  /** The backup that `backupId` refers to, with its snapshots. Removed when the run ends. */
   readonly backup?: StoredBackup;
-  /** The nodes whose copies of the volumes a recovery abandons. */
+  /** For a recovery: the nodes whose copies of the volumes are marked as abandoned. */
   readonly abandoned?: readonly NodeId[];
   /** When the run stopped the task. */
   readonly heldAt?: Instant;
@@ -52,8 +55,11 @@ export interface BackupRun extends Pick<JobReport, "bytes" | "totalBytes" | "add
 }
 
 /**
- * backup: [warmUp, stopping,] store, commit. restore and recover: restore, stopping, install. verify: [list,] restore.
- * prune: list, forget.
+ * The steps of each kind of run, in order (steps in brackets are optional):
+ * - backup: [warmUp, stopping,] store, commit
+ * - restore and recover: restore, stopping, install
+ * - verify: [list,] restore
+ * - prune: list, forget
  */
 export type RunStep = "warmUp" | "stopping" | "store" | "commit" | "list" | "forget" | "restore" | "install";
 
@@ -65,7 +71,10 @@ export function replacesData({ kind }: Pick<BackupRun, "kind">): boolean {
   return kind === "restore" || kind === "recover";
 }
 
-/** The due times and latest results of the backups of one service, or of the cluster state on one target. */
+/**
+ * The backup schedule of one service, or of the cluster state on one target: when the next runs are due, and the latest
+ * results.
+ */
 export interface BackupSchedule {
   /** See `getScheduleId`. */
   readonly id: string;
@@ -78,7 +87,10 @@ export interface BackupSchedule {
 }
 
 export interface SlotStatus {
-  /** When the replica first needed backups. The age alert uses this time until there is a good backup. */
+  /**
+   * When backups were first required for the replica. Until a backup succeeds, the alert for outdated backups measures
+   * the age from this time.
+   */
   readonly since: Instant;
   readonly lastGoodAt?: Instant;
   readonly lastVerifiedAt?: Instant;
@@ -90,7 +102,7 @@ export function getScheduleId(serviceId: ServiceId | undefined, target: string):
   return serviceId ?? `cluster/${target}`;
 }
 
-/** Returns the oldest of the replicas' times, or undefined if a replica has none. */
+/** Returns the oldest value of `field` across all replicas, or undefined if any replica has no value. */
 export function getOldestTime({ slots }: BackupSchedule, field: "lastGoodAt" | "lastVerifiedAt"): Instant | undefined {
   const times = Object.values(slots).map((status) => status[field] ?? Number.NEGATIVE_INFINITY);
   const oldest = Math.min(...times);
@@ -99,7 +111,7 @@ export function getOldestTime({ slots }: BackupSchedule, field: "lastGoodAt" | "
 
 export type RunSubject = Pick<BackupRun, "target" | "repository" | "service">;
 
-/** Returns the fields that identify what a run works on. Without a service, that is the cluster state. */
+/** Returns the fields that identify what is backed up: the service, or the cluster state if `service` is undefined. */
 export function getSubject(target: string, service: Service | undefined): RunSubject {
   if (service === undefined) return { target, repository: clusterRepositoryPath };
   const { Name: name, Labels } = service.spec;

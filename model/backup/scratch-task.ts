@@ -5,7 +5,10 @@ import { getServingService } from "../release/hold.ts";
 import type { Task } from "../task/task.ts";
 import type { BackupRun } from "./run.ts";
 
-/** Returns a task that is never stored, from which the node creates the container that loads or checks a backup. */
+/**
+ * Returns a temporary task, which is never stored. The node uses it to create the container that loads or checks a
+ * backup.
+ */
 export function getScratchTask(view: View, { id, job, service: subject, slot, meta }: BackupRun): Task | undefined {
   const row = subject && view.service(subject.id);
   const service = row && getServingService(row);

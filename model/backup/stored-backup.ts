@@ -4,15 +4,16 @@ import { completeTag, type Snapshot } from "./job.ts";
 import { type Retention, selectRetained } from "./retention.ts";
 
 /*
- * Snapshot tags describe each backup, so that the repository alone determines which backups exist. After a disaster,
- * the restored cluster state is usually older than the newest backups.
+ * Each backup's metadata is stored in snapshot tags, so that backups can be listed from the repository alone. The
+ * cluster state cannot be used for this, because after a disaster the restored state is usually older than the newest
+ * backups.
  */
 
 export interface BackupDescription {
   /** The ID of the run that made the backup. */
   readonly id: string;
   readonly clusterId: string;
-  /** Absent for the cluster state. */
+  /** The service that was backed up. Absent in backups of the cluster state. */
   readonly service?: string;
   readonly slot: number;
   /** When the backup started, by the leader's clock. */
@@ -33,7 +34,7 @@ export interface BackupPart {
   readonly path?: string;
 }
 
-/** Returns the tags of one of the `partCount` snapshots of a backup. */
+/** Returns the tags for one snapshot of a backup that consists of `partCount` snapshots. */
 export function formatTags(
   { id, clusterId, service, slot, time, mode, image }: BackupDescription,
   { partCount, volume, path }: Omit<BackupPart, "snapshot"> & { readonly partCount: number },
@@ -44,12 +45,18 @@ export function formatTags(
   );
 }
 
-/** Returns the tags that select a service's snapshots. The repository of the cluster state needs no filter. */
+/**
+ * Returns the tags that select a service's snapshots. Cluster state backups have their own repository and need no
+ * filter.
+ */
 export function getFilterTags(service: string | undefined): readonly string[] {
   return service === undefined ? [] : [formatTag("service", service)];
 }
 
-/** restic splits tags at commas, so unusual characters are replaced. The values are only compared and displayed. */
+/**
+ * Replaces special characters, because restic splits tags at commas. This is safe because the values are only compared
+ * and displayed.
+ */
 function formatTag(key: string, value: string): string {
   return `${key}=${toTagValue(value)}`;
 }
@@ -102,14 +109,19 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
   };
 }
 
-/** A backup that is dated further ahead than this was made while the leader's clock was wrong. */
+/**
+ * If a backup's timestamp is more than this far in the future, the leader's clock was wrong when the backup was made.
+ */
 const clockToleranceMs = 10 * 60_000;
 
 export function isInFuture(time: Instant, now: Instant): boolean {
   return time > now + clockToleranceMs;
 }
 
-/** Returns a slot's newest backup. A backup from the future may be of any age, so it is the last resort. */
+/**
+ * Returns the newest backup of a replica. A backup with a timestamp in the future has an unknown age, so it is returned
+ * only if there is no other backup.
+ */
 export function findNewest(backups: readonly StoredBackup[], slot: number, now: Instant): StoredBackup | undefined {
   const ofSlot = backups.filter((backup) => backup.slot === slot);
   return ofSlot.find(({ time }) => !isInFuture(time, now)) ?? ofSlot[0];
@@ -119,14 +131,14 @@ interface PruneOptions {
   readonly clusterId: string;
   readonly service: string | undefined;
   readonly keep: Retention | undefined;
-  /** The backups that unfinished runs read or write. */
+  /** The backups that are being read or written by unfinished runs. */
   readonly inUse: ReadonlySet<string>;
   readonly now: Instant;
 }
 
 /**
- * Returns the IDs of the snapshots that have expired or were never committed. Snapshots of other clusters are kept, so
- * that the backups of a new, empty cluster cannot displace the backups of the cluster that it replaces.
+ * Returns the IDs of the snapshots that have expired or were never committed. Snapshots made by other clusters are
+ * always kept. Otherwise, the backups of a new, empty cluster could cause the previous cluster's backups to be deleted.
  */
 export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
   const { clusterId, service, keep, inUse, now } = options;

@@ -1,20 +1,20 @@
 import type { Meta } from "../cluster/meta.ts";
 
-/** A place that stores backups. It holds one restic repository for each stack, and one for the cluster state. */
+/** A storage location for backups. It contains one restic repository for each stack, and one for the cluster state. */
 export interface BackupTarget {
   /** The target's name. */
   readonly id: string;
   readonly meta: Meta;
   /**
-   * The parent of the repositories in restic's syntax, without a trailing slash: `s3:https://HOST/BUCKET/PREFIX`,
+   * The base URL of the repositories in restic's syntax, without a trailing slash: `s3:https://HOST/BUCKET/PREFIX`,
    * `sftp://USER@HOST:PORT//PATH`, `sftp:USER@HOST:PATH`, or an absolute directory. Never contains credentials.
    */
   readonly url: string;
   readonly credentials: TargetCredentials;
   /**
-   * An age secret key. It decrypts the cluster state backups, and every repository password is derived from it:
-   * the password is HMAC-SHA256(key, repository path) in hexadecimal. One key therefore also opens the repositories of
-   * stacks that are deployed later, while a node receives only the password for the stack that it backs up.
+   * A secret key for the age encryption tool. It decrypts the cluster state backups. Each repository's password is
+   * derived from it as HMAC-SHA256(key, repository path) in hexadecimal. A single key therefore covers all stacks,
+   * including future stacks, but a node receives only the password for the stack that it backs up.
    */
   readonly key: string;
   /** Set if the cluster state is backed up to this target. */
@@ -49,7 +49,10 @@ export function getTargetKind(url: string): TargetKind {
 
 /** Everything that restic needs to open one repository. A node keeps it in memory only. */
 export interface RepositoryAccess {
-  /** See `BackupTarget.url`. A directory must already exist, because a missing directory may be a missing mount. */
+  /**
+   * See `BackupTarget.url`. A local directory must already exist, because its absence may mean that a disk is not
+   * mounted.
+   */
   readonly targetUrl: string;
   /** The repository is `${targetUrl}/${path}`. */
   readonly path: string;
@@ -59,7 +62,10 @@ export interface RepositoryAccess {
 
 export const clusterRepositoryPath = "cluster";
 
-/** Returns the path of the repository that stores a service's backups. A service without a stack has its own. */
+/**
+ * Returns the path of the repository that stores a service's backups. A service outside any stack gets a separate
+ * repository.
+ */
 export function getRepositoryPath(service: string, stack: string | undefined): string {
   return stack === undefined ? `services/${service}` : `stacks/${stack}`;
 }

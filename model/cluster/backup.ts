@@ -23,7 +23,7 @@ export interface RestoreResult {
   readonly SuspendedOrders?: true;
   /** Present if scheduled backups and pruning are suspended until `skein swarm resume` is run. */
   readonly SuspendedBackups?: true;
-  /** Present if the label `skein.follow` causes no updates until `skein swarm resume` is run. */
+  /** Present if automatic image updates (`skein.follow`) are suspended until `skein swarm resume` is run. */
   readonly SuspendedFollow?: true;
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
@@ -40,8 +40,8 @@ export interface RestoredNode {
   readonly Hostname: string;
   readonly WasManager: boolean;
   /**
-   * Whether the restored manager replaces this node, which means that the manager has the same hostname and has
-   * inherited the node's labels.
+   * Whether the restored manager replaces a node from the backup. If so, it has the same hostname as that node and has
+   * inherited its labels.
    */
   readonly IsReplaced: boolean;
 }

@@ -80,10 +80,7 @@ export interface NextRoot extends RootCa {
 
 interface PreviousRoot {
   readonly certificate: string;
-  /**
-   * The certificate of the root CA that replaced this previous root CA. The certificate is cross-signed by this
-   * previous root CA.
-   */
+  /** The certificate of the root CA that replaced this one, cross-signed by this root CA. */
   readonly successor: string;
 }
 

@@ -30,9 +30,9 @@ import type { RootChange } from "./root-ca.ts";
 import type { VolumeInventory } from "./volume.ts";
 
 /*
- * A request to the leader, either from a user through the API or from a node that is joining or renewing its
- * certificate. Specs are already parsed. Network and secret names are not yet resolved to ids in the places where
- * Docker resolves them on the server.
+ * A request to the leader. It comes either from a user through the API, or from a node that is joining or renewing its
+ * certificate. Specs in a command are already parsed. As in Docker, network and secret names are resolved to ids later,
+ * on the server.
  */
 
 export type Command = CommandKind & {
@@ -49,7 +49,10 @@ type CommandKind =
       readonly spec: ServiceSpec;
       readonly registryAuth?: string;
       readonly overwrite?: boolean;
-      /** The digest of the spec's image, if that image is in the store and the caller may use it. */
+      /**
+       * The digest of the spec's image, if the image is in the cluster's image store and the caller is allowed to use
+       * it.
+       */
       readonly storedImage?: string;
     }
   | {
@@ -69,7 +72,10 @@ type CommandKind =
       readonly rerunsJob?: boolean;
       /** See `createService`. */
       readonly storedImage?: string;
-      /** Retries a failed release command or canary if the spec is unchanged. A deploy of a compose file always does. */
+      /**
+       * If true, a failed release command or canary is retried even though the spec is unchanged. Deploying a compose
+       * file always retries them.
+       */
       readonly retriesHold?: boolean;
     }
   | { readonly kind: "removeService"; readonly id: ServiceId }
@@ -86,20 +92,26 @@ type CommandKind =
       readonly replicas: number;
       readonly reason: string;
     }
-  /** Sent by the leader after it has checked the tag of `image`. Has no effect if the service's image has changed. */
+  /**
+   * Sent by the leader after it has checked which digest the tag of `image` points to. Ignored if the service's image
+   * has changed in the meantime.
+   */
   | { readonly kind: "followTag"; readonly id: ServiceId; readonly image: string; readonly check: TagCheck }
   | { readonly kind: "restartService"; readonly id: ServiceId }
   | {
-      /** Continues a held update. */
+      /** Continues an update that is waiting at its release command or canary stage. */
       readonly kind: "promoteService";
       readonly id: ServiceId;
-      /** Skips a release command that has not succeeded, or canary tasks that are not healthy. */
+      /** Continues even if the release command has not succeeded or the canary tasks are not healthy. */
       readonly force?: boolean;
-      /** Set by the leader (see `getAttemptKey`). The command has no effect on any other attempt. */
+      /**
+       * Identifies the update attempt to promote (see `getAttemptKey`). Set by the leader, so that the command cannot
+       * affect another attempt.
+       */
       readonly attempt?: string;
       readonly reason?: string;
     }
-  /** Sent by the leader if the canary tasks of this attempt return too many errors. */
+  /** Sent by the leader when the canary tasks of the given update attempt return too many errors. */
   | { readonly kind: "failCanary"; readonly id: ServiceId; readonly attempt: string; readonly reason: string }
   | {
       readonly kind: "attach";
@@ -151,7 +163,10 @@ type CommandKind =
       readonly joinTokens: Cluster["joinTokens"];
     }
   | {
-      /** Marks offline nodes that will receive a certificate from the current root CA when they reconnect. */
+      /**
+       * Marks offline nodes as having completed the CA rotation. They get a certificate from the current root CA when
+       * they reconnect.
+       */
       readonly kind: "expectOnRoot";
       readonly nodes: readonly NodeId[];
       readonly tls: TlsDescription;
@@ -190,7 +205,7 @@ type CommandKind =
       "told" | "notices" | "isGreeted" | "failure"
     >)
   | { readonly kind: "updateIngress"; readonly update: IngressUpdate }
-  /** Sent by the leader. Has no effect on keys that already exist. */
+  /** Sent by the leader to store the ingress keys. Existing keys are never overwritten. */
   | { readonly kind: "createIngressKeys"; readonly keys: Pick<Ingress, "acmeAccount" | "internalCa"> }
   | {
       /** Sent by the leader, which is the only writer of certificates. */

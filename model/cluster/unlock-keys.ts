@@ -13,7 +13,7 @@ export function getActiveUnlockKeys({ spec, unlockKeys = [], toldUnlockKey = "" 
 
 /**
  * Returns the unlock key to show to users, or undefined if autolock is off. `isTold` is true once a user has seen the
- * key; only then do the managers start using the key.
+ * key. The managers do not use the key before then.
  */
 export function getNewestUnlockKey(
   cluster: AutolockFields,

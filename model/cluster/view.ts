@@ -16,7 +16,7 @@ import type { Cluster } from "./cluster.ts";
 import type { IdempotencyRecord } from "./idempotency.ts";
 import type { Volume, VolumeReport } from "./volume.ts";
 
-/** The replicated tables by name. Every row has `id` and `meta`. */
+/** The replicated tables, by name. Every stored object has `id` and `meta`. */
 export interface Rows {
   readonly cluster: Cluster;
   readonly node: Node;
@@ -49,8 +49,8 @@ export type Change = {
 }[TableName];
 
 /**
- * Read access to the cluster state: either the committed state, or a draft that adds uncommitted changes to it. Stored
- * objects are immutable, so callers may keep references to them.
+ * Read access to the cluster state, either as committed or with uncommitted changes applied on top. Stored objects are
+ * immutable, so callers may keep references to them.
  */
 export interface View {
   /** Returns undefined only until the first Raft entry of a new cluster is applied. */

@@ -12,46 +12,58 @@ export interface Volume extends ReportedVolume {
   readonly id: string;
   readonly meta: Meta;
   /**
-   * The node that has this copy. The volume record is kept after the node is removed. Without the record, a task could
-   * be placed on another node and start with an empty volume.
+   * The node that stores this copy of the volume. The record is kept after the node is removed, because otherwise a
+   * task could be placed on another node and start with an empty volume.
    */
   readonly nodeId: NodeId;
   readonly hostname: string;
   /**
-   * Identifies the Docker data directory that contained the copy when it was last reported. Absent if the node has
+   * Identifies the Docker data directory that contained the volume when it was last reported. Absent if the node has
    * never reported volumes.
    */
   readonly storeId?: string;
   /** The node ids that the same host had before it left the swarm and rejoined, newest first. */
   readonly formerNodeIds?: readonly NodeId[];
-  /** True if a user has marked this copy as abandoned. The scheduler ignores such a copy. */
+  /** True if a user has marked this copy of the volume as abandoned. The scheduler then ignores it. */
   readonly isStale?: boolean;
   /**
-   * True if a user has selected this copy for future tasks. The copy may be empty or may not exist yet. Cleared when a
-   * task uses the copy.
+   * True if a user has selected this copy of the volume for future tasks. The copy may be empty or may not exist yet.
+   * Cleared when a task uses the copy.
    */
   readonly isChosen?: boolean;
   /**
-   * Set together with `isStale` if a move or a restore has replaced this copy, or if a move has not completed it yet.
-   * No task that mounts the volume is placed on the copy's node.
+   * Set, together with `isStale`, if a volume move or a restore has replaced this copy, or if a move is still writing
+   * it. Tasks that mount the volume are not placed on this node.
    */
   readonly supersededAt?: Instant;
-  /** The ID of the move that is copying to this node. The row exists even if the node does not have the volume yet. */
+  /**
+   * The ID of the move that is copying the volume to this node. This record exists even before the volume is created on
+   * the node.
+   */
   readonly reservedBy?: string;
-  /** Set on the copy that a move has left behind, which is deleted at this time. */
+  /** After a volume move, the time at which the old copy on the source node will be deleted. */
   readonly expiresAt?: Instant;
-  /** Describes the files that a move has left behind. A copy that has changed since the move is never deleted. */
+  /**
+   * A fingerprint of the old copy's files at the time of a volume move. If the files have changed since then, the copy
+   * is never deleted.
+   */
   readonly fingerprint?: string;
 }
 
 const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "fingerprint"] as const;
 
-/** Returns the copy as an ordinary copy, which tasks may mount and which is never deleted. */
+/**
+ * Clears the fields that mark a volume copy as abandoned, so that tasks can mount it and it is not deleted
+ * automatically.
+ */
 export function withoutAbandonment(copy: Volume): Volume {
   return omit(copy, abandonmentFields);
 }
 
-/** Returns the fields that keep tasks away from the copy. A reservation is omitted, because it refers to a node ID. */
+/**
+ * Returns the fields that mark a volume copy as abandoned. `reservedBy` is omitted, because a reservation applies to a
+ * specific node ID.
+ */
 export function getAbandonment({ isStale, supersededAt, expiresAt, fingerprint }: Volume): Partial<Volume> {
   return {
     ...(isStale === true && { isStale }),
@@ -95,7 +107,8 @@ export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
 export const maxVolumesPerNode = 5_000;
 
 /**
- * The engine label that contains the `storeId`. Each node that reports volumes adds this label to its node description.
+ * The engine label that contains the `storeId`. Each node that reports volumes includes this label in the details that
+ * it sends to the managers.
  */
 export const volumeStoreLabel = "skein.volume-store";
 
@@ -113,7 +126,7 @@ export function isAnonymousName(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
 }
 
-/** Returns whether the copy may hold node-local data that has not been abandoned. */
+/** Returns whether this copy of the volume may contain node-local data and has not been abandoned. */
 export function holdsData({ content, isStale, isChosen }: Volume): boolean {
   return isStale !== true && (content === "data" || content === "mounted" || isChosen === true);
 }

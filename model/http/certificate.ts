@@ -3,8 +3,8 @@ import type { Meta } from "../cluster/meta.ts";
 export type CertificateIssuer = "acme" | "internal";
 
 /**
- * The certificate of one host name or wildcard, and the state of its order. It outlives the routes that use it, so that
- * deploying a stack again orders nothing.
+ * The certificate for one hostname or wildcard, and the state of its order. It is kept after its routes are removed, so
+ * that redeploying a stack does not order a new certificate.
  */
 export interface SiteCertificate {
   /** See `getCertificateId`. */
@@ -18,12 +18,15 @@ export interface SiteCertificate {
   readonly failure?: CertificateFailure;
   /** The order in progress. A new leader continues it. */
   readonly order?: PendingOrder;
-  /** The last week's requests that count against the CA's rate limits. Each is committed before it is sent. */
+  /**
+   * The requests from the last week that count against the CA's rate limits. Each request is recorded in the cluster
+   * state before it is sent.
+   */
   readonly attempts?: readonly Attempt[];
   readonly backoff?: OrderBackoff;
   /** The CA's renewal information (RFC 9773) for `issued`. */
   readonly renewal?: RenewalSchedule;
-  /** A TXT record that may exist at the DNS provider, and must be removed after the validation. */
+  /** A TXT record that may have been created at the DNS provider. It must be removed after the domain is validated. */
   readonly challengeRecord?: ChallengeRecord;
 }
 
@@ -31,13 +34,19 @@ export interface PendingOrder {
   readonly directory: string;
   /** The private key of the future certificate, in PEM format. It is never returned by the API. */
   readonly key: string;
-  /** Absent until the CA's response is committed. The CA may have created the order nevertheless. */
+  /**
+   * The URL of the ACME order. Absent until the CA's response has been stored, although the CA may already have created
+   * the order.
+   */
   readonly url?: string;
   /** The kinds of attempts that are already recorded for this order. */
   readonly recorded: readonly AttemptKind[];
 }
 
-/** "validation" is removed when it succeeds. "renewal" is the issuance of a name that the CA has issued before. */
+/**
+ * The kinds of rate-limited requests. A "validation" attempt is removed from the list when it succeeds. "renewal" means
+ * issuing a certificate for a name that the CA has already issued one for.
+ */
 export type AttemptKind = "order" | "validation" | "issuance" | "renewal";
 
 export interface Attempt {
@@ -47,24 +56,30 @@ export interface Attempt {
 }
 
 export interface OrderBackoff {
-  /** The directory and the `Ingress.settingsChangedAt` that the failed attempt used. */
+  /** The ACME directory URL and the value of `Ingress.settingsChangedAt` at the time of the failed attempt. */
   readonly directory: string;
   readonly settingsChangedAt: number;
   readonly failedAt: number;
   readonly retryAt: number;
-  /** The number of consecutive temporary errors, and of orders that the CA rejected. */
+  /** `errors` counts consecutive temporary errors, and `rejections` counts the orders that the CA rejected. */
   readonly errors: number;
   readonly rejections: number;
-  /** Set if the CA reported a rate limit. Changing the settings then does not shorten the backoff. */
+  /** Set if the CA reported a rate limit. In that case, changing the ingress settings does not shorten the backoff. */
   readonly isRateLimited?: boolean;
-  /** Set while the HTTP probe fails. From `orderAt` on, the certificate is ordered regardless of the probe. */
+  /**
+   * Set while the HTTP reachability probe is failing. After `orderAt`, the certificate is ordered even if the probe
+   * still fails.
+   */
   readonly probe?: { readonly failingSince: number; readonly orderAt: number };
 }
 
 export interface RenewalSchedule {
   readonly checkedAt: number;
   readonly checkAt: number;
-  /** The suggested window, and the random time that was chosen in it. Absent if the CA has not suggested a window. */
+  /**
+   * The renewal window that the CA suggested, and a random renewal time within that window. Absent if the CA has not
+   * suggested a window.
+   */
   readonly window?: { readonly start: number; readonly end: number; readonly renewAt: number };
 }
 
@@ -72,7 +87,7 @@ interface ChallengeRecord {
   readonly name: string;
   readonly value: string;
   readonly createdAt: number;
-  /** Set after a removal has failed. */
+  /** When to retry removing the TXT record. Set after a failed removal. */
   readonly retryAt?: number;
 }
 
@@ -84,7 +99,7 @@ export interface IssuedCertificate {
   /** Milliseconds since the Unix epoch. */
   readonly notBefore: number;
   readonly notAfter: number;
-  /** The ACME directory that issued the certificate, and the leader's time of the download. */
+  /** The ACME directory that issued the certificate. `obtainedAt` is when the leader downloaded the certificate. */
   readonly directory?: string;
   readonly obtainedAt?: number;
 }
@@ -98,10 +113,10 @@ export interface CertificateFailure {
     | "rate-limited"
     | "dns-provider"
     | "other";
-  /** The cause and the fix, for the user. */
+  /** A user-facing message that describes the cause and how to fix it. */
   readonly message: string;
   readonly at: number;
-  /** Equal to `at` if no retry is scheduled, because the user must change something first. */
+  /** The time of the next retry. Equal to `at` if no retry is scheduled because the user has to fix the cause first. */
   readonly retryAt: number;
 }
 

@@ -4,9 +4,9 @@ import { getAllHosts, getRouteLabel, type HttpRoute, type RouteTls } from "./rou
 /** The TCP ports of the proxy. They are reserved on all nodes while any route exists. */
 export const proxyPorts = { http: 80, https: 443 } as const;
 
-/** One host and path that a route responds to. */
+/** A combination of hostname and path that an HTTP route serves. */
 export interface HostClaim {
-  /** The label that names the host. */
+  /** The service label in which the hostname is specified. */
   readonly label: string;
   readonly host: string;
   /** In lowercase, because the proxy ignores case. */
@@ -26,7 +26,10 @@ export function listClaims(routes: readonly HttpRoute[]): readonly HostClaim[] {
   );
 }
 
-/** Returns why two claims cannot coexist, or undefined if they can. `holder` names the owner of `other`. */
+/**
+ * Returns the reason why two routes cannot both serve their host and path, or undefined if there is no conflict.
+ * `holder` is the name of the owner of `other`.
+ */
 export function findClaimConflict(
   claim: HostClaim,
   other: HostClaim,
@@ -50,13 +53,16 @@ export function rejectConflictingRoutes(routes: readonly HttpRoute[]): void {
   }
 }
 
-/** Returns the wildcard that covers the host, or undefined if the host is a wildcard or has a single label. */
+/**
+ * Returns the wildcard name that matches the host. Returns undefined if the host is itself a wildcard or contains no
+ * dot.
+ */
 export function getCoveringWildcard(host: string): string | undefined {
   const wildcard = host.replace(/^[^.]+\./, "*.");
   return wildcard === host ? undefined : wildcard;
 }
 
-/** A secret or config that a route names. */
+/** A route's reference to a secret or config. */
 export interface RouteReference {
   readonly kind: "secret" | "config";
   readonly name: string;
@@ -77,7 +83,10 @@ export function listRouteReferences(routes: readonly HttpRoute[]): readonly Rout
   });
 }
 
-/** Returns the references of `routes` that `before` does not have for the same purpose and hosts. */
+/**
+ * Returns the secret and config references that are in `routes` but not in `before`. A reference is also new if its
+ * purpose or hosts have changed.
+ */
 export function listNewReferences(
   routes: readonly HttpRoute[],
   before: readonly HttpRoute[],

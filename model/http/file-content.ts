@@ -3,7 +3,7 @@ import type { RouteReference } from "./claims.ts";
 
 /** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
 const pageBytesMax = 14_000;
-/** Limits what every ingress node has to hold for one secret. */
+/** Limits the size of a secret, because every ingress node has to store it. */
 const secretBytesMax = 64 * 1024;
 
 /** Returns the text of a secret or config. */
@@ -19,7 +19,10 @@ export function listUserLines(content: string): readonly string[] {
     .filter((line) => line !== "" && !line.startsWith("#"));
 }
 
-/** Returns why a route cannot use the secret or config, with the fix. The result never quotes the content. */
+/**
+ * Returns a message that explains why a route cannot use the secret or config, and how to fix it. The message never
+ * includes the content.
+ */
 export function findContentProblem(use: RouteReference["use"], spec: SecretOrConfigSpec): string | undefined {
   if (spec.Templating !== undefined || spec.Driver !== undefined)
     return "uses a template or a driver, which routes do not support; create it from a plain file";
@@ -54,7 +57,8 @@ function findUserLineProblem(line: string): string | undefined {
   if (hash.startsWith("$apr1$")) return "has an apr1 hash, the default of htpasswd, which crypt(3) does not support";
   if (!hashFormats.some((format) => format.test(hash)))
     return "does not have a bcrypt, yescrypt, SHA-256, SHA-512 or MD5 hash in the format of crypt(3)";
-  // The proxy hashes the password of every request, and serves no other request in the meantime.
+  // Detect slow hashes, because the proxy hashes the password on every request and cannot serve other requests while it
+  // does so.
   const isExpensive = /^\$(2.\$(1[3-9]|[2-9])|[56]\$rounds=\d{6})/.test(hash);
   return isExpensive ? "has a hash that is too expensive (at most bcrypt cost 12, or 99999 rounds)" : undefined;
 }

@@ -1,9 +1,9 @@
 import type { Node } from "../node/node.ts";
 
-/** Node label: if any node has `true`, only those nodes run the proxy. `false` excludes a node. */
+/** Node label: if it is `true` on any node, only the nodes with that value run the proxy. `false` excludes a node. */
 export const ingressLabel = "skein.ingress";
 
-/** Returns the nodes that run the proxy while routes exist, whatever their state. */
+/** Returns the nodes that are selected to run the proxy when routes exist, including nodes that are down. */
 export function listIngressNodes(view: { nodes(): Iterable<Node> }): readonly Node[] {
   const nodes = [...view.nodes()];
   const hasSelection = nodes.some(isSelectedForIngress);
@@ -20,7 +20,7 @@ export function isSelectedForIngress(node: Node): boolean {
   return getLabel(node) === "true";
 }
 
-/** A corrupt row without a spec must still be indexed. */
+/** Tolerates a missing spec, because even a corrupt node object must be indexed. */
 function getLabel({ spec }: Partial<Node>): string | undefined {
   return spec?.Labels?.[ingressLabel];
 }

@@ -1,6 +1,6 @@
 import type { Meta } from "../cluster/meta.ts";
 
-/** The ID of the only row in the `ingress` table. The row is absent until it is first needed. */
+/** The ID of the only object in the `ingress` table. The object is created when it is first needed. */
 export const ingressId = "ingress";
 
 /** The cluster-wide settings and keys of the HTTPS ingress. */
@@ -8,7 +8,10 @@ export interface Ingress {
   readonly id: typeof ingressId;
   readonly meta: Meta;
   readonly settings: IngressSettings;
-  /** A change may have fixed the cause of a failed order, so it shortens the backoff. */
+  /**
+   * When the settings last changed. A change shortens the backoff of failed certificate orders, because it may have
+   * fixed their cause.
+   */
   readonly settingsChangedAt?: number;
   /** Created before the first order. One key is used for every ACME directory. */
   readonly acmeAccount?: AcmeAccount;
@@ -22,7 +25,10 @@ export interface IngressSettings {
   /** The URL of the ACME directory. Defaults to `defaultAcmeDirectory`. */
   readonly acmeDirectory?: string;
   readonly acmeEmail?: string;
-  /** CA certificates in PEM format that are trusted for the directory, in addition to the host's. */
+  /**
+   * Additional CA certificates (PEM) to trust when connecting to the ACME directory, besides the host's CA
+   * certificates.
+   */
   readonly acmeCa?: string;
   /** External account binding: the key ID, and the name of a secret with the base64url-encoded HMAC key. */
   readonly acmeEabKeyId?: string;
@@ -36,7 +42,10 @@ export interface IngressSettings {
   readonly dnsServer?: string;
   readonly dnsTsigKey?: string;
   readonly dnsTsigAlgorithm?: TsigAlgorithm;
-  /** The resolver for the checks that precede a validation, as IP or IP:PORT. Defaults to the leader's resolvers. */
+  /**
+   * The DNS resolver (IP or IP:PORT) used for the checks before a domain validation. Defaults to the leader's
+   * resolvers.
+   */
   readonly dnsResolver?: string;
 }
 
@@ -82,11 +91,14 @@ export function getIngressSecretNames({
 export interface AcmeAccount {
   /** The private key in PEM format. */
   readonly key: string;
-  /** The JWK thumbprint (RFC 7638). It is public, and is all that a node needs to respond to HTTP-01 challenges. */
+  /**
+   * The JWK thumbprint (RFC 7638) of the account key. It is not secret, and nodes need nothing else to respond to
+   * HTTP-01 challenges.
+   */
   readonly thumbprint: string;
 }
 
-/** Names a setting for API and CLI users, such as "AcmeEmail (--acme-email)". */
+/** Returns a setting's API field name and CLI flag for use in messages, such as "AcmeEmail (--acme-email)". */
 export function describeSetting(name: ScalarSetting): string {
   return `${capitalize(name)} (--${getFlagName(name)})`;
 }

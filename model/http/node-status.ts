@@ -1,10 +1,10 @@
-/** The topic of a leader's query for a node's `ProxyStatus`. The request has no body. */
+/** The query topic with which the leader requests a node's `ProxyStatus`. The request has no body. */
 export const proxyStatusTopic = "proxyStatus";
 /** The topic of an `AccessLogRequest`. The node replies with a list of `AccessLogEntry` objects, oldest first. */
 export const accessLogTopic = "accessLog";
 
 export interface ProxyStatus {
-  /** The ACME account thumbprint that the proxy currently responds to challenges with. */
+  /** The ACME account thumbprint that the proxy currently uses in its responses to challenges. */
   readonly acmeThumbprint?: string;
   /** Statistics by route ID. */
   readonly routes: Readonly<Record<string, RouteStatistics>>;
@@ -12,22 +12,25 @@ export interface ProxyStatus {
 
 export interface AccessLogRequest {
   readonly serviceId: string;
-  /** Only entries at or after this time, in milliseconds since the Unix epoch. */
+  /** Returns only entries at or after this time, in milliseconds since the Unix epoch. */
   readonly since: number;
-  /** Only requests that ended after this time. The log is in the order of end times, so this value works as a cursor. */
+  /**
+   * Returns only requests that ended after this time. The log is sorted by end time, so this value can be used as a
+   * cursor.
+   */
   readonly endedAfter?: number;
-  /** At most this many of the newest entries. */
+  /** The maximum number of entries to return. The newest entries are returned. */
   readonly limit: number;
 }
 
-/** Why a node's proxy does not serve everything that it is assigned. Stored in the node's description. */
+/** The problems that prevent a node's proxy from serving some or all of its routes. Stored in `NodeDescription`. */
 export interface ProxyHealth {
   /** Set if the proxy is not running, for example because HAProxy is not installed or port 80 is in use. */
   readonly error?: string;
   readonly rejections?: readonly Rejection[];
 }
 
-/** A route or certificate that the proxy does not serve. All others are unaffected. */
+/** A route or certificate that the proxy has rejected. Other routes and certificates are unaffected. */
 export interface Rejection {
   readonly kind: "route" | "certificate";
   /** The ID of the route, or the host of the certificate. */
@@ -35,7 +38,9 @@ export interface Rejection {
   readonly reason: string;
 }
 
-/** Counters of one route on one node. They only increase while `skeind` runs, across reloads of HAProxy. */
+/**
+ * The counters of one route on one node. They never decrease while `skeind` is running, even when HAProxy is reloaded.
+ */
 export interface RouteCounters {
   readonly requests: number;
   readonly responses4xx: number;

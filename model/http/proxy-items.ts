@@ -1,7 +1,10 @@
 import type { ServiceId, TaskId } from "../../base/id.ts";
 import type { HttpRoute } from "./route.ts";
 
-/* The assignments of ingress nodes. They exist only while the cluster has a route. */
+/*
+ * The assignments that the leader sends to ingress nodes. They exist only while the cluster has at least one HTTP
+ * route.
+ */
 
 export type ProxyItem = RoutesItem | ProxyFileItem | ProxySettingsItem;
 
@@ -9,7 +12,10 @@ export type ProxyItem = RoutesItem | ProxyFileItem | ProxySettingsItem;
 export interface RoutesItem {
   readonly kind: "routes";
   readonly serviceId: ServiceId;
-  /** While a deploy moves a host between two services, the service that was created first serves the host. */
+  /**
+   * When the service was created. If two services have the same hostname during a deploy, the older service receives
+   * the traffic.
+   */
   readonly createdAt: number;
   /** The desired number of tasks. */
   readonly replicas: number;

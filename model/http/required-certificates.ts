@@ -23,9 +23,10 @@ export function listRequiredCertificates(
 }
 
 /**
- * Returns the certificate that serves `host` of `route`, or undefined if Skein issues none for that route. `routes` are
- * all routes of the service. A wildcard of the same service covers the host, unless the wildcard cannot be ordered, or
- * is not issued yet while the host has its own certificate.
+ * Returns the certificate to use for one host of a route, or undefined if Skein does not issue certificates for the
+ * route. `routes` lists all routes of the service. If one of them has a matching wildcard, the wildcard certificate is
+ * used, with two exceptions: it cannot be ordered, or it has not been issued yet and the host already has its own
+ * certificate.
  */
 export function findRequiredCertificate(
   view: CertificateView,

@@ -6,8 +6,8 @@ import type { Task } from "../task/task.ts";
 import type { HttpRoute } from "./route.ts";
 
 /**
- * Returns the port on which the task serves the route. If an update changes the port together with the containers, the
- * tasks that it has not replaced yet keep the previous port.
+ * Returns the port on which the task serves the route. If an update changes both the port and the container spec, tasks
+ * that have not been replaced yet keep the previous port.
  */
 export function getTaskPort(service: Service, route: HttpRoute, task: Task): number {
   const { spec, specVersion, previousSpec, previousSpecVersion } = service;
@@ -20,8 +20,9 @@ export function getTaskPort(service: Service, route: HttpRoute, task: Task): num
 }
 
 /**
- * Adds the ports of the service's routes, as ingress ports without a published port. The scheduler and workers of every
- * version then connect the task to the routing mesh, and wait until these ports are open.
+ * Adds the target ports of the service's HTTP routes to the port list, as ingress ports without a published port. This
+ * makes the scheduler and workers (including older versions) connect the task to the routing mesh and wait until these
+ * ports are open.
  */
 export function withRoutePorts(
   ports: readonly PortConfig[],
@@ -37,7 +38,10 @@ export function withRoutePorts(
   ];
 }
 
-/** Whether `withRoutePorts` has added a port. All other ingress ports of a task have a published port. */
+/**
+ * Whether the list contains a port added by `withRoutePorts`. These are the only ingress ports that have no published
+ * port.
+ */
 export function hasRoutePort({ ports }: { readonly ports: readonly PortConfig[] }): boolean {
   return ports.some(({ PublishMode, PublishedPort }) => PublishMode === "ingress" && PublishedPort === undefined);
 }

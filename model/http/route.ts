@@ -32,7 +32,7 @@ export type RouteTls =
 export interface HttpRoute {
   /** "" for the unnamed route. */
   readonly name: string;
-  /** Lowercase, in ASCII. "*.example.com" matches exactly one additional label. */
+  /** Lowercase ASCII hostnames. The wildcard in "*.example.com" matches exactly one DNS label. */
   readonly hosts: readonly string[];
   /** The container port. */
   readonly port: number;
@@ -41,7 +41,7 @@ export interface HttpRoute {
   readonly stripPath: boolean;
   readonly isHttp2: boolean;
   readonly tls: RouteTls;
-  /** Hosts that redirect to the first of `hosts`. They use the same kind of certificate. */
+  /** Hostnames that redirect to the first entry of `hosts`. They use the same kind of certificate as the route. */
   readonly redirectFrom: readonly string[];
   readonly isSticky: boolean;
   /** CIDR blocks. If absent, every client is allowed. */
@@ -64,7 +64,10 @@ export function parseRoutes(labels: Labels): readonly HttpRoute[] {
   return [...names].sort().map((name) => parseRoute(name, labels));
 }
 
-/** Like `parseRoutes`, but returns no routes for invalid labels, which another version may have stored. */
+/**
+ * Like `parseRoutes`, but returns an empty list if the labels are invalid. A different Skein version may have stored
+ * such labels.
+ */
 export function parseStoredRoutes(labels: Labels): readonly HttpRoute[] {
   try {
     return parseRoutes(labels);
@@ -81,7 +84,7 @@ export function getRouteLabel(name: string, key: RouteKey): string {
   return `${httpLabelPrefix}${name === "" ? "" : `${name}.`}${key}`;
 }
 
-/** Identifies a route in the whole cluster. */
+/** Returns an ID for the route that is unique across the cluster. */
 export function getRouteId(serviceId: string, { name }: Pick<HttpRoute, "name">): string {
   return `${serviceId}/${name}`;
 }

@@ -1,6 +1,6 @@
 /*
- * The requests and responses of the routes under /skein/v1/images. Every route accepts the query parameter `stack`. A
- * caller that is limited to one stack may omit it.
+ * The request and response types of the API under /skein/v1/images. Every endpoint accepts the query parameter `stack`.
+ * A caller whose access is limited to one stack may omit the parameter.
  */
 
 /** The content type of `POST /skein/v1/images/layers`. The body is a tar archive: plain, gzip or zstd. */
@@ -23,7 +23,10 @@ export interface LayerUploadResponse {
   readonly Size: number;
 }
 
-/** `POST /skein/v1/images`. The managers write the manifests, so the same configs always give the same digest. */
+/**
+ * The body of `POST /skein/v1/images`. The managers generate the manifests, so the same image configs always produce
+ * the same digest.
+ */
 export interface PushImageRequest {
   /** Such as "app:v2". The default tag is "latest". */
   readonly Name: string;
@@ -56,7 +59,7 @@ export interface ImageSummary {
   readonly Tags: readonly string[];
   /** Empty if the image belongs to no stack. */
   readonly Stack: string;
-  /** Set for a cached copy of an image from this repository of an outside registry. */
+  /** If the image is cached from an external registry, the repository that it came from. */
   readonly Source?: string;
   /** The total size of the compressed blobs, in bytes. */
   readonly Size: number;

@@ -6,10 +6,13 @@ import type { ImageCopy } from "./node-protocol.ts";
 export type ImageCommand =
   /** Records a layer that a node has stored and verified. */
   | { readonly kind: "saveLayer"; readonly stack: string; readonly layer: Layer; readonly nodeId: NodeId }
-  /** Forgets uploaded layers, so that the next push uploads them again. */
+  /** Removes the records of uploaded layers, so that the next push uploads them again. */
   | { readonly kind: "discardLayers"; readonly stack: string; readonly diffIds: readonly string[] }
   | {
-      /** Adds an image without a tag. The leader then copies the blobs from the seeds to the image's targets. */
+      /**
+       * Adds an untagged image. The leader then copies its blobs from the nodes that have them (`seeds`) to the nodes
+       * that must store the image.
+       */
       readonly kind: "stageImage";
       readonly stack: string;
       readonly digest: string;
@@ -20,7 +23,7 @@ export type ImageCommand =
       /** See `StoredImage.isUnprivileged`. */
       readonly isUnprivileged?: true;
     }
-  /** Completes a push by pointing the stack's tag to a staged image. */
+  /** Completes a push by pointing the stack's tag at an image that `stageImage` has added. */
   | { readonly kind: "tagImage"; readonly stack: string; readonly digest: string; readonly name: string }
   | {
       /** Removes the tags from the image, and deletes the image if nothing else refers to it. */
@@ -31,7 +34,10 @@ export type ImageCommand =
       /** Removes the tags even if a service runs the image. */
       readonly force: boolean;
     }
-  /** Sent by the leader. Records which nodes have each image, and selects nodes for missing copies. */
+  /**
+   * Sent by the leader. Records which nodes have each image, and selects more nodes for images that have too few
+   * copies.
+   */
   | { readonly kind: "placeImages"; readonly leaderId: NodeId; readonly reports: ImageReports }
   /** Sent by the leader. Deletes unused images and abandoned uploads. */
   | { readonly kind: "collectImages" };

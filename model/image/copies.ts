@@ -7,8 +7,8 @@ import type { StoredImage } from "./image.ts";
 export const copyCount = 2;
 
 /**
- * Whether the node's copies count. The state of every node is `unknown` for a moment after a leader change, which must
- * not cause any transfers.
+ * Whether the images on this node count as available copies. A node in the `unknown` state is included, because all
+ * nodes are briefly in that state after a leader change, and this must not trigger image transfers.
  */
 export function isStoreAvailable(node: Node | undefined): boolean {
   return (
@@ -20,7 +20,10 @@ export function listAvailableHolders(view: View, { holders }: StoredImage): read
   return holders.filter((id) => isStoreAvailable(view.node(id)));
 }
 
-/** Returns the number of copies that a push waits for. It is less than `copyCount` only if too few nodes are available. */
+/**
+ * Returns the number of nodes that must store an image before a push completes. It is less than `copyCount` only if too
+ * few nodes are available.
+ */
 export function getRequiredCopies(view: View): number {
   let available = 0;
   for (const node of view.nodes()) if (isStoreAvailable(node) && ++available === copyCount) break;

@@ -2,22 +2,31 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 
-/** An image in the cluster's image store. The row describes the image. The blobs are files on the holders. */
+/**
+ * The metadata of an image in the cluster's image store. The blobs are stored as files on the nodes listed in
+ * `holders`.
+ */
 export interface StoredImage extends ImageContent {
   /** The digest of the image's manifest, or of its index if it has several platforms. */
   readonly id: string;
   readonly meta: Meta;
-  /** The stacks that have pushed the image or may run it. The row is deleted with its last owner. */
+  /**
+   * The stacks that have pushed the image or are allowed to run it. The image is deleted when its last owner is
+   * removed.
+   */
   readonly owners: readonly ImageOwner[];
   /** The nodes that must keep a complete copy. */
   readonly targets: readonly NodeId[];
-  /** The targets that have reported a complete copy. A holder may be down. */
+  /** The nodes in `targets` that have reported a complete copy of the image. Some of them may be down. */
   readonly holders: readonly NodeId[];
-  /** Other nodes that have some of the blobs. They keep these blobs until the image has enough holders. */
+  /**
+   * Other nodes that have some of the blobs. They keep these blobs until enough nodes have a complete copy of the
+   * image.
+   */
   readonly seeds?: readonly NodeId[];
-  /** The targets that have failed to fetch the image. They keep retrying until other nodes have replaced them. */
+  /** The nodes in `targets` that have failed to fetch the image. They keep retrying until other nodes replace them. */
   readonly failures?: readonly CopyFailure[];
-  /** Set if only users who may not deploy privileged services have pushed the image. */
+  /** Set if none of the users who pushed the image is allowed to deploy privileged services. */
   readonly isUnprivileged?: true;
 }
 
@@ -26,9 +35,9 @@ export interface CopyFailure {
   readonly error: string;
 }
 
-/** The part of an image that its digest determines. */
+/** The fields of an image that are determined by its digest. */
 export interface ImageContent {
-  /** The media type of the blob that has the image's digest. */
+  /** The media type of the image's top-level manifest or index. */
   readonly mediaType: string;
   /** Every blob of the image, each listed once: the index, the manifests, the configs and the layers. */
   readonly blobs: readonly BlobDescriptor[];
@@ -36,7 +45,7 @@ export interface ImageContent {
 }
 
 export interface BlobDescriptor {
-  /** Such as "sha256:" followed by 64 hexadecimal digits. */
+  /** The digest, in the form "sha256:" followed by 64 hexadecimal digits. */
   readonly digest: string;
   readonly size: number;
   readonly mediaType: string;
@@ -51,17 +60,25 @@ export interface ImagePlatform {
   readonly variant?: string;
 }
 
-/** Each stack has its own tags, so a push never changes what a name means for another stack. */
+/**
+ * A stack that owns an image. Each stack has its own tags, so pushing to one stack never changes another stack's tags.
+ */
 export interface ImageOwner {
   /** Empty for an image that was pushed without a stack, and for services outside of stacks. */
   readonly stack: string;
   /** Normalized names, such as "app:v2". */
   readonly tags: readonly string[];
-  /** When the stack last pushed the image, started to use it, or moved a tag away from it. */
+  /** When the stack last pushed the image, started using it, or reassigned one of its tags to another image. */
   readonly at: Instant;
-  /** The tags without a stack by which the stack's services have deployed the image. These services may follow these tags. */
+  /**
+   * The shared tags (tags that belong to no stack) that this stack's services used to deploy the image. The services
+   * are allowed to track these tags with `skein.follow`.
+   */
   readonly sharedTags?: readonly string[];
-  /** Set if the stack's image is a cached copy from this repository of an outside registry. The engine can pull it itself. */
+  /**
+   * If the image is cached from an external registry, the repository that it came from. The Docker Engine can also pull
+   * such an image directly.
+   */
   readonly source?: string;
 }
 
@@ -100,7 +117,7 @@ export function listConfigDigests({ blobs }: ImageContent): readonly string[] {
   return blobs.filter(({ mediaType }) => mediaType === mediaTypes.config).map(({ digest }) => digest);
 }
 
-/** Whether the image is only a cached copy from a registry, and no stack has pushed it. */
+/** Whether the image is only cached from an external registry, and has not been pushed by any stack. */
 export function isOnlyCached({ owners }: StoredImage): boolean {
   return owners.every(({ source }) => source !== undefined);
 }

@@ -2,14 +2,15 @@ import type { NodeId } from "../../base/id.ts";
 import type { BlobDescriptor } from "./image.ts";
 
 /**
- * An image that this node must hold, that a task on this node uses, or for which this node has blobs that the holders
- * still need. The node deletes no blob that an item lists. Key "image/<digest>".
+ * An image assigned to this node, for one of three reasons: the node must store a copy, a task on the node uses the
+ * image, or the node has blobs that other nodes still need to fetch. The node never deletes a blob that is listed in an
+ * assignment. Key "image/<digest>".
  */
 export interface ImageItem {
   readonly kind: "image";
   readonly digest: string;
   readonly mediaType: string;
-  /** Includes the blob with the image's digest. */
+  /** All blobs of the image, including its top-level manifest or index. */
   readonly blobs: readonly BlobDescriptor[];
   /** The other nodes to fetch blobs from, in order of preference. A source may lack some of the blobs. */
   readonly sources: readonly NodeId[];

@@ -11,10 +11,13 @@ export const imageLimits = {
 } as const;
 
 /**
- * How long an image without a tag or a reference is kept. This covers a push in progress, and a deploy that resolved a
- * tag just before the tag moved.
+ * How long an untagged, unused image is kept. The delay protects a push that is still in progress, and a deploy that
+ * resolved a tag just before the tag was reassigned.
  */
 export const unusedImageGraceMs = 3_600_000;
 
-/** How long the layers of an interrupted push are kept. The first layer must outlast the push over a slow link. */
+/**
+ * How long the layers of an incomplete push are kept. It must be long enough that the first layer is still there when a
+ * push over a slow link finishes.
+ */
 export const uploadGraceMs = 6 * 3_600_000;

@@ -6,10 +6,13 @@ import type { TaskSpec } from "../service/spec.ts";
 import type { Task } from "../task/task.ts";
 import type { ImageOwner, StoredImage } from "./image.ts";
 
-/** The parts of a task, or of a service, that determine its image in the store. */
+/** The fields of a task or service that determine which image it uses from the image store. */
 type ImageUser = Pick<Task, "spec" | "serviceLabels">;
 
-/** Returns the stored image that the task may pull. The name in the reference is irrelevant: only the stack and the digest count. */
+/**
+ * Returns the stored image that the task is allowed to pull. The lookup uses only the stack and the digest, and ignores
+ * the image name.
+ */
 export function findTaskImage(view: Pick<View, "image">, { spec, serviceLabels }: ImageUser): StoredImage | undefined {
   const digest = getSpecDigest(spec);
   const image = digest === undefined ? undefined : view.image(digest);
@@ -22,7 +25,7 @@ export function needsImageStore(view: Pick<View, "image">, task: ImageUser): boo
   return image !== undefined && getImageOwner(image, getStackName(task.serviceLabels))?.source === undefined;
 }
 
-/** Returns the image that has this name in exactly this stack. */
+/** Returns the image that has this tag in the given stack, without falling back to tags that belong to no stack. */
 export function resolveStoredTag(view: Pick<View, "images">, stack: string, name: string): StoredImage | undefined {
   const tag = normalizeTag(name);
   for (const image of view.images()) if (getImageOwner(image, stack)?.tags.includes(tag) === true) return image;
@@ -37,7 +40,8 @@ export function resolveStoredImage(view: View, stack: string, reference: string)
   const digest = getReferenceDigest(reference);
   if (digest === undefined) return resolveStoredTag(view, stack, reference) ?? resolveStoredTag(view, "", reference);
   const image = view.image(digest);
-  // A cached copy belongs to the stack whose credentials fetched it, and every other stack must ask the registry.
+  // Ignore images that are only cached from a registry. They were fetched with one stack's credentials, so other stacks
+  // must contact the registry themselves.
   return image?.owners.some(({ source }) => source === undefined) === true ? image : undefined;
 }
 

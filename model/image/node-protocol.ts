@@ -1,6 +1,9 @@
-/* The messages of the image store between nodes: the report of a node's copies, and the channels that carry blobs. */
+/*
+ * The messages that nodes exchange for the image store: reports of which images a node has, and the channels that
+ * transfer blobs.
+ */
 
-/** The node query whose reply is an `ImageStoreReport`. */
+/** The query topic with which the leader requests a node's `ImageStoreReport`. */
 export const imageStoreTopic = "image-store";
 
 /** The node replies when its report's version differs from `knownVersion`, or after `waitMs` at the latest. */
@@ -10,7 +13,7 @@ export interface ImageStoreQuery {
 }
 
 export interface ImageStoreReport {
-  /** Changes whenever `images` changes, also across restarts. */
+  /** A value that changes whenever `images` changes, including across restarts of the node. */
   readonly version: string;
   /** One entry for each assigned image with `isTarget`. An image is left out until the node has checked its files. */
   readonly images: readonly ImageCopy[];
@@ -20,17 +23,23 @@ export interface ImageCopy {
   readonly digest: string;
   /** `complete`: every blob is verified and flushed to disk. `failed`: the last attempt failed, and the node retries. */
   readonly state: "complete" | "fetching" | "failed";
-  /** Set with `complete`. A cached index can gain a platform, and a report for fewer blobs is then outdated. */
+  /**
+   * The number of blobs that the node has, if the state is `complete`. A platform may later be added to a cached image,
+   * so a report with too few blobs is outdated.
+   */
   readonly blobCount?: number;
-  /** Set with `failed`. */
+  /** The error message, if the state is `failed`. */
   readonly error?: string;
 }
 
-/** The channel on which the target node sends a blob. It closes the channel with an error if it lacks the blob. */
+/**
+ * The channel for downloading a blob from a node. The node closes the channel with an error if it does not have the
+ * blob.
+ */
 export const getBlobChannel = "blob-get";
 
 export interface GetBlobRequest {
-  /** The digest of an image that is assigned to the requesting node and lists the blob. */
+  /** The digest of an image that contains the blob. The image must be assigned to the requesting node. */
   readonly image: string;
   readonly digest: string;
   /** The number of bytes to skip, to resume a transfer. */

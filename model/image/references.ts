@@ -6,9 +6,12 @@ import { getSpecDigest, getStackName } from "./lookup.ts";
 export interface ImageReference {
   readonly stack: string;
   readonly service: string;
-  /** True for the current spec of a service. False for its history, and for tasks that have not stopped yet. */
+  /**
+   * True if the service's current spec uses the image. False if only a previous revision or a task that is still
+   * running uses it.
+   */
   readonly isCurrent: boolean;
-  /** Set if the image is not current, but a task that has not stopped uses it. */
+  /** Set if the current spec does not use the image, but a task that has not stopped yet does. */
   readonly hasTask?: true;
 }
 

@@ -8,9 +8,9 @@ export const managedLabel = "skein.managed";
  */
 export const attachmentLabel = "skein.attachment";
 /**
- * Driver option for a container's endpoint on a network that provides outbound access. "false" means that another
- * network provides the default route, so this network is used only to reach Skein's DNS server. "override" means that
- * this network replaces another network's default route.
+ * Driver option for a container's endpoint on a network that provides outbound access. With "false", another network
+ * provides the default route, and this network is used only to reach Skein's DNS server. With "override", this network
+ * replaces the default route of another network.
  */
 export const defaultRouteOption = "skein.default-route";
 /**

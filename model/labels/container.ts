@@ -19,8 +19,8 @@ export const pidLabel = "skein.pid";
 /** `host` shares the node's IPC namespace with the container. `none` disables shared memory. */
 export const ipcLabel = "skein.ipc";
 /**
- * By default, a mounted Docker socket is replaced with Skein's socket. `view` selects Skein's read-only socket, and
- * `engine` keeps the engine's socket.
+ * By default, a mounted Docker socket is replaced with Skein's socket. The value `view` selects Skein's read-only
+ * socket, and the value `engine` keeps the Docker Engine's socket.
  */
 const dockerSocketLabel = "skein.docker-socket";
 /** The size of /dev/shm. */

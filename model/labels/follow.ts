@@ -10,13 +10,16 @@ export const followLabel = "skein.follow";
 
 const intervalMs = { min: 10_000, max: 7 * 24 * 3_600_000 } as const;
 
-/** Returns the interval between checks, or undefined if the service does not follow its tag. */
+/** Returns the interval between checks of the image tag, or undefined if the `skein.follow` label is not set. */
 export function parseFollowInterval(labels: Labels): number | undefined {
   const ms = parseDurationMs(labels[followLabel]);
   return ms !== undefined && ms >= intervalMs.min && ms <= intervalMs.max ? ms : undefined;
 }
 
-/** Throws INVALID if the label is invalid, or if the service cannot follow its tag. */
+/**
+ * Throws INVALID if the `skein.follow` label is invalid, or if automatic image updates are not supported for this
+ * service.
+ */
 export function validateFollow({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
   const value = Labels[followLabel];
   if (value === undefined || value === "off") return;

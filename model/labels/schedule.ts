@@ -48,7 +48,7 @@ export function validateSchedule(labels: Labels, isJob: boolean): void {
   validateCron(schedule, `label ${scheduleLabel}`, `label ${option.timezone}`);
 }
 
-/** Throws INVALID, with a message that starts with one of the subjects, if the schedule would never run. */
+/** Throws INVALID if the schedule would never run. The error message starts with `subject` or `timezoneSubject`. */
 export function validateCron(schedule: Cron, subject: string, timezoneSubject: string): void {
   if (!isTimezone(schedule.timezone))
     throw invalid(`${timezoneSubject}: '${schedule.timezone}' is not a valid time zone`);

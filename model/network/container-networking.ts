@@ -40,8 +40,8 @@ export interface ContainerNetworking {
   /** Options for HostConfig.DnsOptions. They precede the user's options. */
   readonly dnsOptions?: readonly string[];
   /**
-   * The attachment to the node's gateway network. It is used only if all of the container's networks are provided by
-   * the Docker Engine. Such a container needs the attachment if it publishes a port or if the engine has no bridge.
+   * The attachment to the node's gateway network. It is used only for a container whose networks are all provided by
+   * the Docker Engine, and only if the container publishes a port or the engine has no bridge network.
    */
   readonly gateway?: EngineAttachment;
 }

@@ -79,7 +79,7 @@ export function isMeshEncrypted(holder: Pick<Cluster, "encryption"> | undefined)
 }
 
 /**
- * Returns the encryption settings from the cluster object or from a node's `SelfItem` assignment, or undefined if
+ * Returns the encryption settings from the cluster object or from a node's own settings (`SelfItem`), or undefined if
  * nothing is encrypted.
  */
 export function getEncryption(holder: Pick<Cluster, "encryption"> | undefined): ClusterEncryption | undefined {

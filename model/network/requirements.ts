@@ -89,7 +89,7 @@ function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[
 }
 
 type RequirementName = keyof typeof requirements;
-/** `{ reachableOr }` is the `reachability` requirement, except that the given node always meets it. */
+/** A network requirement. `{ reachableOr: id }` is the same as `reachability`, but exempts the node with that ID. */
 export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeId };
 const names = Object.keys(requirements) as readonly RequirementName[]; // Object.keys returns exactly these keys.
 

@@ -2,8 +2,8 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
 
 /*
- * A channel is an authenticated byte stream from a node or a manager to a named handler on a node. Workers have no
- * listening port, so both ends connect to the leader, which relays the bytes.
+ * A channel is an authenticated byte stream from a node or manager to a named handler on another node. Workers have no
+ * listening port, so both ends connect to the leader, which relays the data.
  */
 
 /** Selects the handler on the target node. The request is sent as JSON, and is limited to 64 KiB. */
@@ -12,15 +12,18 @@ export interface ChannelRequest {
   readonly body: unknown;
 }
 
-/** The request as the handler receives it. The handler must validate `body`. */
+/** The channel request as passed to the handler. The handler must validate `body`. */
 export interface IncomingChannel {
   readonly from: NodeId;
-  /** True if a manager opened the channel with its own authority, so that no `ChannelAuthorizer` was applied. */
+  /**
+   * True if a manager opened the channel on its own behalf. In that case, no `ChannelAuthorizer` has checked the
+   * request.
+   */
   readonly isFromManager: boolean;
   readonly body: unknown;
 }
 
-/** Decides on the leader whether one node may open a channel to another node. `body` is untrusted. */
+/** Runs on the leader, and decides whether one node may open a channel to another node. `body` is untrusted. */
 export type ChannelAuthorizer = (
   view: View,
   request: { readonly from: NodeId; readonly to: NodeId; readonly body: unknown },
@@ -36,7 +39,9 @@ export type ChannelHeader =
   | (ChannelRequest & { readonly to: NodeId; readonly asManager?: boolean })
   | { readonly accept: string };
 
-/** Returns the query topic that a node announces if it has a handler for this kind of channel. */
+/**
+ * Returns the query topic for this kind of channel. A node advertises the topic if it has a handler for the channel.
+ */
 export function channelTopic(kind: string): string {
   return `channel/${kind}`;
 }

@@ -1,8 +1,8 @@
 import type { Node } from "./node.ts";
 
 /*
- * Safe accessors for node descriptions. Older versions stored descriptions without validation, so a field may have the
- * wrong type. Such a field is treated as missing.
+ * Safe accessors for the details that a node reports (`NodeDescription`). Older versions stored them without
+ * validation, so a field may have the wrong type. Such a field is treated as missing.
  */
 
 export function getHostname({ description }: Node): string {

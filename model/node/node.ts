@@ -49,14 +49,14 @@ export const drainLabel = "skein.drain";
 export const imageLimitLabel = "skein.image-limit";
 
 /**
- * Engine label with the node's Skein version. Each node adds this label to its description, so that the version is
- * displayed even by a leader that runs an older version.
+ * Engine label with the node's Skein version. Each node reports this label itself, so that the version is displayed
+ * even if the leader runs an older version.
  */
 export const versionLabel = "skein.version";
 
 /**
  * Engine label with a manager's remote API addresses in order of preference, such as `tcp://192.0.2.10:2376`. The node
- * itself adds this label to its description.
+ * reports this label itself.
  */
 export const apiLabel = "skein.api";
 
@@ -87,11 +87,13 @@ export interface NodeStatus {
   readonly message: string;
   /** The source address of the node's session. */
   readonly address: string;
-  /** When the node was marked down. The timeout for orphaning its tasks starts here. */
+  /**
+   * When the node was marked down. Its tasks are marked as orphaned after a timeout that is measured from this time.
+   */
   readonly downSince?: Instant;
 }
 
-/** When the node was marked down. The timeout after which its tasks are orphaned is measured from this time. */
+/** The details that a node reports about itself. */
 export interface NodeDescription {
   readonly hostname: string;
   readonly architecture: string;
@@ -149,7 +151,10 @@ export interface NodeDescription {
   readonly followsRoot?: boolean;
   /** Set by versions whose managers support release commands and canary updates. */
   readonly holdsUpdates?: boolean;
-  /** Absent in versions without HTTP routes. Empty if the proxy has no problem, or is not needed. */
+  /**
+   * The health of the node's HTTP proxy. Empty if the proxy is healthy or not needed. Absent in versions that do not
+   * support HTTP routes.
+   */
   readonly proxy?: ProxyHealth;
   /** Set by versions that can store and pull the images of the cluster's image store. */
   readonly hasImageStore?: boolean;

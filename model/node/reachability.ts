@@ -28,8 +28,9 @@ export function getNatSourceAddresses(node: Node): readonly string[] {
 
 /**
  * Returns the reason why the node is unreachable on the data plane. Returns undefined if the node is reachable, or if
- * its version does not send probes. A node behind NAT counts as reachable only if a manager responded, because a worker
- * that responded may be behind the same router. Any other node counts as reachable until its probes fail.
+ * its version does not send probes. A node behind NAT is considered reachable only if a manager responded to its
+ * probes, because a worker that responded may be behind the same router. Any other node is considered reachable until
+ * its probes fail.
  */
 export function getUnreachableReason(node: Node): string | undefined {
   const reach = node.description?.meshReach;

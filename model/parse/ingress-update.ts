@@ -81,7 +81,7 @@ export function parseIngressUpdate(body: unknown): IngressUpdate {
 function parseValue(name: ScalarSetting, given: string): string {
   const value = (name === "acmeDirectory" ? directoryAliases.get(given) : undefined) ?? given.trim();
   if (value === "" || rules[name].accepts(value)) return value;
-  // The value is not quoted, because it may be a credential that was passed by mistake.
+  // The error message omits the value, because it may be a credential that was passed by mistake.
   throw invalid(`${describeSetting(name)} must be ${rules[name].expected}`);
 }
 

@@ -4,7 +4,7 @@ import type { AccessLogEntry, RouteStatistics } from "../http/node-status.ts";
 import { sanitizeText } from "./node-message.ts";
 import { decimal, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
 
-/* Parses a node's replies about its proxy. Each function throws BAD_REQUEST. */
+/* Parses a node's replies about its HTTP proxy. Each function throws BAD_REQUEST on invalid input. */
 
 /** Returns the statistics of a `ProxyStatus` by route ID. */
 export function parseRouteStatistics(json: unknown): ReadonlyMap<string, RouteStatistics> {

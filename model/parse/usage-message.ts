@@ -13,7 +13,7 @@ import type {
 } from "../usage/usage.ts";
 import { boundedString, count, decimal, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
 
-/* Parses node reports of CPU, memory, disk and network usage. Each function throws BAD_REQUEST. */
+/* Parses node reports of CPU, memory, disk and network usage. Each function throws BAD_REQUEST on invalid input. */
 
 export function parseCurrentUsage(json: unknown): CurrentUsage {
   return readDocument(currentUsageSchema, json);

@@ -4,18 +4,24 @@ import type { Labels } from "../cluster/meta.ts";
 import type { BlobDescriptor, ImagePlatform } from "../image/image.ts";
 
 /*
- * The image cache downloads an image from an outside registry once, into the cluster's image store. A worker that lacks
- * a task's image sends `claim`. The leader gives one task the lease for the download, and the other tasks wait for it.
+ * The image cache downloads an image from an external registry once, into the cluster's image store. A worker that does
+ * not have a task's image sends a `claim` request. The leader grants the download lease to one task, and the other
+ * tasks wait until the download has finished.
  */
 
-/** Swarm label: `false` makes every Docker Engine pull outside images itself. */
+/**
+ * Swarm label: `false` disables the cache, so that each Docker Engine pulls images directly from external registries.
+ */
 export const imageCacheLabel = "skein.image-cache";
 
 export function isImageCacheOn(labels: Labels | undefined): boolean {
   return labels?.[imageCacheLabel] !== "false";
 }
 
-/** Returns the swarm's labels after an update. An update that omits the label keeps its value. Throws INVALID. */
+/**
+ * Returns the swarm's labels after an update. If the update omits `skein.image-cache`, the previous value is kept.
+ * Throws INVALID if the value is not a boolean.
+ */
 export function withImageCacheLabel(labels: Labels, before: Labels): Labels {
   const value = labels[imageCacheLabel] ?? before[imageCacheLabel];
   if (value === undefined) return labels;
@@ -23,35 +29,44 @@ export function withImageCacheLabel(labels: Labels, before: Labels): Labels {
   throw invalid(`Labels.${imageCacheLabel}: "${value}" is not true or false`);
 }
 
-/** The JSON of the RPC `CacheImage`. `manifests` holds the registry's bytes in base64. */
+/**
+ * The JSON payload of the `CacheImage` RPC. `manifests` contains the manifests as the registry returned them, in
+ * base64.
+ */
 export type CacheRequest = { readonly taskId: TaskId } & CacheStep;
 
 export type CacheStep =
   | { readonly step: "claim" }
-  /** Extends the lease. A new leader also learns of the download this way. */
+  /** Extends the download lease. After a leader change, this also notifies the new leader of the download. */
   | { readonly step: "renew" }
   | { readonly step: "plan"; readonly manifests: readonly string[] }
   | { readonly step: "finish"; readonly manifests: readonly string[]; readonly downloaded: readonly string[] }
-  /** Ends the lease. After a failure, the waiting tasks use their engines. Otherwise another task takes over. */
+  /**
+   * Releases the download lease. If the download failed, the waiting tasks pull the image through their Docker Engines.
+   * Otherwise another task gets the lease.
+   */
   | { readonly step: "release"; readonly hasFailed: boolean };
 
 export type CacheResponse =
   | { readonly action: "useEngine" }
-  /** The image is in the store. Its assignment is current once it lists this many blobs. */
+  /**
+   * The image is in the image store. The worker's assignment for the image is up to date once it lists `blobCount`
+   * blobs.
+   */
   | { readonly action: "useStore"; readonly blobCount: number }
-  /** Another task downloads the image. The worker must claim again. */
+  /** Another task is downloading the image. The worker must repeat its `claim` request. */
   | { readonly action: "wait"; readonly hostname: string }
   | { readonly action: "getManifests"; readonly platforms: readonly ImagePlatform[] }
-  /** Lists the configs and layers that the cluster lacks. */
+  /** Lists the configs and layers that are not in the image store yet. */
   | { readonly action: "getBlobs"; readonly blobs: readonly BlobDescriptor[] }
   | { readonly action: "none" };
 
 export const cacheTimes = {
-  /** How long the leader holds a `claim` before it responds with `wait`. */
+  /** How long the leader keeps a `claim` request open before it responds with `wait`. */
   pollMs: 5_000,
   renewMs: 2_000,
   leaseMs: 20_000,
-  /** How long a failed download sends the stack's tasks to their engines. */
+  /** After a failed download, how long the stack's tasks bypass the cache and pull through their Docker Engines. */
   failureMs: 30_000,
 } as const;
 

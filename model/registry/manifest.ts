@@ -3,14 +3,14 @@ import { type BlobDescriptor, type ImageContent, type ImagePlatform, isDigest, m
 import { imageLimits } from "../image/limits.ts";
 
 /*
- * Parses the manifests of outside registries, which are untrusted input. Every function throws INVALID for an image that
- * the cache does not support. The engine then pulls that image itself.
+ * Parses manifests from external registries, which are untrusted input. Every function throws INVALID for an image that
+ * the cache does not support. The Docker Engine then pulls the image directly.
  */
 
 const indexTypes: readonly string[] = [mediaTypes.index, "application/vnd.docker.distribution.manifest.list.v2+json"];
 const manifestTypes: readonly string[] = [mediaTypes.manifest, "application/vnd.docker.distribution.manifest.v2+json"];
 
-/** A manifest or an index whose digest the caller has computed. */
+/** A manifest or an index, with the digest that the caller has computed for it. */
 export interface ManifestDocument {
   readonly digest: string;
   readonly size: number;
@@ -31,7 +31,10 @@ export function isSamePlatform(left: ImagePlatform, right: ImagePlatform): boole
   return left.os === right.os && left.architecture === right.architecture;
 }
 
-/** Returns the digests of an index's manifests for the platforms. Returns no digests for a single manifest. */
+/**
+ * Returns the digests of the manifests in an index that match the given platforms. Returns an empty list if `root` is
+ * not an index.
+ */
 export function selectManifests(root: ManifestDocument, platforms: readonly ImagePlatform[]): readonly string[] {
   const { mediaType, fields } = parseDocument(root);
   if (!isIndex(mediaType)) return [];
@@ -42,8 +45,9 @@ export function selectManifests(root: ManifestDocument, platforms: readonly Imag
 }
 
 /**
- * Describes the image with this digest. `documents` holds its manifest, or its index and some of the index's manifests.
- * A single manifest does not name its platform, so `defaultPlatform` is used.
+ * Returns the metadata of the image with this digest. `documents` contains either the image's manifest, or its index
+ * and some of the manifests listed in the index. A manifest without an index does not specify a platform, so
+ * `defaultPlatform` is used.
  */
 export function describeImage(
   digest: string,
@@ -75,7 +79,7 @@ function toBlob(descriptor: unknown): BlobDescriptor {
   const { digest, size, mediaType, urls } = toObject(descriptor);
   if (Array.isArray(urls) && urls.length > 0) throw invalid("the image has layers outside of its registry");
   const hasSize = typeof size === "number" && Number.isSafeInteger(size) && size >= 0;
-  // The media type is later sent in a header.
+  // Validate the media type strictly, because it is later sent in an HTTP header.
   const hasType = typeof mediaType === "string" && /^[\w.+-]{1,32}\/[\w.+-]{1,96}$/.test(mediaType);
   if (isDigest(digest) && hasSize && hasType) return { digest, size, mediaType };
   throw invalid("a layer or config lacks a SHA-256 digest, a size or a media type");
@@ -100,7 +104,7 @@ function parseDocument({ digest, text }: ManifestDocument): {
   } catch {
     throw invalid(`manifest ${digest} is not valid JSON`);
   }
-  // The OCI formats do not require the media type.
+  // The media type is optional in the OCI formats, so infer it if it is missing.
   const { schemaVersion, mediaType = "manifests" in fields ? mediaTypes.index : mediaTypes.manifest } = fields;
   const known = [...indexTypes, ...manifestTypes].find((type) => type === mediaType);
   if (schemaVersion !== 2 || known === undefined) throw invalid(`manifest ${digest} has an unsupported format`);

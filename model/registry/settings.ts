@@ -34,8 +34,8 @@ export function toRegistrySettings(info: RegistryInfo): RegistrySettings | undef
 }
 
 /**
- * Returns the origins at which Skein may contact the registry, in order. The list is empty if only the engine may
- * contact it, because a direct request would bypass the engine's mirror or proxy.
+ * Returns the origins to try when Skein contacts the registry, in order. The list is empty if a direct request would
+ * bypass the Docker Engine's mirror or proxy. In that case, only the engine may contact the registry.
  */
 export function listRegistryOrigins(
   registry: string,

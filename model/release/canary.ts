@@ -2,7 +2,10 @@ import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
 
-/** Service labels for updates that start extra tasks with the new spec, and then wait for a promotion. */
+/**
+ * Service labels for canary and blue-green updates, which start extra tasks with the new spec and then wait to be
+ * promoted.
+ */
 export const canaryLabels = {
   size: "skein.canary",
   traffic: "skein.canary.traffic",
@@ -18,16 +21,19 @@ export interface Canary {
   readonly isPercentage: boolean;
   /** False for a blue-green update, whose new tasks receive no traffic until the promotion. */
   readonly receivesTraffic: boolean;
-  /** The name of an HTTP route that leads only to the canary tasks. */
+  /** The name of an HTTP route that sends traffic only to the canary tasks. */
   readonly previewRoute?: string;
-  /** How long all canary tasks must stay healthy. If absent, a user promotes the update. */
+  /**
+   * How long all canary tasks must stay healthy before the update is promoted automatically. If absent, a user must
+   * promote the update.
+   */
   readonly promoteAfterMs?: number;
   readonly maxRestarts: number;
   /** The highest acceptable fraction of 5xx responses. If absent, responses are not checked. */
   readonly maxErrorRate?: number;
 }
 
-/** The limit of an unattended promotion that sets no limit. */
+/** The default error rate limit for updates that are promoted automatically. */
 const defaultMaxErrorRate = "5%";
 
 /** Throws INVALID with the name of the offending label. */
@@ -68,7 +74,7 @@ export function parseCanary(labels: Labels): Canary | undefined {
   };
 }
 
-/** Returns the number of canary tasks. A percentage is rounded up, and no replica has more than one canary task. */
+/** Returns the number of canary tasks. A percentage is rounded up, and the result never exceeds the replica count. */
 export function countCanaries({ size, isPercentage }: Canary, replicas: number): number {
   return Math.min(replicas, isPercentage ? Math.ceil((replicas * size) / 100) : size);
 }

@@ -6,17 +6,17 @@ import type { ServiceSpec } from "../service/spec.ts";
 import type { Task } from "../task/task.ts";
 
 /*
- * An update is held while its release command runs, and while its canary tasks wait for a promotion. During a hold,
- * `Service.spec` is the new spec, and `Service.previousSpec` is the spec that the replicas keep running. A service
- * without `previousSpec` is in its first deploy, and has no replicas yet.
+ * An update is "held" while its release command runs, and while its canary tasks wait to be promoted. During that time,
+ * `Service.spec` is the new spec, and the replicas keep running `Service.previousSpec`. A service without
+ * `previousSpec` is being deployed for the first time, and has no replicas yet.
  *
- * The hold is part of the update status, whose stored state is always `paused`. A leader of an older version therefore
- * replaces no task, and it discards the hold when it handles an update or a rollback.
+ * The hold is stored in the update status, and the stored state is always `paused`. A leader that runs an older version
+ * therefore does not replace any tasks. Such a leader discards the hold when it handles an update or a rollback.
  */
 
 export interface UpdateHold {
   readonly phase: HoldPhase;
-  /** The task of the current attempt to run the release command. */
+  /** The task that runs the release command in the current attempt. */
   readonly releaseTaskId?: TaskId;
   /** The number of canary tasks that have exited in the current attempt. */
   readonly restarts?: number;
@@ -25,10 +25,10 @@ export interface UpdateHold {
 }
 
 export type HoldPhase =
-  /** The command has not been allowed to start yet. */
+  /** The release command has not been allowed to start yet. */
   | "release_pending"
   | "release_running"
-  /** The command's node is down. */
+  /** The node that runs the release command is down. */
   | "release_unknown"
   | "release_failed"
   | "canary_starting"
@@ -49,7 +49,10 @@ export function isCanaryPhase({ phase }: UpdateHold): boolean {
   return phase.startsWith("canary_");
 }
 
-/** Identifies one attempt of a held update. Every retry and every new spec starts another attempt. */
+/**
+ * Identifies one attempt at an update that has a release command or canary tasks. Each retry and each new spec starts a
+ * new attempt.
+ */
 export function getAttemptKey({ specVersion, updateStatus }: HeldService): string {
   return `${specVersion}/${updateStatus.startedAt}`;
 }
@@ -61,7 +64,10 @@ const progressingPhases: readonly HoldPhase[] = [
   "canary_observing",
 ];
 
-/** Returns the state that clients see. Docker clients wait while it is `updating`, and stop waiting at `paused`. */
+/**
+ * Returns the update state to report to clients. Docker clients keep waiting while the state is `updating`, and stop
+ * waiting when it is `paused`.
+ */
 export function getReportedUpdateState({ state, hold }: UpdateStatus): UpdateStatus["state"] {
   return hold !== undefined && progressingPhases.includes(hold.phase) ? "updating" : state;
 }
@@ -71,14 +77,15 @@ export function isReplica(task: Task): boolean {
   return task.release === undefined && task.canary === undefined;
 }
 
-/** Whether the task must get neither DNS records nor load-balanced traffic. */
+/** Whether the task must be excluded from both DNS and load balancing. */
 export function isWithoutTraffic(task: Task): boolean {
   return task.release !== undefined || task.canary === "standby";
 }
 
 /**
- * Returns the service as its replicas run it. During a hold, that service has the previous task template, networks and
- * ports, and the current labels and replica count. Otherwise it is the same object.
+ * Returns the service with the spec that its replicas are actually running. While an update is at its release command
+ * or canary stage, the result has the previous task template, networks and ports, but the current labels and replica
+ * count. Otherwise `service` is returned unchanged.
  */
 export function getServingService(service: Service): Service {
   const { spec, previousSpec, previousSpecVersion } = service;
@@ -99,7 +106,10 @@ export function listActiveSpecs(service: Service): readonly ServiceSpec[] {
   return isHeld(service) && service.previousSpec !== undefined ? [service.spec, service.previousSpec] : [service.spec];
 }
 
-/** Returns the credentials for pulling the task's image. The previous image may be in another registry. */
+/**
+ * Returns the credentials for pulling the task's image. Tasks with the previous spec may need different credentials,
+ * because their image may be in another registry.
+ */
 export function getTaskRegistryAuth(service: Service | undefined, task: Task): string | undefined {
   if (service === undefined || !isHeld(service) || !isReplica(task)) return service?.registryAuth;
   return service.previousSpec !== undefined && !isSameRegistry(service.spec, service.previousSpec)
@@ -107,7 +117,7 @@ export function getTaskRegistryAuth(service: Service | undefined, task: Task): s
     : service.registryAuth;
 }
 
-/** Returns the spec `after` with the TaskTemplate, Networks and EndpointSpec of the spec `before`. */
+/** Returns a copy of `after` whose TaskTemplate, Networks and EndpointSpec are taken from `before`. */
 export function withTaskFieldsFrom(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
   const { TaskTemplate, Networks, EndpointSpec } = before;
   return {

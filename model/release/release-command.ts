@@ -46,7 +46,7 @@ export function parseReleaseCommand(labels: Labels): ReleaseCommand | undefined 
   };
 }
 
-/** Accepts the two forms of a command in a compose file: a string that is split like a shell does, or a JSON list. */
+/** Accepts both forms of a command in a compose file: a string, which is split using shell rules, or a JSON array. */
 function parseArguments(label: string, text: string): readonly string[] {
   const args = /^\s*\[\s*["\]]/.test(text) ? parseJsonList(text) : parseShellWords(text);
   if (args !== undefined && !args.some((arg) => arg.includes("\0"))) return args;
@@ -75,7 +75,8 @@ export function hasSameCommand(left: ServiceSpec, right: ServiceSpec): boolean {
 
 /** Returns the spec of the task that runs the command. `spec` is the spec of the service's new tasks. */
 export function buildReleaseTaskSpec(spec: TaskSpec, { args, entrypoint }: ReleaseCommand): TaskSpec {
-  // The old tasks keep their reservations and their places, so these two settings could leave no node for the task.
+  // Drop the resource reservations and the per-node replica limit. The old tasks are still running, so with these
+  // settings no node might be able to run this task.
   const { Reservations: _, ...Resources } = spec.Resources ?? {};
   const { MaxReplicas: __, ...Placement } = spec.Placement ?? {};
   return {
@@ -85,7 +86,7 @@ export function buildReleaseTaskSpec(spec: TaskSpec, { args, entrypoint }: Relea
       // The engine clears the image's entrypoint if it receives a single empty string.
       ...(entrypoint !== undefined && { Command: entrypoint.length === 0 ? [""] : entrypoint }),
       Args: args,
-      // The health check tests the server, which does not run in this container.
+      // Disable the health check, because it tests the service's server process, which does not run in this container.
       Healthcheck: { Test: ["NONE"] },
     },
     Resources,

@@ -7,18 +7,24 @@ import type { ServiceSpec } from "../service/spec.ts";
 import { countCanaries } from "./canary.ts";
 import type { HeldService, HeldStatus } from "./hold.ts";
 
-/* Decides which updates are held, and builds the update status at the start and at the end of each stage. */
+/*
+ * Decides which updates must wait for a release command or canary promotion, and builds the update status at the start
+ * and end of each stage.
+ */
 
 /**
- * Whether the containers of both specs are identical. If they are, the release command has nothing new to run. Limits,
- * placement, ports and forced restarts are not part of the container spec.
+ * Whether both specs have the same container spec, in which case the release command does not need to run again.
+ * Resource limits, placement, ports and forced restarts are not part of the container spec.
  */
 export function hasSameContainer(before: ServiceSpec, after: ServiceSpec): boolean {
   const { ContainerSpec } = after.TaskTemplate;
   return hasSameTasks(before, { ...before, TaskTemplate: { ...before.TaskTemplate, ContainerSpec } });
 }
 
-/** Returns the number of canary tasks for an update. Restarts and changes of placement or ports need none. */
+/**
+ * Returns the number of canary tasks for an update. Returns 0 if the update only forces a restart or changes placement
+ * or ports.
+ */
 export function countRequiredCanaries({ spec, previousSpec }: Pick<Service, "spec" | "previousSpec">): number {
   const { canary } = getServiceSettings(spec);
   const mode = getMode(spec.Mode);
@@ -38,12 +44,15 @@ export function startCanaries(startedAt: Instant): HeldStatus {
   return { state: "paused", startedAt, message: "starting canary tasks", hold: { phase: "canary_starting" } };
 }
 
-/** Returns the update status after the release command. */
+/** Returns the update status to use once the release command has finished. */
 export function finishRelease(service: HeldService): UpdateStatus | undefined {
   return countRequiredCanaries(service) > 0 ? startCanaries(service.updateStatus.startedAt) : endHold(service);
 }
 
-/** Returns the status of the rolling update that follows the hold. A first deploy has no update status. */
+/**
+ * Returns the status of the rolling update that follows the release command and canary stages. Returns undefined for a
+ * service's first deploy.
+ */
 export function endHold({ previousSpec, updateStatus: { startedAt } }: HeldService): UpdateStatus | undefined {
   return previousSpec === undefined ? undefined : { state: "updating", startedAt, message: "update in progress" };
 }
@@ -64,7 +73,10 @@ export function failCanaries({ spec, updateStatus }: HeldService, reason: string
   };
 }
 
-/** Returns the end of a failure message. The docker CLI shows only this message, so it names the next commands. */
+/**
+ * Returns the hint that is appended to a failure message. The docker CLI shows only that message, so the hint includes
+ * the command for retrying.
+ */
 export function formatRetryHint({ Name }: ServiceSpec): string {
   return `${retryHintPrefix} deploy again or run "docker service update ${Name}"`;
 }

@@ -7,15 +7,15 @@ import { findActiveRun } from "./job-run.ts";
 import type { Service } from "./service.ts";
 import type { Placement, ServiceSpec } from "./spec.ts";
 
-/** The stored state of a service that follows its image tag. A check that finds nothing new writes nothing. */
+/** The stored state of automatic image updates (`skein.follow`). It is not rewritten when a check finds no change. */
 export interface FollowState {
   /** The digests that were rolled back, oldest first. They are never deployed automatically. */
   readonly rolledBack?: readonly string[];
   /** The last automatic update. `from` and `to` are image references. */
   readonly update?: { readonly at: Instant; readonly from: string; readonly to: string };
-  /** Set while the tag points to a digest that was rolled back. */
+  /** Set while the image tag points to a digest that is skipped because it was rolled back. */
   readonly skipped?: { readonly digest: string; readonly since: Instant };
-  /** Set while the tag cannot be checked or deployed. */
+  /** Set while the image tag cannot be checked, or its new image cannot be deployed. */
   readonly failure?: { readonly reason: string; readonly since: Instant };
 }
 
@@ -46,25 +46,29 @@ export function getFollowInterval({ spec, removedAt }: Service): number | undefi
 /** Whether an automatic update must wait, because it would interrupt an update, a rollback or a job's run. */
 export function isBusy({ updateStatus, runs }: Service): boolean {
   if (runs !== undefined && findActiveRun(runs) !== undefined) return true;
-  // A held update that has failed is replaced like any paused update.
+  // A failed release command or canary does not block an automatic update, just as a paused update does not.
   if (updateStatus?.hold !== undefined) return !updateStatus.hold.phase.endsWith("_failed");
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }
 
-/** Whether a tag that points to the digest causes an update. */
+/** Whether the service should be updated automatically if its image tag points to this digest. */
 export function isNewDigest(service: Service, digest: string): boolean {
   return digest !== getDigest(service.spec) && !wasRolledBack(service, digest);
 }
 
 /**
- * A service can also leave the digest of the last automatic update without a recorded rollback: a user may deploy the
- * previous image, or a leader with an older version may roll the update back.
+ * Whether the digest was rolled back. The digest of the last automatic update is always included, because not every
+ * rollback is recorded: a user may redeploy the previous image, or a leader that runs an older version may roll the
+ * update back.
  */
 function wasRolledBack({ follow }: Service, digest: string): boolean {
   return follow?.rolledBack?.includes(digest) === true || follow?.update?.to.endsWith(`@${digest}`) === true;
 }
 
-/** Returns the state after a check that causes no update. Returns the same object if nothing has changed. */
+/**
+ * Returns the new state after a tag check that does not trigger an update. Returns the same object if nothing has
+ * changed.
+ */
 export function recordCheck(
   service: Service,
   check: Exclude<TagCheck, { readonly kind: "moved" }>,
@@ -81,12 +85,12 @@ export function recordCheck(
     if (skipped?.digest !== digest) return { ...rest, skipped: { digest, since: now } };
     return failure === undefined ? follow : { ...rest, skipped };
   }
-  // A user has deployed the tag's current digest, which supersedes the last automatic update.
+  // A user has deployed the tag's current digest manually, so remove the outdated record of the last automatic update.
   if (rest.update?.to.endsWith(`@${digest}`) === false) return omit(rest, ["update"]);
   return failure === undefined && skipped === undefined ? follow : rest;
 }
 
-/** Returns the service's fields that record a rollback to the spec `to`. */
+/** Returns the `follow` state of the service after a rollback to the spec `to`. */
 export function recordRollback(service: Service, to: ServiceSpec, now: Instant): Pick<Service, "follow"> {
   const isFollowing = [service.spec, to].some(({ Labels }) => parseFollowInterval(Labels) !== undefined);
   const [digest, restored] = [getDigest(service.spec), getDigest(to)];

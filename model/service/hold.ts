@@ -2,16 +2,18 @@ import type { Instant } from "../../base/clock.ts";
 import type { Service } from "./service.ts";
 
 /**
- * Keeps one slot of a replicated service stopped while its volumes are copied or replaced. Holds are stored in the
- * service row and not in the spec, so a deploy does not remove them.
+ * Keeps one replica of a service stopped while its volumes are copied or replaced. This record is stored in the service
+ * object instead of the spec, so that a deploy does not remove it.
  */
 export interface SlotHold {
-  /** The ID of the move or backup run that created the hold. */
+  /** The ID of the volume move or backup run that is keeping the replica stopped. */
   readonly owner: string;
   readonly slot: number;
   /** Completes the sentence "the task is stopped for …". */
   readonly reason: string;
-  /** When the planner removes the hold. If absent, the hold stays until its owner releases it. */
+  /**
+   * When the replica is allowed to start again automatically. If absent, it stays stopped until the owner releases it.
+   */
   readonly until?: Instant;
 }
 
@@ -19,7 +21,9 @@ export function findHold({ holds }: Service, slot: number): SlotHold | undefined
   return holds?.find((hold) => hold.slot === slot);
 }
 
-/** Returns the service with only the holds that satisfy `keep`. Returns the same row if nothing changes. */
+/**
+ * Returns the service with only the `holds` entries that satisfy `keep`. Returns the same object if nothing changes.
+ */
 export function filterHolds(service: Service, keep: (hold: SlotHold) => boolean): Service {
   const { holds = [], ...rest } = service;
   const kept = holds.filter(keep);

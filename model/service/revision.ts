@@ -18,7 +18,10 @@ export interface Revision {
   readonly by?: string;
   readonly spec: ServiceSpec;
   readonly specVersion: number;
-  /** Set if the revision was replaced while its update was held. No replica has run it, so it is no rollback target. */
+  /**
+   * Set if the revision was replaced during its release command or canary stage. No replica ever ran it, so it cannot
+   * be a rollback target.
+   */
   readonly wasHeld?: true;
   /** Set if the last update to this revision failed. */
   readonly failure?: UpdateFailure;
@@ -73,7 +76,10 @@ export function reviseForUpdate(service: Service, to: Target, origin: Origin): R
   };
 }
 
-/** Returns the revision fields after a rollback, and records the rolled-back image for `skein.follow`. */
+/**
+ * Returns the revision fields after a rollback. Also records the rolled-back image, so that `skein.follow` does not
+ * deploy it again.
+ */
 export function reviseForRollback(
   service: Service,
   to: Target,

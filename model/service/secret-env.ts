@@ -5,11 +5,14 @@ import type { ContainerSpec } from "./spec.ts";
 
 /*
  * An environment variable can include a secret: `PASSWORD={{secret "db_password"}}`. The spec stores only the template,
- * and the worker expands it when it creates the container. An older worker does not define the function, so it rejects
- * the task instead of starting it without the value.
+ * and the worker expands it when it creates the container. Older workers do not have the `secret` template function, so
+ * they reject the task instead of starting it without the value.
  */
 
-/** The worker sets this label on a container to the names of its secret environment variables, as a JSON array. */
+/**
+ * Container label, set by the worker, that lists the environment variables that contain a secret. The value is a JSON
+ * array of names.
+ */
 export const secretEnvLabel = "skein.secret-env";
 
 /** Returns the names of the environment variables that include a secret. */

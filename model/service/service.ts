@@ -32,8 +32,8 @@ export interface Service {
   readonly endpoint: ServiceEndpoint;
   readonly updateStatus?: UpdateStatus;
   /**
-   * The last automatic rollback, until a user dismisses it or changes the service's tasks again. It is not part of
-   * `updateStatus`, which scaling resets. Read it with `getAutomaticRollback`.
+   * The last automatic rollback. It is kept until a user dismisses it or updates the service's tasks again. It is
+   * stored separately from `updateStatus`, because scaling resets that field. Read it with `getAutomaticRollback`.
    */
   readonly automaticRollback?: AutomaticRollback;
   /** Incremented for each job run. A run is started by a service update or by the job's schedule. */
@@ -43,9 +43,9 @@ export interface Service {
   readonly runs?: JobRuns;
   /** Maps each replica slot that currently has no task to the node that stores the slot's volume data. */
   readonly homes?: Readonly<Record<string, NodeId>>;
-  /** The current or last move of the service's volumes. */
+  /** The current or most recent move of the service's volumes to another node. */
   readonly move?: VolumeMove;
-  /** The slots that are kept stopped while their volumes are copied or replaced. */
+  /** The replicas that are kept stopped while their volumes are copied or replaced. */
   readonly holds?: readonly SlotHold[];
   /** Registry credentials as the client sent them (X-Registry-Auth, base64url); never shown to clients. */
   readonly registryAuth?: string;
@@ -54,14 +54,18 @@ export interface Service {
   /** When the service was last started after being stopped. Tasks from before this time are ignored. */
   readonly startedAt?: Instant;
   /**
-   * The slots that had a task when the service was last stopped. Scaling down can leave gaps in the slot numbers, and a
-   * slot determines which volume data a task gets, so the service returns to these slots when it is started.
+   * The slot numbers that had a task when the service was last stopped. The same slots are used when the service is
+   * started again, because the slot number determines which volume data a task gets, and scaling down can leave gaps in
+   * the numbers.
    */
   readonly stoppedSlots?: readonly number[];
   readonly rebalance?: RebalanceStatus;
   /** The autoscaling state, if the service is autoscaled. */
   readonly scale?: ScaleState;
-  /** The state of the label `skein.follow`. It outlasts the label, so that rolled-back digests are not forgotten. */
+  /**
+   * The state of automatic image updates (`skein.follow`). It is kept after the label is removed, to preserve the list
+   * of rolled-back digests.
+   */
   readonly follow?: FollowState;
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
@@ -93,11 +97,14 @@ export interface UpdateStatus {
   readonly startedAt: Instant;
   readonly completedAt?: Instant;
   readonly message: string;
-  /** The root cause of a paused update, because `message` is Docker's and names only a task. See `getUpdateFailure`. */
+  /**
+   * The root cause of a paused update. It is stored separately because `message` uses Docker's wording, which only
+   * names the failed task. See `getUpdateFailure`.
+   */
   readonly failure?: UpdateFailure;
   /** Set while the update waits for its release command or for the promotion of its canary tasks. */
   readonly hold?: UpdateHold;
-  /** Set in the status of an automatic rollback that a failed release command or canary has caused. */
+  /** Set if this is the status of an automatic rollback that was caused by a failed release command or canary. */
   readonly failedHold?: UpdateHold;
 }
 

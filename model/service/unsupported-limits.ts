@@ -9,7 +9,7 @@ import type { TaskSpec } from "./spec.ts";
  */
 
 interface Limit {
-  /** The field of `Resources`. */
+  /** The name of the corresponding field in `Resources`. */
   readonly field: string;
   readonly cause: string;
   readonly fix: string;

@@ -14,7 +14,7 @@ export interface UpdateFailure {
 /** An update that the managers rolled back, because its failure action is `rollback`. */
 export interface AutomaticRollback extends UpdateFailure {
   readonly at: Instant;
-  /** The number and the image of the revision that failed. */
+  /** `revision` and `image` identify the revision that failed. */
   readonly revision: number;
   readonly image: string;
   /** Set if the update failed before it replaced any replica. */
@@ -27,19 +27,23 @@ export function describeTaskFailure({ id, status }: Task): UpdateFailure {
   return { cause, ...(status.containerId !== undefined && { taskId: id }) };
 }
 
-/** Returns why the service's update or rollback is paused. A held update that is only waiting has not failed. */
+/**
+ * Returns the failure that paused the service's update or rollback. Returns undefined if the update is only waiting for
+ * its release command or canary promotion.
+ */
 export function getUpdateFailure({ updateStatus }: Service): UpdateFailure | undefined {
   if (updateStatus?.state !== "paused" && updateStatus?.state !== "rollback_paused") return undefined;
   const { hold, failure, message } = updateStatus;
-  // A leader of an older version stores only the message.
+  // A leader that runs an older version stores only the message, and not `failure`.
   if (hold === undefined) return failure ?? { cause: message };
   if (hold.phase !== "release_failed" && hold.phase !== "canary_failed") return undefined;
   const { releaseTaskId: taskId } = hold;
   return failure ?? { cause: withoutRetryHint(message), ...(taskId !== undefined && { taskId }) };
 }
 
-/** Returns the automatic rollback that users still have to be informed of. */
+/** Returns the last automatic rollback if it should still be shown to users. */
 export function getAutomaticRollback({ automaticRollback, specVersion }: Service): AutomaticRollback | undefined {
-  // A leader of an older version does not remove the record when it handles the next update.
+  // Check that the record is still current, because a leader that runs an older version does not remove it on the next
+  // update.
   return automaticRollback?.restoredSpecVersion === specVersion ? automaticRollback : undefined;
 }

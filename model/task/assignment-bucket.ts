@@ -15,8 +15,8 @@ export interface AssignmentBucket {
 /** Returns the name of the item's shared bucket, or undefined if the item is specific to one node. */
 export function getSharedBucket(item: AssignmentItem): string | undefined {
   const group = getBucketGroup(item);
-  // Items are sharded by the last character of their key. Because ids are random, a change to one item invalidates only
-  // 1/36 of a large group, and a small group needs only a few buckets.
+  // Items are sharded into 36 buckets by the last character of their key, which is random. A change to one item
+  // therefore invalidates only 1/36 of a large group, while a small group needs only a few buckets.
   return group && `${group}/${getItemKey(item).at(-1)}`;
 }
 

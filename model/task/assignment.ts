@@ -40,7 +40,10 @@ export interface SelfItem {
   readonly wantedRole: "worker" | "manager";
   /** The disk usage fraction above which unused images are removed. Set by a node label. */
   readonly imageLimit?: number;
-  /** Set if the leader assigns the node's images. Without it, the node deletes no blobs of the image store. */
+  /**
+   * Set if the leader sends image store assignments. If it is not set, the node never deletes blobs from its image
+   * store.
+   */
   readonly hasImageStore?: true;
   readonly trust?: TrustItem;
   /** Absent if the swarm has never used encryption or the leader runs an older version. */
@@ -57,8 +60,8 @@ export interface TrustItem {
 }
 
 /**
- * A task assigned to this node. Key "task/<id>". The item remains until the task is deleted, at which point the worker
- * removes the container.
+ * A task assigned to this node. Key "task/<id>". The assignment remains until the task is deleted, at which point the
+ * worker removes the container.
  */
 export interface TaskItem {
   readonly kind: "task";
@@ -71,7 +74,10 @@ export interface TaskItem {
   readonly desiredState: DesiredState;
   readonly attachments: readonly NetworkAttachment[];
   readonly gatewayAddress: string;
-  /** The task's ports, including those of its routes (see `withRoutePorts`). Only host-mode ports are published from here. */
+  /**
+   * The task's ports, including the ports of its HTTP routes (see `withRoutePorts`). The worker publishes only the
+   * host-mode ports in this list.
+   */
   readonly ports: readonly PortConfig[];
   /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
   readonly genericResources?: readonly GenericResource[];
@@ -79,16 +85,22 @@ export interface TaskItem {
   readonly volumeStoreId?: string;
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;
-  /** Set if the task may pull its image from the cluster's image store. The digest of an `ImageItem` of this node. */
+  /**
+   * The image's digest, if the task may pull its image from the cluster's image store. The node also receives an
+   * `ImageItem` with this digest.
+   */
   readonly storedImage?: string;
-  /** Set if `storedImage` is a cached copy of an image that the engine can also pull from its registry. */
+  /** Set if `storedImage` is cached from an external registry, so that the engine can also pull it directly. */
   readonly isImageCached?: true;
   /**
    * Set if the task has to stop but load balancers on other nodes may still send traffic to it. Older versions ignore
    * this field.
    */
   readonly isDraining?: true;
-  /** Set with `isDraining` while proxies may have requests in progress, which takes longer. Older versions ignore this field. */
+  /**
+   * Set together with `isDraining` if HTTP proxies may still have requests in progress to the task, so draining takes
+   * longer. Older versions ignore this field.
+   */
   readonly isProxyDraining?: true;
 }
 

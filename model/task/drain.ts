@@ -26,7 +26,7 @@ export interface ProxyDrainRequest {
 /** How long the leader waits for the requests that the proxies have sent to a stopping task. */
 export const proxyDrainTimeoutMs = 30_000;
 /**
- * The timeout if the service has no other backend. The proxies hold new requests for only ten seconds, and one open
- * WebSocket would otherwise delay the replacement task until these requests fail.
+ * A shorter drain timeout for a service's last backend. The proxies queue new requests for only ten seconds. With the
+ * normal timeout, a single open WebSocket would delay the replacement task until the queued requests failed.
  */
 export const lastBackendDrainTimeoutMs = 3_000;

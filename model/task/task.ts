@@ -51,7 +51,10 @@ export interface Task {
   readonly volumeStoreId?: string;
   /** The node to which the volume data of the task's slot was moved after this task had stopped. */
   readonly movedTo?: NodeId;
-  /** Set on a slot's newest task when a hold stops the slot. The slot gets a new task when the hold is released. */
+  /**
+   * Set on a replica's newest task when the replica is stopped for a volume move or a backup run (see `SlotHold`). The
+   * replica gets a new task when that operation releases it.
+   */
   readonly wasHeld?: boolean;
   /** The restart attempt number and the last error, after repeated failures. */
   readonly restart?: TaskRestart;
@@ -83,7 +86,7 @@ export interface Task {
   readonly evacuates?: boolean;
   /** Set if the task runs the service's release command. Such a task is not a replica. */
   readonly release?: { readonly timeoutMs: number };
-  /** Set until the update that started this canary task is promoted. A `standby` task receives no traffic. */
+  /** Set on a canary task until its update is promoted. A `standby` task receives no traffic. */
   readonly canary?: "serving" | "standby";
 }
 

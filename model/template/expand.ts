@@ -13,7 +13,7 @@ import type { Value } from "./value.ts";
 export type ExpandableTask = TemplateTask & Pick<TaskItem, "spec" | "genericResources">;
 /** Expands one string. The first argument names the field in errors. */
 type Expander = (field: string, text: string) => string;
-/** Returns the value of a secret for the environment variable that `field` names. */
+/** Returns the value of a secret. `field` is the name of the environment variable that uses the secret. */
 export type SecretReader = (secret: SecretReference, field: string) => string;
 
 /**
@@ -83,7 +83,8 @@ function expandWithSecrets(field: string, text: string, expansion: SecretExpansi
     return evaluateTemplate(text, { root: context, functions: { secret }, budget });
   } catch (error) {
     if (!(error instanceof TemplateError || error instanceof RangeError)) throw error;
-    // Every role can read a task's error, and a template error can quote an operand.
+    // Hide the message if secret data was involved, because template errors can include operand values and users with
+    // any role can read a task's error.
     const reason = hasSecretData ? "the error is hidden, because it could contain a secret" : error.message;
     throw invalid(`expanding ${field} failed: template: ${reason}`);
   }

@@ -21,7 +21,7 @@ export interface HostUsage {
   readonly usage: Usage;
   readonly counters: Counters;
   readonly diskSize: number;
-  /** The size of the node's part of the image store. Absent if the node stores nothing. */
+  /** The disk space that the image store uses on this node. Absent if the node stores no images. */
   readonly imageStoreBytes?: number;
 }
 

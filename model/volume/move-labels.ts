@@ -4,7 +4,7 @@ import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { getMode } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 
-/** Service label: `on` moves the service's volumes when their node is drained. */
+/** Service label: with `on`, the service's volumes are moved to another node when their node is drained. */
 export const volumeMoveLabel = "skein.volume-move";
 /** Service label: how long the old copy of a volume is kept after a move. */
 export const volumeMoveKeepLabel = "skein.volume-move-keep";
@@ -19,7 +19,7 @@ export function getKeepMs({ Labels }: Pick<ServiceSpec, "Labels">): number {
   return parseDurationMs(Labels[volumeMoveKeepLabel]) ?? defaultKeepMs;
 }
 
-/** Throws INVALID if the service has the label, but its volumes could never be moved. */
+/** Throws INVALID if the service has the `skein.volume-move` label, but its volumes could never be moved. */
 export function validateVolumeMove(spec: ServiceSpec): void {
   if (!movesOnDrain(spec)) return;
   if (getMode(spec.Mode).kind !== "replicated")

@@ -3,19 +3,23 @@ import type { Labels } from "../cluster/meta.ts";
 import type { TaskItem } from "../task/assignment.ts";
 
 /*
- * The leader drives a move with a sequence of operations on the source and the target. Each operation is one channel:
- * the leader sends a line of JSON, and the node responds with JSON. Closing the channel cancels the operation. Every
- * operation can be repeated, and none of them changes the source's files before the move has been committed.
+ * The leader performs a volume move as a sequence of operations on the source and target nodes. Each operation uses one
+ * channel: the leader sends a line of JSON, and the node responds with JSON. Closing the channel cancels the operation.
+ * Every operation is safe to repeat, and the files on the source node are not changed until the move has been
+ * committed.
  */
 export const moveOperationChannel = "volume-move";
-/** Opened by the source to the target, with a `DataRequest`. */
+/** The channel that transfers volume data. The source node opens it to the target node with a `DataRequest`. */
 export const moveDataChannel = "volume-data";
-/** A query to the source. The request is the move's ID, and the reply is a `MoveProgress`. */
+/**
+ * The query topic for requesting a move's progress from the source node. The request is the move's ID, and the reply is
+ * a `MoveProgress`.
+ */
 export const moveProgressTopic = "volume-move-progress";
 
 /** Volumes with this label are temporary, and nodes do not report them. */
 export const stagingLabel = "skein.staging";
-/** The label of a volume that a move has created on its target. The value is the move's ID. */
+/** Label on a volume that a move has created on the target node. The value is the move's ID. */
 export const movedByLabel = "skein.moved-by";
 
 interface OfMove {
@@ -25,29 +29,35 @@ interface OfMove {
 }
 
 export type MoveOperation =
-  /** On the source. Responds with a `SourceReport`. */
+  /** Runs on the source node. Responds with a `SourceReport`. */
   | (OfMove & { readonly kind: "inspect" })
-  /** On the target: checks the free space, creates the staging volumes and pulls the image. */
+  /** Runs on the target node. Checks the free space, creates the staging volumes and pulls the image. */
   | (OfMove & { readonly kind: "prepare"; readonly task: TaskItem } & Incoming)
-  /** On the source: one rsync pass. The final pass requires that no container is using the volumes. */
+  /** Runs one rsync pass on the source node. During the final pass, no container may be using the volumes. */
   | (OfMove & { readonly kind: "copy"; readonly to: NodeId; readonly isFinal: boolean })
-  /** On the target: gives the staged data the real names. */
+  /** Runs on the target node. Moves the data from the staging volumes to volumes with the final names. */
   | (OfMove & { readonly kind: "install" } & Incoming)
-  /** On the source: fails if the files have changed since the final pass began. Responds with their fingerprints. */
+  /**
+   * Runs on the source node. Fails if the files have changed since the final pass began. Otherwise responds with their
+   * fingerprints.
+   */
   | (OfMove & { readonly kind: "verify" })
-  /** On the target of a failed move. Responds with a `RemovalOutcome`. */
+  /** Deletes the data of a failed move from the target node. Responds with a `RemovalOutcome`. */
   | { readonly kind: "discard"; readonly moveId: string; readonly name: string }
-  /** Deletes an old copy unless its files have changed. Responds with a `RemovalOutcome`. */
+  /** Deletes the old copy of a moved volume, unless its files have changed. Responds with a `RemovalOutcome`. */
   | { readonly kind: "expire"; readonly name: string; readonly fingerprint: string };
 
 interface Incoming {
   readonly source: SourceReport;
-  /** The fingerprints of the target's old copies from earlier moves, which this move may replace. */
+  /**
+   * The fingerprints of old volume copies that earlier moves left on the target node. This move is allowed to overwrite
+   * those copies.
+   */
   readonly replaceable: readonly string[];
 }
 
 export interface SourceReport {
-  /** In the order of `names`. */
+  /** One entry for each volume, in the same order as `names`. */
   readonly volumes: readonly { readonly labels: Labels; readonly diskBytes: number }[];
   /** The "UID:GID" of root in containers if the engine uses userns-remap, and otherwise empty. */
   readonly remappedRoot: string;
@@ -71,10 +81,14 @@ export interface MoveProgress {
   readonly bytes: number;
   /** The number of the current pass, starting at 1. It is 0 before the first pass. */
   readonly pass: number;
-  /** The size of the files that the current pass has to compare or send, and how much of that is done. */
+  /** The total size of the files that the current pass has to compare or send. */
   readonly passBytes: number;
+  /** How much of `passBytes` has been processed so far. */
   readonly passDoneBytes: number;
-  /** The duration of the last pass that sent only changes, or 0. The final pass takes about as long. */
+  /**
+   * The duration of the last incremental pass, or 0 if there has been none. It is an estimate of how long the final
+   * pass will take.
+   */
   readonly deltaMs: number;
 }
 

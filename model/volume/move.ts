@@ -3,23 +3,26 @@ import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Service } from "../service/service.ts";
 import type { Task } from "../task/task.ts";
 
-/** The move of one slot's volumes to another node. A service stores its current or last move. */
+/** A move of one replica's volumes to another node. Each service stores its current or most recent move. */
 export interface VolumeMove {
   readonly id: string;
   readonly slot: number;
   /** The names of the volumes. */
   readonly volumes: readonly string[];
   readonly from: NodeId;
-  /** Absent only in a failed move of a drain that could not start. */
+  /** The target node. Absent only if a node drain requested the move and the move could not start. */
   readonly to?: NodeId;
-  /** The task runs during `copying`. During `switching`, the slot is held and the remaining changes are copied. */
+  /**
+   * During `copying`, the task keeps running. During `switching`, the task is stopped and the remaining changes are
+   * copied.
+   */
   readonly state: "copying" | "switching" | "completed" | "failed";
   readonly startedAt: Instant;
-  /** When the slot was held. */
+  /** When the replica was stopped for the final copy. */
   readonly stoppedAt?: Instant;
   readonly endedAt?: Instant;
   readonly error?: string;
-  /** Set if a drain started the move. The value is 1 for the first attempt. */
+  /** Set if a node drain started the move. The value is the attempt number, starting at 1. */
   readonly drainAttempt?: number;
 }
 
@@ -29,7 +32,7 @@ export function isMoveActive(move: VolumeMove | undefined): move is ActiveMove {
   return move?.state === "copying" || move?.state === "switching";
 }
 
-/** Describes the tasks that active moves are going to start on the node. */
+/** Returns the spec and labels of each task that will start on this node when a volume move in progress completes. */
 export function listIncomingTasks(
   services: Iterable<Service>,
   nodeId: NodeId,
@@ -39,7 +42,10 @@ export function listIncomingTasks(
     .map(({ spec }) => ({ spec: spec.TaskTemplate, serviceLabels: spec.Labels }));
 }
 
-/** The commands that users and the leader submit for moves. `id` is the service's ID, except in `releaseVolume`. */
+/**
+ * The commands for volume moves, submitted by users or by the leader. `id` is the service's ID, except in
+ * `releaseVolume`.
+ */
 export type MoveCommand =
   | {
       readonly kind: "moveService";
@@ -51,9 +57,12 @@ export type MoveCommand =
     }
   | { readonly kind: "cancelMove"; readonly id: ServiceId }
   | { readonly kind: "advanceMove"; readonly id: ServiceId; readonly moveId: string; readonly step: MoveStep }
-  /** Records why a drain could not start a move. */
+  /** Records why a volume move could not start when a node was drained. */
   | { readonly kind: "noteBlockedMove"; readonly id: ServiceId; readonly slot: number; readonly error: string }
-  /** Records the result of deleting the data of a failed move (`moveId` is set) or an expired copy. */
+  /**
+   * Records the result of deleting a volume copy: either the data of a failed move (`moveId` is set), or an old copy
+   * that has expired.
+   */
   | { readonly kind: "releaseVolume"; readonly id: string; readonly moveId?: string; readonly outcome: RemovalOutcome };
 
 export type MoveStep =
@@ -63,7 +72,9 @@ export type MoveStep =
   | { readonly kind: "fail"; readonly error: string };
 
 /**
- * `absent`: the node no longer has the volume. `modified`: the node kept the volume, because its files have changed.
- * `unrelated`: the node has a volume of that name that the failed move did not create.
+ * The result of deleting a volume copy:
+ * - `absent`: the node no longer has the volume.
+ * - `modified`: the node kept the volume, because its files have changed.
+ * - `unrelated`: the node has a volume with that name, but the failed move did not create it.
  */
 export type RemovalOutcome = "absent" | "modified" | "unrelated";

@@ -22,7 +22,7 @@ export interface ApiAuthenticatorOptions {
   readonly clock: Clock;
 }
 
-/** The most recent caller on a connection. */
+/** The authentication state of a connection, including its most recent caller. */
 interface Session {
   readonly credential: Credential;
   readonly grant: Grant;

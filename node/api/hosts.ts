@@ -4,7 +4,7 @@ import { SkeinError } from "../../base/error.ts";
 /** An additional address that the API listens on. */
 export type Host =
   | { readonly kind: "unix"; readonly path: string }
-  /** The socket that systemd passes. */
+  /** The socket that systemd passes to the process (socket activation). */
   | { readonly kind: "fd" }
   | TcpHost;
 

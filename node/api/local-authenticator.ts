@@ -35,7 +35,7 @@ export function createLocalAuthenticator(node: LocalNode): Authenticator {
 
 function getCallerName(socket: Socket, node: LocalNode): string {
   const descriptor = getFileDescriptor(socket);
-  // A socket without a descriptor is closed, so its request has been aborted.
+  // A socket without a file descriptor is already closed, so its request has been aborted and the name does not matter.
   return descriptor === undefined ? "root" : getPeerName(getPeerCredentials(descriptor), { node, read: readOrEmpty });
 }
 

@@ -15,7 +15,7 @@ export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason
   readonly credentials: Pick<Credentials, "root"> & Partial<Credentials>;
 }
 
-/** Well below the 10 seconds that Docker's clients allow for a TLS handshake. */
+/** The timeout is well below the 10 seconds that Docker clients allow for a TLS handshake. */
 const connectTimeoutMs = 3_000;
 
 /**

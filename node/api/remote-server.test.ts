@@ -92,7 +92,7 @@ describe("over TLS", () => {
     ] as const;
     for (const [{ status, text, headers }, reason] of rejected) {
       expect({ status, ...headers }).toMatchObject({ status: 401, "www-authenticate": "Bearer", connection: "close" });
-      const { message } = JSON.parse(text) as { message: string }; // Docker's error format.
+      const { message } = JSON.parse(text) as { message: string }; // The response body uses Docker's error format.
       expect(message).toContain(reason);
       expect(message).toContain(hint);
     }

@@ -63,7 +63,7 @@ export class ApiCertificate {
     this.#options = options;
     const { node } = options;
     this.#issuedCertificate = node.memory?.read("api");
-    // With autolock, issue the certificate in advance instead of waiting for the first client. After a restart, the
+    // With autolock, issue the certificate now instead of waiting for the first client, because after a restart the
     // manager is locked and cannot sign certificates.
     node.onCommit((changes) => {
       if (changes.length > 0 && !changes.some(({ change }) => change.table === "cluster")) return;
@@ -81,8 +81,8 @@ export class ApiCertificate {
 
   /**
    * Returns the server certificate for a new connection. If this node has no certificate, returns a relay connection to
-   * a manager instead, so that the manager can explain the problem to the client. If no manager is reachable either,
-   * returns an untrusted certificate that contains the explanation.
+   * a manager instead, so that the manager can explain the problem to the client. If no manager is reachable, returns
+   * an untrusted certificate that contains the explanation.
    */
   async current(): Promise<ServerCertificate | Duplex> {
     const { clock, node, hasClientCa } = this.#options;

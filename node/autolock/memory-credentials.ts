@@ -6,14 +6,14 @@ import type { Credentials } from "../../manager/io/rpc/trust.ts";
 
 export interface IssuedServerCertificate extends SignedServerCertificate {
   readonly clusterId: string;
-  /** The names, root CA and chain that the certificate was issued for. */
+  /** Identifies the names, root CA and chain that the certificate was issued for. */
   readonly purpose: string;
 }
 
 interface Entries {
-  /** The certificate with which a locked manager's worker opens its session. */
+  /** The certificate that the node's worker uses to open its session while the manager is locked. */
   readonly session: Credentials;
-  /** The server certificate of the API over TCP. */
+  /** The server certificate for the API's TCP listener. */
   readonly api: IssuedServerCertificate;
 }
 
@@ -28,7 +28,7 @@ export class MemoryCredentials {
     this.#directory = directory;
   }
 
-  /** Returns undefined after a reboot. */
+  /** Reads a stored entry. Returns undefined after a reboot, which clears the tmpfs. */
   read<Name extends keyof Entries>(name: Name): Entries[Name] | undefined {
     try {
       return JSON.parse(readFileSync(this.#getPath(name), "utf8")) as Entries[Name]; // The cast is safe because only write() creates this file.

@@ -39,7 +39,7 @@ export class Autolock {
     this.#stopSignal = stopSignal;
   }
 
-  /** Subscribes to the store of this node's manager. */
+  /** Subscribes to changes in the local manager's copy of the cluster state. */
   follow(store: Rows): void {
     this.#unsubscribe();
     this.#store = store;
@@ -105,7 +105,7 @@ export class Autolock {
 function affectsLock({ change, before }: CommittedChange): boolean {
   if (change.table === "cluster") return true;
   if (change.table !== "node") return false;
-  // The casts are safe because both rows are from the node table.
+  // The casts are safe because both objects are from the node table.
   const [row, previous] = [change.row as Node | undefined, before as Node | undefined];
   return row?.manager?.address !== previous?.manager?.address;
 }

@@ -50,8 +50,8 @@ export async function maintainSessionCertificate(
       const credentials = await abortable(sign(cluster, options), signal);
       if (!memory.write("session", credentials))
         log.warn("/run is not a tmpfs: this manager will be marked down while it is locked");
-      // Renew as early as possible, so that the certificate has a long validity left if the manager restarts. A locked
-      // manager cannot renew the certificate.
+      // Renew as early as possible, so that the certificate is still valid for a long time if the manager restarts. A
+      // locked manager cannot renew the certificate.
       issued = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
     }
     return Math.max(issued.renewAt - clock.now(), renewalRetryMs(0));

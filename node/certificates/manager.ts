@@ -21,7 +21,7 @@ export interface CertificateManagerOptions {
   readonly managers: () => readonly string[];
   /** Returns the other managers' addresses, or this node's address if there are none. */
   readonly otherManagers: () => readonly string[];
-  /** Returns the cluster record of this node's manager. Undefined on workers. */
+  /** Returns the cluster object from the local manager's state. Returns undefined on workers. */
   readonly cluster: () => Cluster | undefined;
   /** Called when a renewal returns a certificate for a different role. That certificate is discarded. */
   readonly onRoleChanged: (role: Role) => void;

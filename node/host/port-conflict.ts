@@ -22,11 +22,11 @@ export async function explainPortConflict(error: unknown, engineSocket: string):
 async function isEngineInSwarm(engineSocket: string): Promise<boolean> {
   const http = new DockerHttp(engineSocket);
   try {
-    // The cast matches the Engine API.
+    // The cast matches the Engine API's `/info` response.
     const { Swarm } = (await http.call({ path: "/info" })) as { readonly Swarm?: { readonly LocalNodeState?: string } };
     return !["", "inactive", undefined].includes(Swarm?.LocalNodeState);
   } catch {
-    return false; // If the engine is unavailable, another process holds the port.
+    return false; // If the Docker Engine is not responding, assume that some other process is using the port.
   } finally {
     http.close();
   }

@@ -38,7 +38,7 @@ export interface MemberOptions {
   readonly memory: MemoryCredentials;
 }
 
-/** Long enough for an election, which takes a second or two. */
+/** The timeout is long enough to cover a leader election, which takes a second or two. */
 const leaderTimeoutMs = 15_000;
 
 /**
@@ -272,7 +272,10 @@ export class Member {
     if (isEnabling) this.#runInBackground("replace the certificate", () => this.certificates.replaceExposedKey());
   }
 
-  /** Resolves when this manager's disk is locked with the key. Throws UNAVAILABLE. */
+  /**
+   * Resolves when this manager's state on disk is encrypted with the unlock key. Throws UNAVAILABLE if the encryption
+   * fails.
+   */
   async waitUntilLocked(unlockKey: string, signal: AbortSignal): Promise<void> {
     await this.#autolock.waitUntilLocked(unlockKey, signal);
   }

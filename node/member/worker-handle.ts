@@ -15,7 +15,10 @@ interface WorkerContext {
   readonly leader: string | undefined;
   /** Called for every connection, because certificates are renewed while the process runs. */
   readonly credentials: () => grpc.ChannelCredentials;
-  /** Opens a connection for a node channel to the manager at this address. A locked manager has no channels. */
+  /**
+   * Opens a connection to the manager at this address, for use as a node-to-node channel. Absent while the local
+   * manager is locked.
+   */
   readonly connectChannel?: (address: string) => Socket;
   /** Called with the node's desired role, as assigned by the leader. */
   readonly onDesiredRole: (role: Role) => void;
@@ -41,8 +44,8 @@ export interface WorkerHandle
 export type StartWorker = (context: WorkerContext) => Promise<WorkerHandle>;
 
 /**
- * Runs instead of the worker while a manager is waiting for its unlock key. Keeps the containers' networking and DNS in
- * their last known state.
+ * Runs instead of the worker while a manager is waiting for its unlock key. Keeps container networking and DNS in their
+ * last known state.
  */
 export interface KeptContainers {
   /** The manager addresses that the worker last stored. */

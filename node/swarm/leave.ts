@@ -16,7 +16,8 @@ export function managerLeaveError(manager: Manager | undefined): SkeinError {
   // A follower cannot tell from Raft that another manager's disk is full, so check the node objects.
   const fullNodes = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
   const isFull = (id: number): boolean => fullNodes.some((node) => node.manager?.raftId === id);
-  // Count the leaving manager as reachable, because the warning's arithmetic relies on that.
+  // Count the leaving manager as reachable, because `formatLeaveWarning` assumes this when it calculates the remaining
+  // quorum.
   const reachable = voters.filter(
     (member) => member.id === manager.options.raftId || (member.reachable !== false && !isFull(member.id)),
   ).length;

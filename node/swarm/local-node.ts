@@ -63,8 +63,8 @@ export class SwarmNode implements NodeBackend {
   readonly #options: SwarmNodeOptions & NodeOptions;
   #membership: Membership = { kind: "outside" };
   /**
-   * The API accepts requests before the identity has been read. They wait on this promise until all components have
-   * started.
+   * Resolves when all components have started. The API accepts requests before the node's identity has been read, and
+   * those requests wait on this promise.
    */
   readonly #resumed = Promise.withResolvers<void>();
   #isResumed = false;
@@ -168,7 +168,7 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * The managers that receive this node's API connections while this node cannot sign a server certificate. Undefined
+   * The managers to which API connections are relayed while this node cannot sign a server certificate. Undefined
    * outside a swarm.
    */
   get apiRelayTarget(): ApiRelayTarget | undefined {
@@ -270,7 +270,7 @@ export class SwarmNode implements NodeBackend {
 
   async unlock(unlockKey: string, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
-    // Serializes attempts, so that a client cannot try many keys against the other managers in parallel.
+    // Run unlock attempts one at a time, so that a client cannot test many keys against the other managers in parallel.
     const done = this.#unlocking.then(() => this.#unlock(unlockKey, signal));
     this.#unlocking = done.catch(() => undefined);
     await done;
@@ -372,7 +372,7 @@ export class SwarmNode implements NodeBackend {
     const membership = this.#membership;
     if (membership.kind === "changing") {
       membership.abort.abort(new Error("the node is shutting down"));
-      await membership.done.catch(() => undefined); // No caller is waiting for the result.
+      await membership.done.catch(() => undefined); // Ignore the error, because no caller is waiting for the result.
     }
     if (this.#membership.kind === "locked") {
       const { containers } = this.#membership;
@@ -387,7 +387,7 @@ export class SwarmNode implements NodeBackend {
     const abort = new AbortController();
     const done = this.#runMembershipChange(work, abort.signal);
     this.#membership = { kind: "changing", done, abort };
-    // The caller may have stopped waiting; `state()` reports the failure.
+    // Avoid an unhandled rejection if the caller has stopped waiting. `state()` reports the failure.
     done.catch(() => undefined);
     return await abortable(done, signal);
   }

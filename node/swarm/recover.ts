@@ -21,7 +21,7 @@ const recoveryTimeoutMs = 30_000;
 export interface Recovery {
   readonly addresses: ReturnType<typeof toAddressFields> & Pick<Identity, "managers">;
   readonly raft: Required<Pick<RaftIdentity, "id" | "formerIds">>;
-  /** The new certificate. `replaces` is the certificate that it supersedes. */
+  /** The new certificate. `replaces` is the old certificate. */
   readonly signed: Pick<Identity, "certificate" | "key" | "root">;
   readonly replaces: string;
   readonly settings: Parameters<typeof applySettings>[1];

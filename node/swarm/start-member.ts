@@ -9,7 +9,7 @@ export interface NodeOptions extends Omit<MemberOptions, "random"> {
   readonly clock: Clock;
   readonly engineSocket: string;
   readonly defaults: { readonly advertise: string; readonly dataPath: string; readonly listen: string };
-  /** Returns this host's description from its engine, or undefined if the engine is unavailable. */
+  /** Returns the host details that the Docker Engine reports, or undefined if the engine is unavailable. */
   readonly describe: () => Promise<NodeDescription | undefined>;
   /** Removes the swarm's networks from this host after the node has left. */
   readonly cleanUp: () => Promise<void>;

@@ -25,7 +25,7 @@ import {
   text,
 } from "../schema.ts";
 
-/* Parses the requests of users and the replies of nodes. No error contains a URL, a key or a credential. */
+/* Parses backup requests from users and replies from nodes. Error messages never include a URL, key or credential. */
 
 const setting = boundedString(1_000);
 const credential = keepZero(boundedString(32 * 1024));
@@ -63,7 +63,7 @@ export function parseTargetName({ Name = "" }: TargetRequest): string {
   throw badRequest('invalid Name: use 1 to 63 letters, digits, "_", "." and "-", and start with a letter or digit');
 }
 
-/** Returns the settings that result from applying the request to a new or an existing target. */
+/** Applies the request to the settings of a new or existing backup target, and returns the result. */
 export function applyTargetRequest(request: TargetRequest, before: TargetSettings | undefined): TargetSettings {
   if (before !== undefined && (request.Name ?? request.Key) !== undefined)
     throw badRequest("the Name and Key of a backup target cannot be changed: add another target");
@@ -147,7 +147,10 @@ function truncated(maxLength: number): Field<string> {
   return { ...text, read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, maxLength)) };
 }
 
-/** Snapshot IDs become arguments of restic, on any node that later restores them. */
+/**
+ * Snapshot IDs are validated strictly, because they are later passed as arguments to restic on the node that restores
+ * them.
+ */
 const snapshotId: Field<string> = {
   ...text,
   read(value, path) {
