@@ -31,9 +31,11 @@ export const endpointOption = {
 const interfacePrefix = { first: "eth", other: "eth1" } as const;
 
 /**
- * Resolver options that make a container retry a DNS query after one second instead of five. Queries can be lost while
- * skeind restarts. `timeout` appears twice on purpose. musl (Alpine) divides the first value by the number of attempts
- * (5 s / 5 = 1 s), while other C libraries use the last value (1 s).
+ * Resolver options that make a container retry a DNS query after one second instead of five, because queries can be
+ * lost while skeind restarts.
+ *
+ * `timeout` appears twice on purpose. musl (Alpine) uses the first value and divides it by the number of attempts (5 s
+ * / 5 = 1 s). Other C libraries use the last value (1 s).
  */
 const dnsOptions = ["timeout:5", "timeout:1", "attempts:5"] as const;
 /** Network names reserved by Docker Engine or Skein. */
@@ -160,7 +162,8 @@ function toOverlayNetwork(network: NetworkItem): EngineNetwork {
 /**
  * Returns the gateway network for a task's container. Each standalone container gets a dedicated gateway network,
  * because Docker Engine resolves the names of all containers that share a network. On a shared network, a standalone
- * container's name could shadow a service name. Names of service containers cannot, because they contain a unique id.
+ * container's name could shadow a service name. Service containers can share a network, because their names contain a
+ * unique id.
  */
 function getTaskGatewayNetwork(task: TaskItem, self: SelfItem): EngineNetwork {
   const shared = getSharedGatewayNetwork(self);

@@ -27,7 +27,7 @@ export interface DesiredDataPlane {
   readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
   readonly ports: readonly PortItem[];
   readonly tasks: readonly LocalTask[];
-  /** The mesh addresses to which this node's proxy sends requests. Absent if there are none. */
+  /** The mesh addresses of the tasks to which this node's HTTP proxy sends requests. Absent if there are none. */
   readonly proxyBackends?: readonly string[];
   /** The port on which the resolver listens on the host. The data plane adds it once the socket is bound. */
   readonly resolverPort?: number;

@@ -25,7 +25,7 @@ export function filterValidItems(assignments: Assignments, reportInvalid: Report
         check();
         return true;
       } catch (error) {
-        // For example, "peer 1a2b" or "an address of port tcp 8080".
+        // The part is described as, for example, "peer 1a2b" or "an address of port tcp 8080".
         reportInvalid(
           `ignoring ${part}${getItemKey(item).replaceAll("/", " ")} in the data plane: ${getErrorMessage(error)}`,
         );

@@ -18,7 +18,7 @@ export interface ResponseOptions {
 }
 
 const codes = { ok: 0, formatError: 1, serverFailure: 2, unknownName: 3, refused: 5 } as const;
-/** Short, so that clients soon stop using a task that is no longer ready. */
+/** The TTL is short, so that clients quickly stop using a task that is no longer ready. */
 const ttlSeconds = 5;
 const flag = { response: 0x8000, authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0080 } as const;
 /** The header bits that a response copies from the query: opcode and "recursion desired". */

@@ -5,8 +5,8 @@
 export type DnsOutcome = "answer" | "denial" | "failure";
 
 /**
- * The nameservers to query now, and when to check again if no response arrives. `isOver` means that no pending response
- * is worth waiting for.
+ * The nameservers to query now, and when to check again if no response arrives. `isOver` means that there is no point
+ * in waiting for further responses.
  */
 export interface QueryStep {
   readonly ask: readonly string[];
@@ -22,8 +22,8 @@ const hedgeDelayMs = 1_000;
  */
 const nxdomainGraceMs = 1_000;
 /**
- * A nameserver counts as slow after other servers answered first on `overtakenMax` consecutive queries. It counts as
- * silent after it leaves one query unanswered for `silentMs`.
+ * A nameserver is considered slow after other servers have answered first on `overtakenMax` consecutive queries. It is
+ * considered unresponsive after it leaves one query unanswered for `silentMs`.
  */
 const thresholds = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
 /** How long a nameserver stays penalized. It is then treated normally again, because it may have recovered. */
@@ -55,7 +55,7 @@ export class NameserverHealth {
     this.#penalties.delete(server);
   }
 
-  /** Records that another nameserver completed the query first, after `server` had been silent for `waitedMs`. */
+  /** Records that another nameserver answered first, after `server` had not responded for `waitedMs`. */
   overtaken(server: string, waitedMs: number, now: number): void {
     const before = this.#getPenalty(server, now);
     this.#penalties.set(server, {
@@ -65,7 +65,7 @@ export class NameserverHealth {
     });
   }
 
-  /** Forgets nameservers that are no longer in use. */
+  /** Discards the health records of nameservers that are no longer in use. */
   keepOnly(servers: readonly string[]): void {
     for (const server of this.#penalties.keys()) if (!servers.includes(server)) this.#penalties.delete(server);
   }

@@ -14,8 +14,8 @@ export interface ResolvConf {
 /** The C library and Docker use at most three nameservers. */
 const maxNameservers = 3;
 /**
- * The default retry timeout is shorter than the C library's five seconds. The Docker Engine would abandon the query
- * before a retry that late.
+ * The default retry timeout is shorter than the C library's five seconds, because the Docker Engine abandons a query
+ * before five seconds have passed.
  */
 const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
 const bounds = { attempts: 5, timeoutS: 30 } as const;

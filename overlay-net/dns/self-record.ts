@@ -6,9 +6,9 @@ import type { DesiredNetwork } from "../desired-state.ts";
 import { createIpv6Mapper } from "../ipam/dual-stack.ts";
 
 /*
- * A task's own DNS record, available before the leader distributes it. The leader's record arrives only after the
- * container has started. An application that resolves `tasks.NAME` at startup would therefore find no address, and
- * might exit. A query from a task proves that the task has started, so the resolver adds the task's own address to the
+ * Lets a task resolve its own address before the leader has distributed its DNS record. That record arrives only after
+ * the container has started, so an application that resolves `tasks.NAME` at startup would find no address and might
+ * exit. A query from a task proves that the task has started, so the resolver adds the task's own address to the
  * response.
  */
 

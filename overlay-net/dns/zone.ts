@@ -24,7 +24,7 @@ interface NetworkNames {
   readonly pointers: ReadonlyMap<string, string>;
   /** The same names with their IPv6 addresses, on a dual-stack network. */
   readonly ipv6?: NetworkNames;
-  /** The network that these names were built from. */
+  /** The network from which these names were built. */
   readonly source?: DesiredNetwork;
 }
 

@@ -187,7 +187,7 @@ test("sends a task's external DNS queries to its custom nameservers", async () =
 });
 
 test("resolves names over TCP", async () => {
-  // Length, id 1, "recursion desired", one question: web.app, type A, class IN.
+  // The fields are: length, id 1, "recursion desired", and one question (web.app, type A, class IN).
   const header = "\\000\\031\\000\\001\\001\\000\\000\\001\\000\\000\\000\\000\\000\\000";
   const question = "\\003web\\003app\\000\\000\\001\\000\\001";
   const bytes = "od -An -tu1 | tr -s ' \\n' ' '";
@@ -227,7 +227,7 @@ test("updates every load balancer when a task becomes ready or unready", async (
     expect({ host, servers: tally(servers) }).toEqual({ host, servers: ["web2"] });
   }
   await cluster.apply(base);
-  // Added backends are applied after a short delay, so that tasks starting together are batched.
+  // New backends are added after a short delay, so that tasks that start together are added in one batch.
   await until({ what: "both tasks to receive requests again", timeoutMs: 10_000 }, async () => {
     const servers = splitLines(await cluster.inTask("rr1", requestCommand("web", 80, 30))).map(getServer);
     return tally(servers).join() === "web1,web2";
@@ -378,7 +378,7 @@ test("fails external DNS queries from internal networks immediately without forw
   const lookup = (task: string, name: string) => cluster.inTask(task, `nslookup -type=a ${name} 2>&1 || :`);
   expect(parseAddresses(await lookup("rr1", "x.example"))).toEqual([hostAddresses.w1]);
   expect(parseAddresses(await lookup("alone", "web"))).toEqual(["10.0.2.100"]);
-  expect(await lookup("alone", "x.example")).toContain("NXDOMAIN"); // Any other response would make musl wait for five seconds.
+  expect(await lookup("alone", "x.example")).toContain("NXDOMAIN"); // Expect NXDOMAIN, because any other error would make musl wait for five seconds.
 });
 
 test("removes all state when the node leaves the swarm", async () => {

@@ -42,7 +42,7 @@ export class DriftMonitor {
   #lastReconcileAt = 0;
   /** When the last full check succeeded. Undefined if a full check is needed. */
   #lastFullCheckAt: number | undefined;
-  /** When repairs started failing. Only failures to reapply previously applied assignments count. */
+  /** When repairs started failing. Only failures to reapply previously applied assignments are tracked here. */
   #failingSince: number | undefined;
   #onApplied: () => void = () => {};
   #onCutOff: (reason: string | undefined) => void = () => {};
@@ -108,7 +108,7 @@ export class DriftMonitor {
   #recordFailure(error: unknown): void {
     this.#needsReconcile = true;
     this.#log("failed to reconcile the data plane; retrying", error);
-    // A failure to apply new assignments does not count as loss of connectivity. It is reported to the caller of
+    // A failure to apply new assignments is not treated as loss of connectivity. It is reported to the caller of
     // apply() instead.
     if (this.#target.assignments() !== this.#lastApplied) return;
     this.#failingSince ??= performance.now();

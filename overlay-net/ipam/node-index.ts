@@ -28,7 +28,7 @@ export function chooseMeshPool(networks: readonly string[]): string {
 export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
     let above = (block + 1) * nodesPerBlock - 1;
-    if (taken(above)) continue; // The block's last index is taken. Any gaps in this block are used only after all other blocks are full.
+    if (taken(above)) continue; // Skip this block if its last index is taken. Gaps in the block are used only after all other blocks are full.
     let below = block * nodesPerBlock - (block === 0 ? 0 : 1);
     while (above - below > 1) {
       const middle = (below + above) >>> 1;

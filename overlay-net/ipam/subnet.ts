@@ -20,7 +20,7 @@ export interface SubnetRequest {
   readonly pools: readonly string[];
   /** The prefix length of the subnets allocated from the pools, such as 24. */
   readonly size: number;
-  /** Subnets that must not be overlapped: all other networks and the mesh pool. */
+  /** The subnets that the result must not overlap: all other networks and the mesh pool. */
   readonly taken: readonly string[];
   /**
    * The hosts' own subnets. They are used only if no other subnet is free, because tasks cannot reach hosts whose
@@ -35,8 +35,9 @@ export interface SubnetRequest {
 export function allocateSubnet({ pools, size, taken, avoided = [], requested }: SubnetRequest): string {
   const existing = taken.map(parseSubnet);
   if (requested !== undefined) return validateRequestedSubnet(requested, existing);
-  // Tries three times with fewer exclusions each time. First exclude the whole /16 around each host subnet, because the
-  // subnet may be part of a larger network. Then exclude only the host subnets, and finally exclude nothing.
+  // Search up to three times, with fewer exclusions each time. The first search excludes the whole /16 around each host
+  // subnet, because the subnet may be part of a larger network. The second excludes only the host subnets, and the
+  // third excludes nothing.
   for (const excluded of [avoided.map(toEnclosing16), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
       const free = findFirstFreeSubnet(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);

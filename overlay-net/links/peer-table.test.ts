@@ -93,7 +93,7 @@ test("recreates an overlay's VXLAN only when the node's address changes", () => 
     meshPool: "10.200.0.0/16",
     dataPathPort: 4_789,
     wantedRole: "worker",
-  } as unknown as Parameters<typeof planOverlaySetup>[1]; // Cast because ids are branded types.
+  } as unknown as Parameters<typeof planOverlaySetup>[1]; // The cast is needed because ids are branded types.
   const settings = { vni: 4_097, mtu: 1_450 };
   const fresh = planOverlaySetup(settings, self, { namespace: "/x/n-app", links: [] });
   expect(fresh.before[1]).toEqual({ do: "addBridge", link: "br0", mac: "02:ff:00:10:01:03", mtu: 1_450 });

@@ -5,14 +5,19 @@ import { joinScripts, type Script, script, token } from "../nft/script.ts";
 import { linkNames } from "./names.ts";
 
 /*
- * All network namespaces of a host share one ARP table, which holds 1,024 dynamic entries by default. On a flat network each container
- * needs an entry for each container that it talks to. So on a large overlay, containers send packets for their own subnets to the gateway
- * address of the local bridge, which already has permanent entries for all remote tasks. Each container then needs two dynamic entries.
+ * Routes traffic on large overlay networks through the local bridge, to avoid overflowing the ARP table. All network
+ * namespaces on a host share one ARP table, which holds 1,024 dynamic entries by default. Normally each container needs
+ * an entry for every container that it talks to. On a large overlay, containers instead send packets for their own
+ * subnets to the bridge's gateway address. The bridge already has permanent entries for all remote tasks, so each
+ * container needs only two dynamic entries.
  *
- * `gateways` are the network's gateway addresses with their prefix lengths, one for each IPv4 subnet.
+ * `gateways` lists the network's gateway addresses with their prefix lengths, one for each IPv4 subnet.
  */
 
-/** Networks with at least this many containers are routed. Fewer containers cannot fill a default ARP table. */
+/**
+ * Traffic is routed through the bridge on networks with at least this many containers. Fewer containers cannot fill an
+ * ARP table of the default size.
+ */
 export const routingThreshold = 32;
 
 /**

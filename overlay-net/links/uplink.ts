@@ -165,8 +165,8 @@ export const dnsRedirectTable = script`ip skein-names`;
 
 /**
  * Builds the chain that redirects the tasks' DNS queries to a resolver in the overlay's namespace. The chain's table is
- * removed when the process exits. Queries then go to the resolver on the host again, so DNS works regardless of which
- * Skein version starts next.
+ * removed when this process exits. Queries then go to the resolver on the host again, so DNS keeps working even if a
+ * different Skein version is started next.
  */
 export function buildDnsRedirect(self: Pick<SelfItem, "meshPool" | "slice">): readonly Script[] {
   const resolverAddress = token.address(getNodeGateway(self.meshPool, self.slice));

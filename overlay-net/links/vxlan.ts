@@ -12,7 +12,7 @@ export interface Vxlan {
 /** Returns whether the interface exists and has these settings, ignoring the MTU. */
 export function isVxlan(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
   const data = link?.vxlan;
-  const listed = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel omits a wildcard address.
+  const listed = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel does not report the local address if it is a wildcard address.
   return data?.vni === vni && data.local === listed && data.port === port;
 }
 

@@ -9,10 +9,12 @@ import { replyMarkBits } from "./reply-mark.ts";
 import { hasRule } from "./reply-routes.ts";
 
 /*
- * Removes the reply routing of older versions. Those versions route all mesh replies to one placeholder neighbour, and
- * an nftables egress hook then rewrites the destination MAC address. The old configuration is kept until
- * reply-routes.ts has set up its replacement, so that an upgrade loses no packets. The old routing rule has the higher
- * priority, so the rules from reply-routes.ts have no effect after a downgrade.
+ * Removes the reply routing that older versions set up. Those versions route all mesh replies to one placeholder
+ * neighbour, and an nftables egress hook then rewrites the destination MAC address.
+ *
+ * The old configuration is kept until reply-routes.ts has set up its replacement, so that no packets are lost during an
+ * upgrade. After a downgrade, the rules from reply-routes.ts have no effect, because the old routing rule has a higher
+ * priority.
  */
 
 export const legacyTable = script`netdev skein`;

@@ -13,8 +13,8 @@ const times = {
   silentMs: 500,
 } as const;
 /**
- * A node counts as unresponsive after this many consecutive missed probes. With 10% packet loss in each direction, one
- * in five probes fails, so the chance of eight failures in a row is about two in a million.
+ * A node is considered unresponsive after this many consecutive missed probes. With 10% packet loss in each direction,
+ * one in five probes fails, so the chance of eight failures in a row is about two in a million.
  */
 const missesMax = 8;
 const inFlightProbesMax = 32;
@@ -114,8 +114,8 @@ export function findUnresponsiveProxyBackends(
 }
 
 /**
- * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS records. If that would remove all
- * of a service's tasks, they are kept, because the fault may be on this node.
+ * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS records. If all of a service's
+ * tasks would be removed, they are kept instead, because the fault may be on this node.
  */
 export function withoutUnresponsive(desired: DesiredDataPlane, silent: ReadonlySet<number>): DesiredDataPlane {
   if (silent.size === 0) return desired;

@@ -7,8 +7,8 @@ import { type Script, script, token } from "../nft/script.ts";
  */
 const tag = 0x40000000;
 /**
- * The value of the upper five bits of the mark's node index field, for the first 256 nodes. As a result, marks start
- * with 0x5c in most clusters.
+ * For the first 256 nodes, the value of the top five bits of the node index field in a mark. With this value, marks
+ * start with 0x5c in most clusters.
  */
 const firstBlock = 0x1c;
 

@@ -45,7 +45,7 @@ export type KernelChange =
   | { readonly do: "deleteNeighbour"; readonly link: string; readonly address: string }
   /** The tunnel endpoint to which a VXLAN sends frames for a MAC address. */
   | { readonly do: "replaceTunnel" | "deleteTunnel"; readonly link: string; readonly mac: string; readonly to: string }
-  /** The port that a bridge forwards frames for a MAC to. */
+  /** A bridge forwarding entry, which maps a MAC address to a bridge port. */
   | { readonly do: "replaceForwarding" | "deleteForwarding"; readonly link: string; readonly mac: string };
 
 /** One end of a veth pair, which may be created in another namespace. */
@@ -63,7 +63,10 @@ interface NewVxlan {
   readonly port: number;
   readonly mtu: number;
   readonly mac?: string;
-  /** The namespace of the interface. Its UDP socket stays in the namespace where the change is applied. */
+  /**
+   * The network namespace in which the interface is created. Its UDP socket stays in the namespace where the change is
+   * applied.
+   */
   readonly namespace?: string;
 }
 
@@ -296,7 +299,7 @@ function encodeSingleAttribute(attribute: Attribute): Uint8Array {
   return encodeMessage({ type: 0, flags: 0, sequence: 0 }, new Uint8Array(), [attribute]).subarray(16);
 }
 
-/** Without duplicate address detection, an IPv6 address can be used at once. */
+/** The flag that disables duplicate address detection, so that an IPv6 address can be used immediately. */
 const noDad = 2;
 
 function buildAddressParts(

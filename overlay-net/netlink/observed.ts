@@ -10,7 +10,7 @@ export interface Link {
   readonly mtu: number;
   readonly isUp: boolean;
   readonly hasCarrier?: boolean;
-  /** The index of the bridge that the interface is a port of. */
+  /** The index of the bridge to which the interface is attached. */
   readonly master?: number | undefined;
   readonly kind: string;
   /** The index of the veth peer, within the peer's namespace. */
@@ -46,7 +46,7 @@ export interface NeighbourRow {
   readonly isPermanent: boolean;
   /** The entry was added explicitly, as opposed to being learned or being the interface's own address. */
   readonly isStatic: boolean;
-  /** The entry belongs to the bridge that the interface is a port of. */
+  /** True if the entry belongs to the interface's bridge instead of the interface itself. */
   readonly isOfMaster: boolean;
 }
 

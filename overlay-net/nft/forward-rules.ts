@@ -29,14 +29,15 @@ const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`
 
 /**
  * Returns the `iptables-restore --noflush` input that makes the filter table forward Skein's packets, or undefined if
- * it already does. `rules` is the output of `iptables -S`.
+ * no change is needed. `rules` is the output of `iptables -S`.
  */
 export function planForwardRules(rules: readonly string[], family: IpFamily = 4): string | undefined {
   const forward = rules.filter((rule) => rule.startsWith("-A FORWARD "));
   const otherRules = forward.filter((rule) => rule !== jump);
   const acceptsEverything = rules.includes("-P FORWARD ACCEPT") && otherRules.length === 0;
   const hasUserChain = rules.includes(`-N ${userChain}`);
-  // A flush removes the jump to DOCKER-USER, but that chain may still contain the administrator's drop rules.
+  // Check whether the jump to DOCKER-USER is missing. Flushing the FORWARD chain removes the jump, but DOCKER-USER may
+  // still contain the administrator's drop rules.
   const isUserJumpMissing = hasUserChain && !otherRules.includes(userJump);
   const target = isUserJumpMissing ? [userJump, ...otherRules] : otherRules;
   // If Docker's chains do not exist, all existing rules belong to the administrator. Skein's chain then goes last, so

@@ -24,7 +24,10 @@ export function buildHostRules(desired: DesiredDataPlane, attached: Tunnels["att
   return buildHostTables(desired, attached, buildTaskSets(desired));
 }
 
-/** Builds the part of `buildHostRules` that `diffPortRules` and `diffTaskSets` cannot update incrementally. */
+/**
+ * Builds the host rules that cannot be updated incrementally, that is, everything not covered by `diffPortRules` and
+ * `diffTaskSets`.
+ */
 export function buildFixedHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"]): Script {
   const emptySets = buildTaskSets(desired).map((set) => ({ ...set, members: [] }));
   return buildHostTables({ ...desired, ports: [] }, attached, emptySets);
@@ -92,8 +95,8 @@ function getChainNames(port: PortItem): readonly Script[] {
 }
 
 /**
- * Builds an incremental update of the nftables sets that list local tasks. `buildFixedHostRules` must return the same
- * script for both states.
+ * Builds an incremental update of the nftables sets that list local tasks. Valid only if `buildFixedHostRules` returns
+ * the same script for `before` and `next`.
  */
 export function diffTaskSets(before: DesiredDataPlane, next: DesiredDataPlane): Script {
   const lines = (verb: Script, from: DesiredDataPlane, other: DesiredDataPlane): readonly Script[] => {
@@ -161,9 +164,9 @@ function buildSets(desired: DesiredDataPlane): readonly Script[] {
   return [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
-    // This set pairs each node's host address with that node's mesh subnet. It matches requests that a node sent and
-    // that are being forwarded to a task on the same node. These requests are masqueraded here. Otherwise the sending
-    // node would receive a mesh packet with its own address as the source.
+    // This set pairs each node's host address with its mesh subnet. It matches a request that came from another node
+    // and is being forwarded back to a task on that node. Such requests are masqueraded, because otherwise that node
+    // would receive a mesh packet with its own address as the source.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${formatElements(nodeSubnets)} }`,
   ];
 }
@@ -258,7 +261,7 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
   return [
     script`set others { type ipv4_addr; flags interval; ${formatElements(peerSubnets)} }`,
     // The first rule matches all traffic to other nodes' subnets, including relay traffic, which is not NATed. The
-    // second rule covers the whole mesh pool, but matches only DNATed traffic. Pool addresses that are not
+    // second rule covers the whole mesh pool. It matches only DNATed traffic, because pool addresses that are not
     // assigned to a node may belong to unrelated hosts.
     ...buildMeshOnlyChain([
       script`ip daddr @others`,

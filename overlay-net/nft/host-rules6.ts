@@ -20,7 +20,7 @@ export const hostTable6 = script`ip6 skein-mesh`;
 const group = token.number(gatewayGroup);
 const mesh = script`"${linkNames.mesh}"`;
 
-/** Set if IPv6 forwarding is enabled on the host only for Skein. */
+/** Present if IPv6 forwarding is enabled on the host only because Skein needs it. */
 export interface ForwardingGuard {
   /** The interface indexes of the host's bridges. Bridged packets pass through the same hook as routed packets. */
   readonly bridges: readonly number[];
@@ -47,10 +47,10 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     script`set itself { type ipv6_addr . ipv6_addr; ${formatElements(addresses.map((address) => script`${address} . ${address}`))} }`,
     script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
     ...buildConnectionChains(6, { slice, gateway, meshPool: self.meshPool }),
-    // Handles the case where this host sent a request to another node, and that node forwarded the request back to a
-    // task on this host. Other nodes do not know this host's IPv6 addresses, so they cannot masquerade such requests.
-    // The reply must return through the other node to reverse the NAT. The kernel never forwards a packet that is
-    // addressed to the host itself, so the rule sends a duplicate and drops the original.
+    // Handles a request that this host sent to another node, and that was forwarded back to a task on this host. The
+    // other node cannot masquerade the request, because it does not know this host's IPv6 addresses. The reply must
+    // still go back through that node to undo the NAT. The kernel never forwards a packet that is addressed to the host
+    // itself, so the rule sends a duplicate of the reply and drops the original.
     script`map address_by_node { type mark : ipv6_addr; ${formatElements(peerAddresses)} }`,
     script`chain own_replies {`,
     script`  type filter hook input priority -300;`,

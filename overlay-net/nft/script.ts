@@ -20,7 +20,7 @@ export function joinScripts(parts: readonly Script[], separator: "\n" | ", " | "
 /** Validators that return a value as a single script token. Each throws INVALID for an invalid value. */
 export const token = {
   address: (text: string): Script => requireValid(text, isIpv4(text), "an IPv4 address"),
-  /** A valid tunnel endpoint address. */
+  /** Validates the address of a tunnel endpoint. */
   machine: (text: string): Script => requireValid(text, isHostAddress(text), "a valid host address"),
   /** A single address or a subnet. */
   subnet: (text: string): Script => requireValid(text, isIpv4Block(text), "an IPv4 address or subnet"),

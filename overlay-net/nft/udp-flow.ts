@@ -72,7 +72,7 @@ export function isStaleInContainer(
   return ({ address, backend }) => backendsByKey.get(address)?.has(backend) === false;
 }
 
-/** Whether a change of a container's services removes a backend, so that flows may be stale. */
+/** Whether the change to a container's services removes any backend. If so, existing UDP flows may be stale. */
 export function removesBackend(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
   const isStale = isStaleInContainer(after);
   return before.some(({ address, backends }) =>

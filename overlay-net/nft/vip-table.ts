@@ -4,9 +4,9 @@ import { familyKeywords, joinScripts, type Script, script, toAddressToken, token
 import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
 
 /*
- * The nftables table that load-balances virtual IPs inside a container. It is laid out so that an update changes only
- * map elements. Changing a rule would get slower as services are added, because libnftables first reads all chains and
- * sets from the kernel. The table therefore avoids one chain per service.
+ * The nftables table that load-balances virtual IPs inside a container. It is designed so that an update changes only
+ * map elements, and it avoids having one chain per service. Changing a rule would get slower with each added service,
+ * because libnftables first reads all chains and sets from the kernel.
  *
  * Each service's backends are numbered, and these numbers are called slots. The `services` map sends a virtual IP to a
  * chain that picks a slot. All services with the same number of slots share that chain. The `backends` map then

@@ -34,7 +34,7 @@ interface LocalPeerSettings {
 /** Returns the WireGuard peers for the nodes that have a key. */
 export function buildWireguardPeers(nodes: readonly PeerItem[], local: LocalPeerSettings): readonly WireguardPeer[] {
   // Nodes that report the same public key share one WireGuard peer. Otherwise a node could remove another node's tunnel
-  // address by claiming that node's key.
+  // address by reporting that node's key as its own.
   const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
   return [...byKey].flatMap(([publicKey, holders]) => {
     const [node] = holders;

@@ -59,7 +59,8 @@ export function isNextToRotate(slice: number, peers: readonly PeerItem[], genera
 }
 
 /**
- * Keeps the last encryption settings when an older leader sends none, so that the mesh does not fall back to plaintext.
+ * Keeps the last known encryption settings if the leader runs an older version and sends none, so that the mesh does
+ * not fall back to plaintext.
  */
 export function withKnownEncryption(assignments: Assignments, known: SelfItem | undefined): Assignments {
   const self = assignments.get("self");

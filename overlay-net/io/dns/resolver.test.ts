@@ -91,7 +91,7 @@ describe.runIf(isRoot)("name resolution", () => {
     const forwarded = queryResponseCode(await udp(task), "web");
     const malformedClient = await udp(neighbour);
     malformedClient.send(Buffer.alloc(12), 53, resolverAddress);
-    await once(malformedClient, "message"); // Both queries have arrived.
+    await once(malformedClient, "message"); // This response shows that the resolver has received both queries.
     assigned.resolve(zone);
     expect(await forwarded).toBe("NOERROR");
   });
@@ -144,7 +144,7 @@ describe.runIf(isRoot)("over TCP", () => {
     const streams = [await tcp(task), await tcp(task), await tcp(task)];
     for (const stream of streams) stream.write(questions);
     const otherClient = await udp(neighbour);
-    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(otherClient, "web"); // Long enough for the resolver to stop reading.
+    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(otherClient, "web"); // These queries take long enough for the resolver to stop reading from the stream.
     expect(process.memoryUsage().rss - before).toBeLessThan(100_000_000);
     for (const stream of streams) {
       const sizes: number[] = [];

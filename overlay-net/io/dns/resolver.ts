@@ -105,7 +105,7 @@ export class Resolver {
     socket.on("message", (message, sender) => {
       this.#handleQuery(message, getClient(sender.address), "udp").then(
         (reply) => reply !== undefined && send(socket, reply, sender),
-        () => {}, // The handler never rejects.
+        () => {}, // There are no errors to handle, because the handler never rejects.
       );
     });
     try {

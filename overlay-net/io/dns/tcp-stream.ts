@@ -37,7 +37,7 @@ async function serveQueries(stream: Stream, handleQuery: QueryHandler): Promise<
       await writeAll(stream, frameMessage(reply));
       bytes += reply.length;
       if (bytes > limits.dnsConnectionBytesMax) return;
-      await turn(); // Yields to other clients, because one chunk can contain thousands of queries.
+      await turn(); // Yield to the event loop so that other clients are served, because one chunk can contain thousands of queries.
     }
   }
 }

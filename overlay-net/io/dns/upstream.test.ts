@@ -20,8 +20,8 @@ const message = Buffer.from("00010100000100000000000001610000010001", "hex");
 const response = Buffer.from("00018180000100000000000001610000010001", "hex");
 const both = ["127.0.0.53", "127.0.0.9"];
 const mismatchedResponses = [
-  Buffer.from("00028180000100000000000001610000010001", "hex"), // A different id.
-  Buffer.from("00018180000100000000000001620000010001", "hex"), // A different name.
+  Buffer.from("00028180000100000000000001610000010001", "hex"), // A response with a different id.
+  Buffer.from("00018180000100000000000001620000010001", "hex"), // A response for a different name.
   Buffer.from("0001", "hex"),
   message, // A query instead of a response.
 ];

@@ -112,7 +112,7 @@ async function runQueries(
     if (step.isOver) break;
     const { promise } = progress;
     const wake = step.wakeInMs ?? totalTimeoutMs;
-    await withTimeout(wake, signal, (deadline) => abortable(promise, deadline)).catch(() => {}); // A timeout just means that the next step is due.
+    await withTimeout(wake, signal, (deadline) => abortable(promise, deadline)).catch(() => {}); // Ignore the timeout, which only means that it is time for the next step.
     progress = Promise.withResolvers();
   }
   scheduler.end(performance.now());

@@ -53,8 +53,8 @@ export async function probeWireguard(
 }
 
 /**
- * Connects to the peer's test endpoint in two ways: directly from the host, and from `namespace` like an external
- * client. Then sends a full-size packet to the endpoint.
+ * Connects to the peer's test endpoint in two ways: directly from the host, and from `namespace` as an external client
+ * would. Then sends a full-size packet to the endpoint.
  */
 export async function probeMesh(
   { meshPool }: SelfItem,

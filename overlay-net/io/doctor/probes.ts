@@ -32,7 +32,7 @@ function describeFailure(error: unknown): string {
 
 /** Opens a TCP connection and closes it. */
 export async function connectTo({ host, port }: Destination, namespace?: string): Promise<void> {
-  // The socket must not be read before it is connected.
+  // Create the socket paused, because it must not be read before it is connected.
   const socket = new Socket(
     namespace === undefined
       ? {}

@@ -58,7 +58,7 @@ export async function watchArrivals(localAddress: string, cleanup: AsyncDisposab
     const hasSender = async (set: Script): Promise<boolean> => {
       const lookups = sources.map((from) => {
         const element = script`${isIpv4(from) ? token.address(from) : token.address6(from)} . ${token.port(port)}`;
-        return stack.nft(script`get element ${table} ${set} { ${element} }`); // Fails if the element does not exist.
+        return stack.nft(script`get element ${table} ${set} { ${element} }`); // This command fails if the set does not contain the element.
       });
       return (await Promise.allSettled(lookups)).some(({ status }) => status === "fulfilled");
     };

@@ -42,7 +42,7 @@ export interface EngineContainer {
   readonly options: ReadonlyMap<string, Readonly<Record<string, unknown>>>;
 }
 
-/** Returns undefined if the container is no longer running. */
+/** Inspects a container's network settings. Returns undefined if the container is no longer running. */
 export async function inspectEngineContainer(
   socketPath: string,
   containerId: string,

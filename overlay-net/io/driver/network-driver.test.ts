@@ -38,7 +38,7 @@ const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), 
 
 const store = new AttachmentStore(directory);
 const noop = async (): Promise<void> => {};
-/** The containers that were in the store at each call of `added`. */
+/** The containers that were in the store each time `added` was called. */
 const recorded: string[][] = [];
 const methods = createNetworkDriver(store, {
   add: noop,
@@ -71,7 +71,7 @@ test("recovers a lost network record when the first container joins the network"
 
 test("does not sync to disk when a container joins a known network", async () => {
   await store.setNetwork("engine-known", { kind: "overlay", network: asId("n-app"), vni: 4_097 });
-  const written = (): number => statSync(join(directory, "networks.json")).ino; // Each write replaces the file with a new file, which makes writes detectable.
+  const written = (): number => statSync(join(directory, "networks.json")).ino; // Returns the file's inode number, which changes on each write because the file is replaced.
   const before = written();
   await createEndpoint("engine-known", "10.0.1.11/24");
   expect(written()).toBe(before);

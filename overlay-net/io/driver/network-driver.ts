@@ -77,7 +77,7 @@ export function createNetworkDriver(
 }
 
 function toNetworkRecord({ Options, IPv4Data, IPv6Data }: PluginRequest): NetworkRecord {
-  // The options of `docker network create -o`, which libnetwork puts under this key.
+  // libnetwork passes the options from `docker network create -o` under this key.
   const options = (Options?.["com.docker.network.generic"] ?? {}) as Readonly<Record<string, string>>;
   const pools = [...(IPv4Data ?? []), ...(IPv6Data ?? [])].map(({ Pool: subnet = "", Gateway = "" }) => ({
     subnet,
@@ -86,7 +86,7 @@ function toNetworkRecord({ Options, IPv4Data, IPv6Data }: PluginRequest): Networ
   return buildNetworkRecord({ options, ...groupPoolsByFamily(pools) });
 }
 
-/** A network as the engine describes it. */
+/** A network's settings, as the Docker Engine passes them to the driver. */
 type EngineNetworkInfo = Pick<EngineNetwork, "options" | "subnet" | "gateway" | "morePools"> & { readonly ipv6?: Pool };
 
 /** Groups a network's pools by address family. */

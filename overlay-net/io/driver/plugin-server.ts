@@ -6,7 +6,9 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { removeStaleSocket } from "../../../base/io/stale-socket.ts";
 import { contentType, encodePluginResponse, parsePluginCall } from "../../plugin-call.ts";
 
-/** Handles one call of the Docker plugin protocol. The engine shows the message of a thrown error. */
+/**
+ * Handles one call of the Docker plugin protocol. If it throws, the Docker Engine shows the error message to the user.
+ */
 export type PluginMethod = (request: Readonly<Record<string, unknown>>) => unknown;
 
 export interface PluginServerOptions {
@@ -52,12 +54,12 @@ interface Reply {
 type RequestHandler = (path: string, body: string | Promise<string>) => Promise<Reply>;
 
 /**
- * The plugin's HTTP server. It never closes a connection on which the engine may be sending a call. The engine discards
- * a call's body once it is written, so if the connection breaks, the engine retries without the body. If the connection
- * attempt itself fails, the engine retries the complete call.
+ * The plugin's HTTP server. It never closes a connection on which the engine may be sending a call. The reason is that
+ * the engine discards a request body after writing it, so a call on a broken connection is retried without its body. If
+ * the connection attempt itself fails, the engine retries the complete call.
  *
- * Each container needs ten calls, each on a new connection. Typical requests therefore bypass Node.js's HTTP server,
- * which needs two to three times as much CPU time. All other requests fall back to that server.
+ * Each container needs ten calls, each on a new connection. To save CPU time, typical requests bypass Node.js's HTTP
+ * server, which is two to three times as expensive. All other requests fall back to that server.
  */
 class PluginServer extends Server {
   readonly #path: string;

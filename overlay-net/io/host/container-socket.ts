@@ -10,10 +10,11 @@ export async function connectInContainer(
   { id, pid }: { readonly id: string; readonly pid: number },
   destination: { readonly host: string; readonly port: number },
 ): Promise<Socket> {
-  // If the container has exited, its process ID may now belong to a process of the host or of another container.
+  // Check that the process still belongs to the container. If the container has exited, its PID may have been reused on
+  // the host or in another container.
   if (!readFileSync(`/proc/${pid}/cgroup`, "utf8").includes(id)) throw new Error("its container is not running");
   const fd = runInNamespace(`/proc/${pid}/ns/net`, () => openBoundSocket("stream", 0));
-  // The socket must not be read before it is connected.
+  // Create the socket paused, because it must not be read before it is connected.
   const options = { fd, allowHalfOpen: true, pauseOnCreate: true };
   const socket = new Socket(options);
   const timer = setTimeout(() => socket.destroy(new Error("the connection timed out")), connectTimeoutMs);

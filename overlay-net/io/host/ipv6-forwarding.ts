@@ -25,7 +25,7 @@ export class Ipv6Forwarding {
 
   /**
    * Whether forwarding is on only because Skein enabled it. This becomes false if another process later enables
-   * forwarding too. Such a write to `all/forwarding` is detectable because it also changes `default/forwarding`.
+   * forwarding too. That can be detected, because writing `all/forwarding` also changes `default/forwarding`.
    */
   get isEnabledOnlyBySkein(): boolean {
     return read("all/forwarding") === "0" || (existsSync(this.#marker) && read("default/forwarding") === "0");
@@ -38,7 +38,7 @@ export class Ipv6Forwarding {
       (name) => name === "default" || (name !== "all" && read(`${name}/forwarding`) === "0"),
     );
     const advertised = nonForwarding.filter((name) => read(`${name}/accept_ra`) === "1");
-    // With accept_ra=2, an interface keeps its advertised routes when forwarding is enabled.
+    // With accept_ra=2, an interface keeps the routes from router advertisements when forwarding is enabled.
     for (const name of advertised) write(`${name}/accept_ra`, "2");
     write("all/forwarding", "1");
     for (const name of nonForwarding) write(`${name}/forwarding`, "0");

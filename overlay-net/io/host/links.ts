@@ -75,6 +75,6 @@ function getDefaultRouteLink(): string | undefined {
 
 function findLinkByAddress(address: string): string | undefined {
   const interfaces = Object.entries(networkInterfaces());
-  // An alias is listed as "eth0:1".
+  // An interface alias has a name such as "eth0:1".
   return interfaces.find(([, rows]) => rows?.some((row) => row.address === address))?.[0].split(":")[0];
 }

@@ -55,9 +55,9 @@ export const meshSysctls: Readonly<Record<string, string>> = {
 
 /** The IPv4 sysctls for a task-facing host interface. */
 export function getTaskLinkIpv4Sysctls(link: string): Readonly<Record<string, string>> {
-  // A task's gateway address is on mesh0, not on this interface, so an `all/arp_ignore` of 1 or 2 would leave the
-  // task's ARP requests unanswered. Setting 3 overrides those values, because the kernel uses the higher of the two
-  // settings.
+  // A task's gateway address is on mesh0, not on this interface, so the task's ARP requests would go unanswered if
+  // `all/arp_ignore` were 1 or 2. Setting `arp_ignore` to 3 on this interface prevents that, because the kernel uses
+  // the higher of the two values.
   return { ...getLinkSysctls(link), [`net/ipv4/conf/${link}/arp_ignore`]: "3" };
 }
 

@@ -21,8 +21,8 @@ const maxPacketBytes = 1 << 16;
 
 /**
  * Detects changes that other processes made to the host's network since the last poll. It is cheap enough to poll every
- * second, because it spawns no process and dumps no kernel tables. `iptables` counts as another process even when Skein
- * runs it.
+ * second, because it spawns no process and dumps no kernel tables. Changes made by the `iptables` command are
+ * attributed to another process even when Skein runs the command.
  */
 export class ChangeWatch {
   readonly #host: Pick<NetworkStack, "port" | "ruleChanges">;
@@ -90,7 +90,8 @@ function readLegacyRules(): Uint8Array | undefined {
   if (!existsSync(path) || !readFileSync(path, "utf8").split("\n").includes("filter")) return undefined;
   const info = queryLegacyTable("info", buildInfoRequest("filter"));
   const entries = info === undefined ? undefined : queryLegacyTable("entries", buildEntriesRequest(info));
-  // The table is being modified concurrently, which counts as a change in this poll and the next.
+  // The table is being modified concurrently. Return an empty result, so that both this poll and the next one report a
+  // change.
   return entries === undefined ? new Uint8Array() : withoutCounters(entries);
 }
 

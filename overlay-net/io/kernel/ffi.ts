@@ -305,7 +305,10 @@ export function queryLinkName(socket: number, index: number): string | undefined
 
 const [nameMax, getLinkName] = [16, 0x8910];
 
-/** Receives the next packet in a worker thread, because the kernel generates a long dump as it is read. */
+/**
+ * Receives the next packet in a worker thread, because the kernel generates a long dump while it is being read, which
+ * can be slow.
+ */
 export function receiveNext(socket: number, buffer: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     libc().recv.async(socket, buffer, buffer.length, 0, (error, length) => {
@@ -353,13 +356,15 @@ const closeRange = { syscall: 436, lastDescriptor: 0x7fffffff, setCloseOnExec: 4
 const ioctlCloseOnExec = 0x5451;
 
 /**
- * Sets close-on-exec on all descriptors but the standard streams, because libnftables neither sets it nor exposes its
- * socket. A child that outlives skeind, such as HAProxy, would keep the socket's namespace and owned tables alive.
+ * Sets close-on-exec on all file descriptors except stdin, stdout and stderr. libnftables does not set this flag on its
+ * socket, and does not expose the socket. Without the flag, a child process that outlives skeind (such as HAProxy)
+ * would inherit the socket, and keep its network namespace and nftables tables alive.
  */
 function preventInheritance(): void {
   const { syscall, ioctl } = libc();
   if (syscall(closeRange.syscall, 3, closeRange.lastDescriptor, closeRange.setCloseOnExec) === 0) return;
-  // close_range(2) has that flag since Linux 5.11. The ioctl fails only for a descriptor that has just been closed.
+  // Fall back to one ioctl per descriptor, because close_range(2) supports CLOSE_RANGE_CLOEXEC only since Linux 5.11.
+  // The ioctl fails only if the descriptor has just been closed.
   for (const descriptor of readdirSync("/proc/self/fd").map(Number))
     if (descriptor > 2) ioctl(descriptor, ioctlCloseOnExec, new Uint8Array(1));
 }

@@ -258,7 +258,7 @@ export class NetworkStack {
   }
 
   /**
-   * Returns an interface's index. If the index is cached, it is only revalidated. Unlike a new lookup, revalidation
+   * Returns an interface's index. A cached index is verified instead of being looked up again, because verifying it
    * takes no kernel locks.
    */
   async #getLinkIndex(name: string): Promise<number> {

@@ -84,8 +84,7 @@ export class Mesh {
 
   /**
    * Applies the desired state, skipping anything that has not changed since the last call. `listen` starts the DNS
-   * resolver and resolves to its port. It is a callback because the resolver can start only after mesh0 has its
-   * address.
+   * resolver and returns its port. It is a callback because the resolver can start only after mesh0 has its address.
    */
   async apply(desired: DesiredDataPlane, mtu: number, listen: () => Promise<number>): Promise<void> {
     await this.#applyLinks(desired, mtu);
@@ -169,7 +168,8 @@ export class Mesh {
       const { self, peers, ports, tasks, networks, resolverPort } = desired;
       const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);
       const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort]);
-      // Most changes affect only a network's services, which do not appear in the host's rules.
+      // Skip the update if its inputs are unchanged. This is common, because most changes affect only a network's
+      // services, which do not appear in the host's rules.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
       const fixedRules = buildFixedHostRules(desired, attached);
       const before = this.#rules;

@@ -49,7 +49,9 @@ export class Prober {
     return withoutUnresponsive(desired, this.#unresponsive);
   }
 
-  /** Sets the listener for the mesh addresses of the proxy's backends on unresponsive nodes. */
+  /**
+   * Registers a listener that receives the mesh addresses of the HTTP proxy's backends that are on unresponsive nodes.
+   */
   onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
     this.#proxyListener = listener;
   }

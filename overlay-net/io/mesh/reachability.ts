@@ -64,8 +64,8 @@ export class MeshReachabilityMonitor {
   ): Promise<void> {
     const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
       (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
-    // If this node is the only manager, it always counts as reachable. Its probes may go unanswered simply because all
-    // other nodes are down.
+    // If this node is the only manager, it is always considered reachable. Its probes may go unanswered simply because
+    // all other nodes are down.
     if (managers.length === 0 || (await anyResponds(managers))) {
       [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + healthyIntervalMs];
       return this.#report("managers");

@@ -48,8 +48,8 @@ export class Relay {
   }
 
   /**
-   * Listens on exactly these ports. Existing TCP connections are kept. If a port is already in use, this method still
-   * opens the remaining ports before it throws.
+   * Updates the listeners so that the relay listens on exactly these ports. Existing TCP connections are kept. If a
+   * port is already in use, the remaining ports are still opened before the method throws.
    */
   async set(ports: readonly RelayedPort[]): Promise<void> {
     const desired = new Map(ports.map((port) => [getListenerKey(port), port]));

@@ -97,8 +97,8 @@ export class EndpointMtus {
 
 /**
  * Sets the MTU on both ends of an endpoint's veth pair. Returns false if the engine has not moved the interface into
- * the container yet. Later checks read only the end outside the container. That end is therefore changed last, so that
- * a half-updated pair is not mistaken for an up-to-date pair.
+ * the container yet. The end outside the container is changed last, because later checks read only that end and must
+ * not mistake a half-updated pair for an up-to-date one.
  */
 async function resize(
   { id, mtu, sandbox, overlay }: SizedEndpoint,

@@ -27,7 +27,10 @@ export interface ProbeRequest {
   readonly tunnel?: string | undefined;
 }
 
-/** WireGuard overhead: the IPv4, UDP and WireGuard headers. Padding can make results up to 15 bytes too low. */
+/**
+ * WireGuard overhead: the IPv4, UDP and WireGuard headers. Because of padding, the measured MTU can be up to 15 bytes
+ * too low.
+ */
 const wireguardBytes = 60;
 /** The delays between checks for responses to a burst of probes. They add up to about half a second. */
 const pollDelaysMs = [10, 20, 40, 80, 160, 200] as const;
@@ -77,7 +80,7 @@ async function search(
   }
 }
 
-/** Collects the TCP resets that return over the mesh. */
+/** Collects the responses to MTU probes, which are TCP resets sent over the mesh. */
 class ProbeResponses {
   readonly nonce = randomInt(2 ** 31);
   readonly #socket: number;

@@ -51,7 +51,7 @@ test("batches more new tasks per update when the node has more containers", asyn
     await vi.advanceTimersByTimeAsync(100);
   }
   await vi.advanceTimersByTimeAsync(100);
-  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // The updates happen immediately, after two seconds and after four seconds.
+  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // Expect three updates per container: immediately, after two seconds and after four seconds.
   expect(nft.mock.lastCall?.[0]).toContain("10.0.1.49");
   await sandboxes.stop();
 });

@@ -94,9 +94,9 @@ export class Sandboxes {
   }
 
   /**
-   * Returns true if the container's rules need no change. In that case, the current services array is still recorded as
-   * applied. Scripts are cached by array identity, so this lets the container's next update share a cached script with
-   * other containers.
+   * Returns true if the container's rules need no change. In that case, the new services array is still recorded as
+   * applied. Scripts are cached by array identity, so recording the array lets this container share a cached script
+   * with other containers on its next update.
    */
   #skipIfUnchanged(sandbox: string): boolean {
     const [before, services] = [this.#appliedRules.get(sandbox), this.#options.getServices(sandbox)];
@@ -228,7 +228,7 @@ export class Sandboxes {
   }
 
   #close(sandbox: string): void {
-    void this.#stacks.get(sandbox)?.close(); // No caller needs to wait for the close.
+    void this.#stacks.get(sandbox)?.close(); // Close in the background, because no caller needs to wait for it.
     this.#stacks.delete(sandbox);
   }
 }
@@ -253,7 +253,7 @@ async function waitForNamespace(path: string, signal: AbortSignal): Promise<void
       events.on("error", reject);
       signal.addEventListener("abort", () => reject(signal.reason), { once: true });
     });
-    created.catch(() => {}); // This promise is never awaited if the namespace already exists.
+    created.catch(() => {}); // Avoid an unhandled rejection, because this promise is never awaited if the namespace already exists.
     if (!isNamespace(path)) await created;
     // Polls until the namespace is mounted. The engine mounts it after creating the file, and a mount raises no file
     // system event.

@@ -80,7 +80,7 @@ test("balances traffic across exactly the current backends after each incrementa
     "10.3.0.1",
     "fd00::d",
   ]);
-  expect(nft).toHaveBeenCalledTimes(2); // A failed incremental update would have triggered a full table rewrite.
+  expect(nft).toHaveBeenCalledTimes(2); // Check the call count, because a failed incremental update would have caused an extra call to rewrite the whole table.
   expect(exec("nft", "list", "ruleset").match(/chain random-\d+/g)).toEqual(["chain random-1", "chain random-1"]);
 });
 

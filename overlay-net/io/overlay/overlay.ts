@@ -41,7 +41,7 @@ export class Overlay {
   /** The kernel state after the last successful change. Undefined if the kernel must be read again. */
   #appliedSettings: string | undefined;
   #table: PeerTable | undefined;
-  /** The serialized input of `#table`. */
+  /** The serialized list of remote tasks from which `#table` was built. */
   #remotes: string | undefined;
   /** The gateway addresses for which routing has already been enabled. */
   #routedGateways: string | undefined;
@@ -126,7 +126,7 @@ export class Overlay {
 
   remove(): Promise<void> {
     return this.#queue.run(async () => {
-      await this.#close(); // An open connection would keep the namespace alive.
+      await this.#close(); // Close the connections first, because an open connection would keep the namespace alive.
       await removeNamespace(this.path);
     });
   }
@@ -147,7 +147,7 @@ export class Overlay {
       isBehindNat,
     ]);
     if (this.#appliedSettings === serialized && isNamespace(this.path)) return;
-    if (!isNamespace(this.path)) await this.#close(); // Any open connections belong to a namespace that another process has removed.
+    if (!isNamespace(this.path)) await this.#close(); // If another process has removed the namespace, any open connections refer to the old namespace and must be closed.
     this.#clearCache();
     const namespace = await ensureNamespace(this.#directory, this.#name);
     const stack = this.#getStack();

@@ -196,7 +196,7 @@ export class LabCluster {
   static async open(name: string, environments: Environments = {}): Promise<LabCluster> {
     const images = await buildDemoImages(() => {});
     const start = (): Promise<Lab> => startEngines(name, hosts.length, images);
-    const lab = await start().catch(start); // Retries once, because the lab finds a daemon by its process name, which may not be set yet right after the start.
+    const lab = await start().catch(start); // Retry once, because the lab looks up daemons by process name, and a daemon may not have set its name yet just after it starts.
     const cluster = new LabCluster(lab, environments);
     for (const host of hosts) await cluster.startAgent(host);
     return cluster;
@@ -217,7 +217,7 @@ export class LabCluster {
   /** Powers a host on. The engine and the agent start concurrently, as they do at boot. */
   async boot(host: HostName): Promise<void> {
     const start = (): Promise<void> => this.lab.start(host);
-    const booted = start().catch(start); // Retries once, because the lab finds a daemon by its process name, which may not be set yet right after the start.
+    const booted = start().catch(start); // Retry once, because the lab looks up daemons by process name, and a daemon may not have set its name yet just after it starts.
     await until({ what: `${host} to power on`, timeoutMs: 20_000, everyMs: 10 }, async () => {
       try {
         return (await this.lab.exec(host, ["test", "-d", "/run/docker/plugins"])).code === 0;

@@ -5,8 +5,8 @@ import { release } from "node:os";
 import { run } from "../command.ts";
 
 /**
- * Returns the missing WireGuard prerequisite and how to install it, if any. Spawns no process, because this runs for
- * every node description.
+ * Returns a message that names a missing WireGuard prerequisite and explains how to install it, if one is missing. Does
+ * not spawn a process, because it runs each time the node reports its details.
  */
 export function findMissingPrerequisite(): string | undefined {
   if (!isInstalled("wg")) return "the wg command is missing; install wireguard-tools";

@@ -51,7 +51,7 @@ export class Encryption {
     this.#key = readKeyPair(options.keyDir);
   }
 
-  /** Returns the encryption status for the node's description. */
+  /** Returns the encryption status that the node reports to the managers. */
   state(): NodeEncryption {
     const [key, failure] = [this.#key, this.#failure];
     const problem = findMissingPrerequisite() ?? (failure && failure.count >= maxFailures ? failure.message : "");
@@ -74,7 +74,7 @@ export class Encryption {
     await this.#queue.run(() => this.#apply(desired));
   }
 
-  /** Poll this regularly. Returns whether apply() has work to do even though the assignments are unchanged. */
+  /** Returns whether apply() has work to do even though the assignments are unchanged. Call this regularly. */
   isDue(): boolean {
     if (this.#desired === undefined) return false;
     const failure = this.#failure;

@@ -51,9 +51,9 @@ function store(directory: string, name: string, content: string): void {
 }
 
 /**
- * Returns a function that derives the preshared key for a peer, or undefined if the peer's public key is invalid. The
- * two nodes derive the same key, and no third party can derive it. Managers and other nodes lack the two private keys.
- * An outsider lacks the swarm's secret, so even breaking X25519 would not reveal the key.
+ * Returns a function that derives the preshared key for a peer, or undefined if the peer's public key is invalid. Both
+ * nodes derive the same key, and no third party can derive it. Managers and other nodes have neither of the two private
+ * keys. An outside attacker does not have the swarm's secret, so even breaking X25519 would not reveal the key.
  */
 export function createPresharedKeyDeriver(keyPair: KeyPair, secret: string): (publicKey: string) => string | undefined {
   const privateKey = createPrivateKey(der("pkcs8", keyPair.privateKey));
