@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -5,6 +6,7 @@ import type { AddressInfo } from "node:net";
 import type { Locator } from "playwright-core";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
+import { joinCommand } from "../../../../manager/plan/scenario/leader.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
 
@@ -211,6 +213,7 @@ describe("secrets and configs", () => {
 
   test("shows a config as text, and starts its rotation from the current content", async () => {
     await createFile("config", "page");
+    planned.play("rm shop_proxy", "work"); // It publishes port 443, which HTTP routes need.
     const route = ["host=a.test", "port=80", "tls=off", "maintenance=config:page"];
     await planned.skein(
       "service",
@@ -236,6 +239,12 @@ describe("secrets and configs", () => {
 });
 
 test("creates a network with all options, and shows the managers' errors at the field", async () => {
+  const { description, ...join } = joinCommand("m1", "manager");
+  const encryption = { problem: "" };
+  await cluster.endpoint.manager.submit({
+    ...join,
+    ...(description && { description: { ...description, encryption } }),
+  });
   await open("/networks");
   await user.press("Create network");
   await field("Name").fill("default");
@@ -282,6 +291,7 @@ describe("nodes", () => {
           .textContent()) ?? ""
       );
     };
+    cluster.endpoint.manager.mintToken = () => `SWMTKN-1-${randomUUID()}`;
     for (const role of ["worker", "manager"]) await planned.skein("swarm", "join-token", "--rotate", "-q", role);
     const before = getCluster()?.joinTokens;
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
