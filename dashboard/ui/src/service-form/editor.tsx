@@ -15,7 +15,7 @@ import { ConcurrentNotice, Notice, ReviewDialog } from "./review.tsx";
 import { Sections } from "./sections.tsx";
 import { blankSpec, type Form as FormState, toForm } from "./spec/form.ts";
 import { validateForm, wholeForm } from "./spec/validate.ts";
-import type { ImageOptions } from "./submit.ts";
+import type { ImageOptions, SavedService } from "./submit.ts";
 import { useChoices } from "./use-choices.ts";
 import { type Draft, useSubmission } from "./use-submission.ts";
 
@@ -86,7 +86,7 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
           onClose={submission.edit}
         />
       )}
-      {step.kind === "applied" ? <Result {...step} /> : isDirty && <LeaveGuard />}
+      {step.kind === "applied" ? <Result {...step.saved} /> : isDirty && <LeaveGuard />}
     </div>
   );
 }
@@ -107,9 +107,9 @@ function revealInvalidField({ target }: FormEvent): void {
 }
 
 /** Opens the service's page, after showing any warnings from the server. */
-function Result({ name, warnings }: { readonly name: string; readonly warnings: readonly string[] }): ReactNode {
+function Result({ id, name, warnings }: SavedService): ReactNode {
   const [, navigate] = useLocation();
-  const path = getServicePath({ id: name, name });
+  const path = getServicePath({ id, name });
   if (warnings.length === 0) return <Redirect to={path} />;
   const leave = (): void => navigate(path, { replace: true });
   return (

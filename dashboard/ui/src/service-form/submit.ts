@@ -62,17 +62,25 @@ function encodeCredentials(image: string, { username, password }: ImageOptions):
   return toBase64(json).replaceAll("+", "-").replaceAll("/", "_");
 }
 
-/** Creates the service, or updates it unless its spec has changed since it was read. Returns the server's warnings. */
+export interface SavedService {
+  readonly id: string;
+  readonly name: string;
+  readonly warnings: readonly string[];
+}
+
+/** Creates the service, or updates it unless its spec has changed since it was read. */
 export async function sendRequest(
   api: Api,
   service: Service | undefined,
   { spec, auth }: Request,
-): Promise<readonly string[]> {
+): Promise<SavedService> {
   if (service !== undefined) {
     // The managers let a spec that looks like a stack deploy overwrite concurrent changes, unless `overwrite` is false.
     const query = { registryAuthFrom: auth === undefined ? "spec" : undefined, overwrite: "false" };
-    return (await sendSpec(api, service, spec, { query, auth })).warnings;
+    const { warnings } = await sendSpec(api, service, spec, { query, auth });
+    return { id: service.ID, name: spec.Name, warnings };
   }
   const headers = auth === undefined ? {} : { "x-registry-auth": auth };
-  return (await api.post<ServiceCreateResponse>("/services/create", { body: spec, headers })).Warnings ?? [];
+  const { ID, Warnings } = await api.post<ServiceCreateResponse>("/services/create", { body: spec, headers });
+  return { id: ID, name: spec.Name, warnings: Warnings ?? [] };
 }

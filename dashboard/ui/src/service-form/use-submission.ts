@@ -13,7 +13,7 @@ import type { Catalog } from "./spec/lists.ts";
 import { mergeForm } from "./spec/merge.ts";
 import { imageField } from "./spec/service-fields.ts";
 import { locateServerError, validateForm, wholeForm } from "./spec/validate.ts";
-import { type ImageOptions, prepareRequest, type Request, sendRequest } from "./submit.ts";
+import { type ImageOptions, prepareRequest, type Request, type SavedService, sendRequest } from "./submit.ts";
 
 /** The user's edits, and the version of the service that they apply to. */
 export interface Draft {
@@ -27,7 +27,7 @@ export interface Draft {
 type Step =
   | { readonly kind: "editing"; readonly errors: Errors }
   | { readonly kind: "reviewing"; readonly request: Request }
-  | { readonly kind: "applied"; readonly name: string; readonly warnings: readonly string[] };
+  | { readonly kind: "applied"; readonly saved: SavedService };
 
 interface Submission {
   readonly step: Step;
@@ -67,8 +67,8 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
 
   const apply = async (request: Request, signal: AbortSignal): Promise<void> => {
     try {
-      const warnings = await sendRequest(createBrowserContext(undefined, signal).api, draft.service, request);
-      setStep({ kind: "applied", name: request.spec.Name, warnings });
+      const saved = await sendRequest(createBrowserContext(undefined, signal).api, draft.service, request);
+      setStep({ kind: "applied", saved });
     } catch (reason) {
       if (signal.aborted || reason instanceof UnavailableError) throw reason;
       if (!(reason instanceof ApiError)) {

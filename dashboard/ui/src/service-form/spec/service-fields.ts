@@ -144,7 +144,7 @@ export const commandFields: readonly Field[] = [
     label: "Command",
     control: "code",
     placeholder: "The image's command",
-    hint: "Quotes group words. For pipes and variables, use sh -c '…'.",
+    hint: "Pipes and variables need a shell, such as sh -c.",
     flag: "args",
     ...at(`${container}.Args`, shellWords),
   },
