@@ -1,0 +1,420 @@
+import { readFileSync } from "node:fs";
+import type { Locator } from "playwright-core";
+import { beforeEach, describe, expect, test } from "vitest";
+import { asId } from "../../../../base/id.ts";
+import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
+import { StorageCluster } from "../storage-cluster.ts";
+
+setUpDashboardTests();
+
+const markup = "<img src=x onerror=alert(1)>";
+const backedUp = "skein.backup.to=offsite";
+let storage: StorageCluster;
+
+beforeEach(() => {
+  storage = new StorageCluster(cluster);
+});
+
+const dialog = (): Locator => page.getByRole("dialog");
+const field = (label: string): Locator => dialog().getByLabel(label, { exact: true });
+const row = (text: string): Locator => page.getByRole("row").filter({ hasText: text }).first();
+const readData = (node: string, volume = "shop_data"): number | undefined => storage.simulation.node(node).volumes.get(volume);
+const findTaskNode = (): string | undefined =>
+  storage.rows.tasksOfService(storage.service("shop_db").id).find((task) => task.desiredState === "running")?.nodeId;
+
+/** Submits the open dialog once it shows this text, such as the CLI command. */
+async function submit(shown: string): Promise<void> {
+  await dialog().getByText(shown).first().waitFor();
+  await dialog().locator("button[type=submit]").click();
+  await dialog().waitFor({ state: "detached" });
+}
+
+async function openMenuAction(menu: string, action: string): Promise<void> {
+  await user.press(`Actions for ${menu}`);
+  await page.getByRole("menuitem", { name: action, exact: true }).click();
+}
+
+function listButtons(): Promise<readonly string[]> {
+  return page.getByRole("main").getByRole("button").evaluateAll((all) => all.map((button) => button.ariaLabel ?? button.textContent.trim()));
+}
+
+describe("volumes", () => {
+  test("lists the volumes before their sizes are measured, and filters them", async () => {
+    storage.deploy("shop");
+    storage.deploy("blog");
+    const { promise, resolve } = Promise.withResolvers();
+    storage.measurement = promise;
+    await open("/volumes");
+    await row("shop_data").getByText("not set up").waitFor();
+    expect(await row("shop_data").textContent()).toMatch(/in use.*w1.*….*shop_db/);
+    resolve(undefined);
+    await row("shop_data").getByText("48 MiB").waitFor();
+    await page.getByLabel("Filter volumes").fill("BLOG");
+    await link("shop_data").waitFor({ state: "detached" });
+    expect(await link("blog_data").count()).toBe(1);
+  });
+
+  test("marks overdue and failed backups as errors, and an excluded volume as not backed up", async () => {
+    storage.deploy("shop", backedUp, "skein.backup.max-age=2h");
+    storage.simulation.node("w1").volumes.set("blog_cache", 1);
+    storage.deploy("blog", "volume+=blog_cache:/cache", backedUp, "skein.backup.volumes=data");
+    storage.backUp("shop_db");
+    storage.simulation.node("w1").failing = "volumes";
+    storage.backUp("blog_db");
+    storage.simulation.wait(3_600_000);
+    await open("/volumes");
+    await row("shop_data").locator(".badge.bad", { hasText: "overdue" }).waitFor();
+    await row("blog_data").locator(".badge.bad", { hasText: "failed" }).waitFor();
+    await row("blog_cache").getByText("not set up").waitFor();
+    await user.open("blog_data");
+    await user.waitForText("no space left on device");
+  });
+
+  test("shows the progress of a move, cancels it, and completes another move", async () => {
+    storage.deploy("shop");
+    await open("/volumes/shop_data");
+    const startMove = async (node: string): Promise<void> => {
+      await user.press("Move");
+      await field("Target node").selectOption(node);
+      await submit(`skein service move shop_db --to ${node}`);
+      await user.waitForText("Pass 1: 12 MiB of 48 MiB copied.");
+    };
+    await startMove("m1");
+    await user.confirmAction("Cancel move", "skein service move --cancel shop_db");
+    await user.waitForText("the move was canceled");
+    expect(findTaskNode()).toBe("w1");
+    await startMove("w2");
+    storage.finishMove("shop_db", "w1", "w2");
+    await user.waitForText("Moved from w1 to w2");
+    await row("old copy").getByText("will be deleted in 7 days").waitFor();
+    expect(findTaskNode()).toBe("w2");
+  });
+
+  test("restores the chosen backup after spelling out the effects", async () => {
+    storage.deploy("shop", backedUp);
+    const older = storage.backUp("shop_db");
+    storage.backUp("shop_db");
+    await open("/volumes/shop_data");
+    await user.press("Restore");
+    await dialog().getByText("The backup is 1 h old").waitFor();
+    await field("Backup").selectOption(older);
+    await dialog().getByText("The backup is 2 h old").waitFor();
+    expect(await dialog().textContent()).toMatch(/All data in shop_data on w1 is replaced.*Its task then stops/);
+    expect(storage.simulation.runs.map(({ kind }) => kind)).not.toContain("restore");
+    await submit(`skein backup restore --backup ${older} shop_db`);
+    await user.waitForText("Restore in progress");
+    storage.simulation.settle();
+    await user.waitForText("Restore completed");
+    await user.waitForText("The previous data is kept on w1 in shop_data.before-");
+    expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", state: "complete", backupId: older });
+  });
+
+  test("restores a backup into the replica that it was made from", async () => {
+    storage.deploy("shop", backedUp, "replicas=2", "max=1");
+    for (const node of storage.simulation.nodes.values()) node.volumes.set("shop_data", 1);
+    storage.backUp("shop_db");
+    const id = storage.simulation.runs.find(({ kind, slot }) => kind === "backup" && slot === 2)?.id;
+    await open("/volumes/shop_data");
+    await user.press("Restore", row("replica 2"));
+    await submit(`skein backup restore --backup ${id} --slot=2 shop_db`);
+    expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", slot: 2, backupId: id });
+  });
+
+  test("shows the result of a verification and the error of a failed restore", async () => {
+    storage.deploy("shop", backedUp);
+    const id = storage.backUp("shop_db");
+    await open("/volumes/shop_data");
+    await user.confirmAction("Verify", `skein backup verify --backup ${id} shop_db`);
+    storage.simulation.settle();
+    await user.waitForText("Verification completed");
+    await user.waitForText("only the restore is tested");
+    storage.simulation.node("w1").failing = "restore";
+    await user.confirmAction("Restore", "is replaced.");
+    storage.simulation.settle();
+    await page.getByRole("region", { name: "Restore failed" }).getByText("no space left on device").waitFor();
+  });
+
+  test("recovers a service from a backup when its node is down", async () => {
+    storage.deploy("shop", backedUp);
+    const id = storage.backUp("shop_db");
+    storage.simulation.setStatus("w1", "down");
+    await open("/volumes/shop_data");
+    await user.waitForText("The data is on w1, which is unreachable");
+    await user.press("Recover from backup");
+    await field("Node").selectOption("w2");
+    await dialog().getByText("The backup is restored into shop_data on w2.").waitFor();
+    await dialog().getByText("The data on w1 is abandoned").waitFor();
+    await field("The failed node is powered off").check();
+    await submit(`skein service recover --from-backup --backup ${id} --node=w2 shop_db`);
+    storage.simulation.wait(60_000);
+    await user.waitForText("Recovery completed");
+    expect([findTaskNode(), readData("w2")]).toEqual(["w2", expect.any(Number)]);
+  });
+
+  test("abandons a copy, and chooses the copy of another node", async () => {
+    storage.deploy("shop");
+    storage.deploy("blog");
+    storage.simulation.node("w2").volumes.set("shop_data", 1);
+    storage.simulation.settle().setStatus("w1", "down");
+    await open("/volumes/shop_data");
+    await openMenuAction("the copy on w2", "Use this copy");
+    await dialog().getByText("The data on w1 is abandoned.").waitFor();
+    await submit("skein volume use shop_data --node w2");
+    storage.simulation.wait(600_000);
+    expect(findTaskNode()).toBe("w2");
+    await user.visit("/volumes/blog_data");
+    await openMenuAction("the copy on w1", "Abandon this copy");
+    await dialog().getByText("the next task starts with an empty volume").waitFor();
+    await submit("skein volume forget blog_data --node w1");
+    expect([...storage.rows.volumesNamed("blog_data")].filter(({ nodeId }) => nodeId === "w1")).toMatchObject([{ isStale: true }]);
+  });
+});
+
+describe("backups", () => {
+  test("adds a target with the downloaded key, keeps its credentials on an edit, and removes it", async () => {
+    await open("/backups");
+    await user.press("Add target");
+    await field("Name").fill("cloud");
+    await field("URL").fill("s3:http://127.0.0.1:9/bucket");
+    await field("Access key ID").fill("id");
+    await field("Secret access key").fill("hunter2");
+    const download = page.waitForEvent("download");
+    await user.press("Download key");
+    const key = readFileSync(await (await download).path(), "utf8").trim();
+    await user.press("Add target", dialog());
+    await dialog().locator("input[type=checkbox]:invalid:focus").waitFor();
+    await field("I have stored the key outside the cluster").check();
+    expect(await dialog().locator(".command").textContent()).not.toMatch(/hunter2|AGE-SECRET/);
+    await submit("--access-key-id id --secret-key-file secret.txt cloud s3:http://127.0.0.1:9/bucket");
+    const credentials = { accessKeyId: "id", secretAccessKey: "hunter2" };
+    expect(storage.rows.backupTarget("cloud")).toMatchObject({ key, credentials });
+    await user.press("Edit", row("cloud"));
+    await field("Cluster state schedule (optional)").fill("@daily");
+    await submit("skein backup target update --cluster-schedule @daily cloud");
+    expect(storage.rows.backupTarget("cloud")).toMatchObject({ credentials, clusterState: { schedule: "@daily" } });
+    await openMenuAction("cloud", "Remove");
+    await submit("skein backup target rm cloud");
+    expect(storage.rows.backupTarget("cloud")).toBeUndefined();
+  });
+
+  test("sets up backups without a restart, rejects an invalid schedule, and turns backups off", async () => {
+    storage.deploy("shop");
+    const { specVersion, spec } = storage.service("shop_db");
+    await open("/volumes/shop_data");
+    await user.press("Set up backups");
+    await dialog().getByText("The next deploy of the stack shop overwrites").waitFor();
+    await field("Schedule").fill("sometimes");
+    await user.press("Save");
+    await dialog().getByRole("alert").getByText("skein.backup.schedule").waitFor();
+    expect(storage.service("shop_db").specVersion).toBe(specVersion);
+    await field("Schedule").fill("0 3 * * *");
+    await field("Consistency mode").selectOption("command");
+    await field("Dump command").fill("pg_dump 'my db'");
+    await submit(String.raw`--label-add 'skein.backup.command=pg_dump '\''my db'\'''`);
+    expect(storage.service("shop_db").spec.Labels).toEqual({
+      ...spec.Labels,
+      "skein.backup.to": "offsite",
+      "skein.backup.schedule": "0 3 * * *",
+      "skein.backup.keep": "7d/4w/6m",
+      "skein.backup.command": "pg_dump 'my db'",
+    });
+    await user.press("Backup settings");
+    await field("Target").selectOption("");
+    await submit("--label-rm skein.backup.to");
+    expect(storage.service("shop_db").spec.Labels).toEqual(spec.Labels);
+  });
+
+  test("starts a backup from the volume page, and cancels it from the list of runs", async () => {
+    storage.deploy("shop", backedUp);
+    await open("/volumes/shop_data");
+    await user.confirmAction("Back up now", "skein backup run shop_db");
+    await user.waitForText("Backup in progress");
+    await user.visit("/backups");
+    await user.confirmAction("Cancel run", `skein backup cancel ${storage.simulation.runs[0]?.id}`);
+    await user.waitForText("the run was cancelled");
+    expect(storage.simulation.backups).toEqual([]);
+  });
+});
+
+describe("images", () => {
+  const listTags = (): readonly string[] => [...storage.rows.images()].flatMap(({ owners }) => owners.flatMap(({ tags }) => tags));
+
+  test("prunes only the unused images that the dialog has shown", async () => {
+    storage.deploy("shop", `image=app:2@${storage.addImage("app:2", "shop")}`);
+    storage.addImage("app:1", "shop");
+    storage.addImage("tool:1");
+    await open("/images");
+    await row("app:2").getByText("30 MiB").waitFor();
+    await user.press("Prune");
+    await dialog().getByText("tool:1").waitFor();
+    storage.addImage("app:3", "shop");
+    await page.getByText("app:3").waitFor({ state: "attached" });
+    await submit("Remove 2 images");
+    expect(listTags().toSorted()).toEqual(["app:2", "app:3"]);
+  });
+
+  test("removes only the tag of an image that a service runs", async () => {
+    const digest = storage.addImage("app:2", "shop");
+    storage.deploy("shop", `image=app:2@${digest}`);
+    await open("/images");
+    await openMenuAction("app:2", "Remove");
+    await field("Remove the tags although a service runs the image").check();
+    await submit(`skein image rm --force --stack=shop ${digest.slice(7, 19)}`);
+    expect([listTags(), storage.rows.image(digest)?.id]).toEqual([[], digest]);
+  });
+});
+
+describe("stacks", () => {
+  test("lists each stack's health, tasks and URLs, and its resources", async () => {
+    storage.deploy("shop", "skein.http.host=shop.test", "skein.http.port=80", "skein.http.tls=off");
+    storage.deploy("blog", "constraint=node.hostname==nowhere");
+    await open("/stacks");
+    await row("shop").getByRole("link", { name: "http://shop.test" }).waitFor();
+    expect(await row("shop").textContent()).toContain("1/1");
+    expect(await row("blog").textContent()).toContain("0/1");
+    await row("blog").locator(".badge.bad").waitFor();
+    await user.open("shop", "Resources", "shop_data");
+    await page.getByRole("heading", { name: "shop_data" }).waitFor();
+  });
+
+  test("opens a stack in the editor, and removes the stack", async () => {
+    storage.deploy("shop");
+    await open("/stacks/shop");
+    await user.press("Edit and deploy");
+    await page.getByRole("textbox", { name: "Compose file" }).getByText("/data").waitFor();
+    await user.visit("/stacks/shop");
+    await user.press("Remove");
+    await dialog().getByText("skein stack rm shop").waitFor();
+    await user.press("Remove", dialog());
+    await expect.poll(() => storage.simulation.settle().state.serviceByName("shop_db"), { timeout: 30_000 }).toBeUndefined();
+    await user.waitForText("No stacks yet");
+  });
+});
+
+describe("ingress settings", () => {
+  test("rejects an invalid proxy, and saves only the changed settings", async () => {
+    await open("/routes");
+    await user.press("Edit settings");
+    await field("ACME email").fill("ops@example.com");
+    await field("Trusted proxies").fill("nonsense");
+    await user.press("Save");
+    await dialog().getByRole("alert").getByText('"nonsense" is not an address').waitFor();
+    await field("Trusted proxies").fill("198.51.100.0/24");
+    await submit("skein ingress update --acme-email ops@example.com --trusted-proxy-add 198.51.100.0/24");
+    await user.waitForText("ops@example.com");
+    expect(storage.rows.ingress()?.settings).toEqual({ acmeEmail: "ops@example.com", trustedProxies: ["198.51.100.0/24"] });
+  });
+
+  test("enables the ingress on the selected nodes", async () => {
+    const readLabels = (): readonly unknown[] => ["m1", "w1", "w2"].map((id) => storage.rows.node(asId(id))?.spec.Labels["skein.ingress"]);
+    await open("/routes");
+    await user.press("Select nodes");
+    await field("m1").uncheck();
+    await submit("skein node update --label-add skein.ingress=true w1");
+    expect(readLabels()).toEqual([undefined, "true", "true"]);
+    await link("w2").waitFor();
+    await user.press("Select nodes");
+    for (const name of ["w1", "w2"]) await field(name).uncheck();
+    await submit("no route is served");
+    await user.waitForText("disabled on all nodes");
+    expect(readLabels()).toEqual(["false", "false", "false"]);
+  });
+});
+
+describe("all storage pages", () => {
+  /** The text that shows that each page has loaded. */
+  const loadedTexts = {
+    "/stacks": "Last change",
+    "/stacks/shop": "Running tasks",
+    "/stacks/shop/resources": "48 MiB",
+    "/volumes": "48 MiB",
+    "/volumes/shop_data": "Contents",
+    "/backups": "Recent runs",
+    "/images": "app:1",
+    "/routes": "No routes yet",
+  };
+
+  beforeEach(() => {
+    for (const stack of ["shop", "bank"]) {
+      storage.deploy(stack, backedUp);
+      storage.backUp(`${stack}_db`);
+      storage.addImage(stack === "shop" ? "app:1" : "vault:1", stack);
+    }
+  });
+
+  async function visit(path: string, text: string): Promise<void> {
+    await user.visit(path);
+    await page.getByRole("main").getByText(text).first().waitFor({ state: "attached" });
+  }
+
+  test("offers a viewer no actions", async () => {
+    cluster.endpoint.caller = { name: "ann", role: "view" };
+    await open();
+    for (const [path, text] of Object.entries(loadedTexts)) {
+      await visit(path, text);
+      expect(await listButtons(), path).toEqual([]);
+      expect(await page.getByRole("main").locator(".error").allTextContents(), path).toEqual([]);
+    }
+  });
+
+  test("offers a deployer the actions of their stack, and no admin actions", async () => {
+    cluster.endpoint.caller = { name: "ci", role: "deploy", stacks: ["shop"] };
+    await open();
+    const buttons = new Set<string>();
+    for (const [path, text] of Object.entries(loadedTexts)) {
+      await visit(path, text);
+      for (const name of await listButtons()) buttons.add(name);
+      expect(await page.getByRole("main").textContent(), path).not.toMatch(/bank|vault/);
+    }
+    expect([...buttons].sort()).toEqual([
+      "Actions for app:1",
+      "Actions for shop_db",
+      "Back up now",
+      "Backup settings",
+      "Edit and deploy",
+      "Move",
+      "Prune",
+      "Remove",
+      "Restore",
+      "Verify",
+    ]);
+  });
+
+  test("shows the error of a run and the name of a stack as text", async () => {
+    const { simulation } = storage;
+    const { id = "" } = simulation.run({ kind: "backUpService", id: storage.service("shop_db").id });
+    simulation.step();
+    const report = { state: "failed", error: markup } as const;
+    simulation.run({ kind: "reportBackupJob", id, jobId: simulation.getRun(id).job?.id ?? "", report });
+    storage.deploy("evil", `label=com.docker.stack.namespace=${markup}`);
+    await open();
+    for (const path of ["/backups", "/volumes/shop_data", "/volumes/shop_data/runs", "/stacks"]) {
+      await visit(path, markup);
+      expect(await page.getByRole("main").locator("img").count(), path).toBe(0);
+    }
+  });
+
+  test("fits a phone screen and passes the accessibility checks in both themes", async () => {
+    await open();
+    await page.setViewportSize({ width: 390, height: 844 });
+    const dialogs: Readonly<Record<string, readonly string[]>> = {
+      "/volumes/shop_data": ["Move", "Restore", "Backup settings"],
+      "/backups": ["Add target"],
+      "/routes": ["Edit settings"],
+    };
+    for (const [path, text] of Object.entries(loadedTexts)) {
+      await visit(path, text);
+      for (const colorScheme of ["light", "dark"] as const) {
+        await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+        expect(await user.findAxeViolations()).toEqual([]);
+      }
+      expect(await page.evaluate("document.documentElement.scrollWidth"), path).toBe(390);
+      for (const name of dialogs[path] ?? []) {
+        await user.press(name);
+        await dialog().filter({ hasNotText: "Loading…" }).waitFor();
+        expect(await user.findAxeViolations(), name).toEqual([]);
+        await user.press("Cancel");
+      }
+    }
+  });
+});

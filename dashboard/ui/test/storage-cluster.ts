@@ -1,0 +1,107 @@
+import { createHash } from "node:crypto";
+import { asId } from "../../../base/id.ts";
+import { Simulation } from "../../../manager/control/backup/test/simulation.ts";
+import { explainService } from "../../../manager/plan/explain.ts";
+import { serviceSpec } from "../../../manager/plan/scenario/spec.ts";
+import { moveCommand } from "../../../manager/plan/scenario/volumes.ts";
+import { apply } from "../../../manager/store/state.ts";
+import type { StoredImage } from "../../../model/image/image.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { moveProgressTopic } from "../../../model/volume/move-protocol.ts";
+import type { MemoryCluster } from "./memory-cluster.ts";
+
+const mebibyte = 2 ** 20;
+
+/**
+ * Adds the real commands, planner and backup state machine to an in-memory cluster, with the simulated nodes m1, w1 and
+ * w2 and the backup target "offsite". Tasks and backup runs advance only through `simulation`.
+ */
+export class StorageCluster {
+  readonly simulation = new Simulation();
+  readonly rows = this.simulation.state;
+  /** While this promise is pending, the nodes do not report volume sizes. */
+  measurement: Promise<unknown> = Promise.resolve();
+
+  constructor(cluster: MemoryCluster) {
+    const { manager, node } = cluster.endpoint;
+    const { simulation, rows } = this;
+    const { leader } = simulation;
+    node.rows = rows;
+    manager.view = () => rows;
+    manager.now = () => leader.now;
+    // Only recoveries request an explanation here, and they ignore the location of the lost volumes.
+    manager.explain = (service) => explainService(rows, { ...service, spec: serviceSpec(service.spec.Name, ["skein.volume-affinity=off"], service.spec) });
+    manager.submit = async (command) => simulation.run(command);
+    manager.listSnapshots = async () => simulation.target.snapshots;
+    manager.managerStates = () => new Map([[asId("m1"), { leader: true, reachable: true }]]);
+    manager.queryClientOf = (id) =>
+      rows.node(id)?.status.state === "ready"
+        ? { supports: () => true, sendQuery: (topic) => this.#reply(id, topic) }
+        : undefined;
+    const { onApplied } = leader;
+    leader.onApplied = (applied) => {
+      onApplied(applied);
+      for (const listener of node.commitListeners) listener(applied);
+    };
+  }
+
+  async #reply(node: string, topic: string): Promise<unknown> {
+    if (topic === moveProgressTopic)
+      return { bytes: 48 * mebibyte, pass: 1, passBytes: 48 * mebibyte, passDoneBytes: 12 * mebibyte };
+    await this.measurement;
+    return [...this.simulation.node(node).volumes.keys()].map((name) => ({ name, bytes: 48 * mebibyte }));
+  }
+
+  /** Creates the service `<stack>_db` on w1, with the volume `<stack>_data`. `options` are as in the planner's scenarios. */
+  deploy(stack: string, ...options: readonly string[]): void {
+    this.simulation.node("w1").volumes.set(`${stack}_data`, 1);
+    this.simulation.settle();
+    const defaults = [`volume=${stack}_data:/data`, `label=${stackLabel}:${stack}`];
+    this.simulation.run({ kind: "createService", spec: serviceSpec(`${stack}_db`, [...defaults, ...options]) });
+    this.simulation.settle();
+  }
+
+  service(name: string): NonNullable<ReturnType<StorageCluster["rows"]["serviceByName"]>> {
+    const service = this.rows.serviceByName(name);
+    if (service === undefined) throw new Error(`service ${name} does not exist`);
+    return service;
+  }
+
+  /** Makes a backup, lets an hour pass, and returns the backup's ID. */
+  backUp(name: string): string {
+    const { id = "" } = this.simulation.run({ kind: "backUpService", id: this.service(name).id });
+    this.simulation.wait(3_600_000);
+    return id;
+  }
+
+  /** Submits the steps that the leader would submit after the data has been copied. */
+  finishMove(name: string, from: string, to: string): void {
+    const { simulation } = this;
+    simulation.run(moveCommand(this.service(name), ["stop"]));
+    simulation.settle();
+    for (const volume of this.service(name).move?.volumes ?? [])
+      simulation.node(to).volumes.set(volume, simulation.node(from).volumes.get(volume) ?? 0);
+    simulation.run(moveCommand(this.service(name), ["commit"]));
+    simulation.settle();
+  }
+
+  /** Adds an image to the store, as after a push, and returns its digest. */
+  addImage(tag: string, stack = ""): string {
+    const { now } = this.simulation.leader;
+    const id = `sha256:${createHash("sha256").update(tag).digest("hex")}`;
+    const holders = [asId<"node">("w1"), asId<"node">("w2")];
+    const mediaType = "application/vnd.oci.image.manifest.v1+json";
+    const row: StoredImage = {
+      id,
+      meta: { version: 1, createdAt: now, updatedAt: now },
+      mediaType,
+      blobs: [{ digest: id, size: 30 * mebibyte, mediaType }],
+      platforms: [{ os: "linux", architecture: "amd64" }],
+      owners: [{ stack, tags: [tag], at: now }],
+      targets: holders,
+      holders,
+    };
+    apply(this.rows, { index: this.rows.index + 1, nowMs: now, changes: [{ table: "image", id, row }] });
+    return id;
+  }
+}
