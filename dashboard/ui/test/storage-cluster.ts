@@ -5,12 +5,29 @@ import { explainService } from "../../../manager/plan/explain.ts";
 import { serviceSpec } from "../../../manager/plan/scenario/spec.ts";
 import { moveCommand } from "../../../manager/plan/scenario/volumes.ts";
 import { apply } from "../../../manager/store/state.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { Change } from "../../../model/cluster/view.ts";
+import type { CertificateFailure } from "../../../model/http/certificate.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import type { Service } from "../../../model/service/service.ts";
 import { moveProgressTopic } from "../../../model/volume/move-protocol.ts";
-import type { MemoryCluster } from "./memory-cluster.ts";
+import { type MemoryCluster, put } from "./memory-cluster.ts";
 
 const mebibyte = 2 ** 20;
+const dayMs = 86_400_000;
+/** Only the issuer "Example CA" is read from this certificate. */
+const chain = `-----BEGIN CERTIFICATE-----
+MIIBkzCCATmgAwIBAgIURy734KIXU9EscW/RnPJIJT26ydswCgYIKoZIzj0EAwIw
+HzEQMA4GA1UECgwHRXhhbXBsZTELMAkGA1UEAwwCQ0EwHhcNMjYxMjI2MTgyODMx
+WhcNMjYxMjI3MTgyODMxWjAfMRAwDgYDVQQKDAdFeGFtcGxlMQswCQYDVQQDDAJD
+QTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABIoAK2C/K8JppoDtK6rkUlLX6x9Y
+l7cKN84hDEBzSrG+xoQiwhMhE4I8WEYWBkIQavAUrjvjcfp+a5ieORss2PyjUzBR
+MB0GA1UdDgQWBBTx22qm91o54TRjOslfldJ8da6jyDAfBgNVHSMEGDAWgBTx22qm
+91o54TRjOslfldJ8da6jyDAPBgNVHRMBAf8EBTADAQH/MAoGCCqGSM49BAMCA0gA
+MEUCIQDkCRdzolLPbRPtl+aYaJhLM6ElJ82yfh0UDx77iVSDQgIgHXfbJwx8gnvf
+d3ed2cJYEGCmxfjGTeQmpTSeRDVGBuQ=
+-----END CERTIFICATE-----`;
 
 /**
  * Adds the real commands, planner and backup state machine to an in-memory cluster, with the simulated nodes m1, w1 and
@@ -29,8 +46,13 @@ export class StorageCluster {
     node.rows = rows;
     manager.view = () => rows;
     manager.now = () => leader.now;
+    cluster.endpoint.now = manager.now;
     // Only recoveries request an explanation here, and they ignore the location of the lost volumes.
-    manager.explain = (service) => explainService(rows, { ...service, spec: serviceSpec(service.spec.Name, ["skein.volume-affinity=off"], service.spec) });
+    manager.explain = (service) =>
+      explainService(rows, {
+        ...service,
+        spec: serviceSpec(service.spec.Name, ["skein.volume-affinity=off"], service.spec),
+      });
     manager.submit = async (command) => simulation.run(command);
     manager.listSnapshots = async () => simulation.target.snapshots;
     manager.managerStates = () => new Map([[asId("m1"), { leader: true, reachable: true }]]);
@@ -61,7 +83,7 @@ export class StorageCluster {
     this.simulation.settle();
   }
 
-  service(name: string): NonNullable<ReturnType<StorageCluster["rows"]["serviceByName"]>> {
+  service(name: string): Service {
     const service = this.rows.serviceByName(name);
     if (service === undefined) throw new Error(`service ${name} does not exist`);
     return service;
@@ -93,7 +115,7 @@ export class StorageCluster {
     const mediaType = "application/vnd.oci.image.manifest.v1+json";
     const row: StoredImage = {
       id,
-      meta: { version: 1, createdAt: now, updatedAt: now },
+      meta: newMeta(now),
       mediaType,
       blobs: [{ digest: id, size: 30 * mebibyte, mediaType }],
       platforms: [{ os: "linux", architecture: "amd64" }],
@@ -101,7 +123,28 @@ export class StorageCluster {
       targets: holders,
       holders,
     };
-    apply(this.rows, { index: this.rows.index + 1, nowMs: now, changes: [{ table: "image", id, row }] });
+    this.#write(put("image", row));
     return id;
+  }
+
+  /** Adds an ACME certificate that expires in this many days. */
+  addCertificate(host: string, days: number, failure?: CertificateFailure): void {
+    const { now } = this.simulation.leader;
+    const notAfter = now + days * dayMs;
+    const issued = { chain, key: "", notBefore: notAfter - 90 * dayMs, notAfter };
+    this.#write(
+      put("certificate", {
+        id: `acme/${host}`,
+        meta: newMeta(now),
+        host,
+        issuer: "acme",
+        issued,
+        ...(failure && { failure }),
+      }),
+    );
+  }
+
+  #write(change: Change): void {
+    apply(this.rows, { index: this.rows.index + 1, nowMs: this.simulation.leader.now, changes: [change] });
   }
 }

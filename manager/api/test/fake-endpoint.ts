@@ -28,6 +28,8 @@ export class FakeEndpoint {
   readonly api: Api;
   /** The identity that requests are attributed to. */
   caller: Caller = { name: "root", role: "admin" };
+  /** The API's clock, which the live stream reports. */
+  now = (): number => sample.at;
 
   static async start(): Promise<FakeEndpoint> {
     const endpoint = new FakeEndpoint(await mkdtemp(join(tmpdir(), "skein-api-")));
@@ -50,7 +52,7 @@ export class FakeEndpoint {
       engineSocket: this.engineSocket,
       version: "0.1.0",
       log: { warn: note, error: note },
-      clock: { now: () => sample.at, monotonic: () => 0 },
+      clock: { now: () => this.now(), monotonic: () => 0 },
       random: { bytes: (count) => new Uint8Array(count), fraction: () => 0.5 },
     });
   }

@@ -18,7 +18,8 @@ beforeEach(() => {
 const dialog = (): Locator => page.getByRole("dialog");
 const field = (label: string): Locator => dialog().getByLabel(label, { exact: true });
 const row = (text: string): Locator => page.getByRole("row").filter({ hasText: text }).first();
-const readData = (node: string, volume = "shop_data"): number | undefined => storage.simulation.node(node).volumes.get(volume);
+const readData = (node: string, volume = "shop_data"): number | undefined =>
+  storage.simulation.node(node).volumes.get(volume);
 const findTaskNode = (): string | undefined =>
   storage.rows.tasksOfService(storage.service("shop_db").id).find((task) => task.desiredState === "running")?.nodeId;
 
@@ -35,7 +36,10 @@ async function openMenuAction(menu: string, action: string): Promise<void> {
 }
 
 function listButtons(): Promise<readonly string[]> {
-  return page.getByRole("main").getByRole("button").evaluateAll((all) => all.map((button) => button.ariaLabel ?? button.textContent.trim()));
+  return page
+    .getByRole("main")
+    .getByRole("button")
+    .evaluateAll((all) => all.map((button) => button.ariaLabel ?? button.textContent.trim()));
 }
 
 describe("volumes", () => {
@@ -86,7 +90,7 @@ describe("volumes", () => {
     await startMove("w2");
     storage.finishMove("shop_db", "w1", "w2");
     await user.waitForText("Moved from w1 to w2");
-    await row("old copy").getByText("will be deleted in 7 days").waitFor();
+    await row("old copy").getByText(/will be deleted in [67] days/).waitFor();
     expect(findTaskNode()).toBe("w2");
   });
 
@@ -166,7 +170,9 @@ describe("volumes", () => {
     await openMenuAction("the copy on w1", "Abandon this copy");
     await dialog().getByText("the next task starts with an empty volume").waitFor();
     await submit("skein volume forget blog_data --node w1");
-    expect([...storage.rows.volumesNamed("blog_data")].filter(({ nodeId }) => nodeId === "w1")).toMatchObject([{ isStale: true }]);
+    expect([...storage.rows.volumesNamed("blog_data")].filter(({ nodeId }) => nodeId === "w1")).toMatchObject([
+      { isStale: true },
+    ]);
   });
 });
 
@@ -199,7 +205,8 @@ describe("backups", () => {
 
   test("sets up backups without a restart, rejects an invalid schedule, and turns backups off", async () => {
     storage.deploy("shop");
-    const { specVersion, spec } = storage.service("shop_db");
+    const { specVersion, spec, id } = storage.service("shop_db");
+    const tasks = storage.rows.tasksOfService(id).map((task) => [task.id, task.desiredState]);
     await open("/volumes/shop_data");
     await user.press("Set up backups");
     await dialog().getByText("The next deploy of the stack shop overwrites").waitFor();
@@ -218,6 +225,7 @@ describe("backups", () => {
       "skein.backup.keep": "7d/4w/6m",
       "skein.backup.command": "pg_dump 'my db'",
     });
+    expect(storage.rows.tasksOfService(id).map((task) => [task.id, task.desiredState])).toEqual(tasks);
     await user.press("Backup settings");
     await field("Target").selectOption("");
     await submit("--label-rm skein.backup.to");
@@ -237,7 +245,8 @@ describe("backups", () => {
 });
 
 describe("images", () => {
-  const listTags = (): readonly string[] => [...storage.rows.images()].flatMap(({ owners }) => owners.flatMap(({ tags }) => tags));
+  const listTags = (): readonly string[] =>
+    [...storage.rows.images()].flatMap(({ owners }) => owners.flatMap(({ tags }) => tags));
 
   test("prunes only the unused images that the dialog has shown", async () => {
     storage.deploy("shop", `image=app:2@${storage.addImage("app:2", "shop")}`);
@@ -286,8 +295,29 @@ describe("stacks", () => {
     await user.press("Remove");
     await dialog().getByText("skein stack rm shop").waitFor();
     await user.press("Remove", dialog());
-    await expect.poll(() => storage.simulation.settle().state.serviceByName("shop_db"), { timeout: 30_000 }).toBeUndefined();
+    await expect
+      .poll(() => storage.simulation.settle().state.serviceByName("shop_db"), { timeout: 30_000 })
+      .toBeUndefined();
     await user.waitForText("No stacks yet");
+  });
+});
+
+describe("certificates", () => {
+  test("shows the issuer, the expiry and the renewal error of each certificate", async () => {
+    for (const stack of ["shop", "blog", "wiki"])
+      storage.deploy(stack, `skein.http.host=${stack}.test`, "skein.http.port=80");
+    const { now } = storage.simulation.leader;
+    const failure = { code: "wrong-a-record", message: markup, at: now, retryAt: now + 7_200_000 + 60_000 } as const;
+    storage.addCertificate("shop.test", 60);
+    storage.addCertificate("blog.test", 10, failure);
+    storage.addCertificate("wiki.test", -1);
+    await open("/routes");
+    const certificate = (host: string): Locator =>
+      page.getByRole("region", { name: "Certificates" }).getByRole("row").filter({ hasText: host });
+    expect(await certificate("shop.test").textContent()).toMatch(/validExample CA.*2026-05-01/);
+    await certificate("blog.test").locator(".badge.bad", { hasText: "renewal failed" }).waitFor();
+    expect(await certificate("blog.test").textContent()).toContain(`${markup}Next attempt: in 2 h`);
+    await certificate("wiki.test").locator(".badge.bad", { hasText: "expired" }).waitFor();
   });
 });
 
@@ -302,11 +332,15 @@ describe("ingress settings", () => {
     await field("Trusted proxies").fill("198.51.100.0/24");
     await submit("skein ingress update --acme-email ops@example.com --trusted-proxy-add 198.51.100.0/24");
     await user.waitForText("ops@example.com");
-    expect(storage.rows.ingress()?.settings).toEqual({ acmeEmail: "ops@example.com", trustedProxies: ["198.51.100.0/24"] });
+    expect(storage.rows.ingress()?.settings).toEqual({
+      acmeEmail: "ops@example.com",
+      trustedProxies: ["198.51.100.0/24"],
+    });
   });
 
   test("enables the ingress on the selected nodes", async () => {
-    const readLabels = (): readonly unknown[] => ["m1", "w1", "w2"].map((id) => storage.rows.node(asId(id))?.spec.Labels["skein.ingress"]);
+    const readLabels = (): readonly unknown[] =>
+      ["m1", "w1", "w2"].map((id) => storage.rows.node(asId(id))?.spec.Labels["skein.ingress"]);
     await open("/routes");
     await user.press("Select nodes");
     await field("m1").uncheck();

@@ -147,7 +147,9 @@ function RunResult({ run }: { readonly run: RunSummary }): ReactNode {
       icon={hasFailed ? CircleX : CircleCheck}
       title={`${nouns[Kind]} ${hasFailed ? "failed" : "completed"}`}
     >
-      <p>{describeRun(run)}</p>
+      <p>
+        {describeRun(run)} <span className="soft">{run.EndedAt !== undefined && <Timestamp at={run.EndedAt} />}</span>
+      </p>
       {PreviousVolumes.length > 0 && (
         <p className="soft">
           The previous data is kept on {run.Hostname} in {PreviousVolumes.join(", ")}.

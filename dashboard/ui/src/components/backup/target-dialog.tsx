@@ -41,11 +41,11 @@ const credentialFields = [
     file: "secret.txt",
     isRequired: true,
   },
-  { name: "Region", kind: "s3", label: "Region (optional)", flag: "--region", isRequired: false },
+  { name: "Region", kind: "s3", label: "Region", flag: "--region", isRequired: false },
   {
     name: "CaCertificate",
     kind: "s3",
-    label: "Certificate of a private CA (optional)",
+    label: "Certificate of a private CA",
     flag: "--ca-cert",
     file: "ca.pem",
     isRequired: false,
@@ -54,7 +54,7 @@ const credentialFields = [
   {
     name: "SshKey",
     kind: "sftp",
-    label: "SSH private key without a passphrase",
+    label: "SSH private key (no passphrase)",
     flag: "--ssh-key",
     file: "id_ed25519",
     isRequired: true,
@@ -63,7 +63,7 @@ const credentialFields = [
   {
     name: "KnownHosts",
     kind: "sftp",
-    label: "Host key, as printed by ssh-keyscan",
+    label: "Host key from ssh-keyscan",
     flag: "--known-hosts",
     file: "known_hosts",
     isRequired: true,
@@ -107,6 +107,15 @@ export function TargetDialog({
     ...(body.ClusterKeep === undefined ? [] : ["--cluster-keep", keep]),
     skipsCheck && "--skip-check",
   ];
+  const renderCredential = (field: CredentialField): ReactNode => (
+    <Credential
+      key={field.name}
+      field={field}
+      isRequired={field.isRequired && !keepsCredentials}
+      value={credentials[field.name] ?? ""}
+      set={(value) => setCredentials({ ...credentials, [field.name]: value })}
+    />
+  );
   const path = `${backupsPath}/targets${isNew ? "" : `/${encodeURIComponent(name)}/update`}`;
   return (
     <ActionDialog
@@ -148,32 +157,32 @@ export function TargetDialog({
         value={url}
         set={setUrl}
       />
-      {fields.map((field) => (
-        <Credential
-          key={field.name}
-          field={field}
-          isRequired={field.isRequired && !keepsCredentials}
-          value={credentials[field.name] ?? ""}
-          set={(value) => setCredentials({ ...credentials, [field.name]: value })}
-        />
-      ))}
+      {fields.length > 0 && (
+        <div className="columns">{fields.filter((field) => field.isRequired).map(renderCredential)}</div>
+      )}
       <div className="columns">
         <TextField
           label="Cluster state schedule (optional)"
-          hint="Also backs up the cluster state, such as @daily."
+          hint="A schedule such as @daily also backs up services, secrets and configs."
           value={schedule}
           set={setSchedule}
         />
         <TextField
           label="Cluster state retention"
           disabled={schedule === ""}
-          hint="Such as 7d/4w. The default keeps all backups."
+          hint="For example, 7d/4w. The default keeps all backups."
           value={keep}
           set={setKeep}
         />
       </div>
       {isNew && <EncryptionKey value={key} set={setKey} />}
-      <CheckboxField label="Skip the connection check" value={skipsCheck} set={setSkipsCheck} />
+      <details className="more-settings">
+        <summary>More settings</summary>
+        <div className="fields">
+          {fields.filter((field) => !field.isRequired).map(renderCredential)}
+          <CheckboxField label="Skip the connection check" value={skipsCheck} set={setSkipsCheck} />
+        </div>
+      </details>
     </ActionDialog>
   );
 }

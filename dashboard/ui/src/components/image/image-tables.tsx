@@ -88,7 +88,12 @@ function StoredCopies({ nodes }: { readonly nodes: ImageSummary["Nodes"] }): Rea
         <HostLink key={ID} id={ID} hostname={Hostname} />
       ))}
       {available.length === 0 && <Badge tone="bad">unavailable</Badge>}
-      {unavailable.length > 0 && <span className="soft">{unavailable.join(", ")} (unavailable)</span>}
+      {unavailable.length > 0 && (
+        <span className="soft">
+          {unavailable.join(", ")}
+          {available.length > 0 && " (unavailable)"}
+        </span>
+      )}
     </span>
   );
 }

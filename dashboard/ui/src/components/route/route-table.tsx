@@ -28,7 +28,7 @@ const columns = {
   Service: "2fr",
   Status: "8.5rem",
   Backends: "5.5rem",
-  Certificate: "8.5rem",
+  Certificate: "9.5rem",
   Requests: "5.5rem",
   Latency: "5rem",
   "5xx": "4.5rem",

@@ -64,7 +64,9 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
         {rows.map((row, at) => (
           <li key={row.service.id} title={row.service.name} {...hoverProps(at)}>
             <Link href={getServicePath(row.service)}>{stripStackPrefix(row.service.name, stack)}</Link>
-            <ServiceState row={row} />
+            <span>
+              <ServiceState row={row} />
+            </span>
           </li>
         ))}
       </ul>
