@@ -168,6 +168,7 @@ describe("a caller limited to one stack", () => {
       { kind: "removeService", id: asId<"service">("other") },
       { kind: "stopService", id: asId<"service">("other"), stopped: true },
       { kind: "promoteService", id: asId<"service">("other") },
+      { kind: "dismissRollback", id: asId<"service">("other") },
       { kind: "removeSecret", id: asId<"secret">("othersecret") },
     ] as const satisfies readonly Command[]) {
       expect(() => authorizeCommand(shopDeployer, command, cluster.view())).toThrow("not found");

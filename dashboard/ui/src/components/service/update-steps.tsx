@@ -70,7 +70,9 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
                 </>
               )}
             </span>
-            <Badge tone={tone}>{label}</Badge>
+            <span>
+              <Badge tone={tone}>{label}</Badge>
+            </span>
             {tone === "bad" && <span className="said soft">{task.error}</span>}
           </li>
         ))}
