@@ -55,7 +55,7 @@ export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: s
   const newest = versions.at(-1) ?? selected;
   const names = new Set(versions.map(({ Spec }) => Spec.Name));
   const users = services.flatMap((service): RotationUser[] => {
-    const uses = listUses(kind, service).filter(({ name }) => names.has(name));
+    const uses = listUses(kind, service.Spec).filter(({ name }) => names.has(name));
     if (uses.length === 0) return [];
     const targets = [...new Set(uses.map(({ path = "HTTP route" }) => path))];
     const mountsFile = uses.some(({ path }) => path !== undefined);
@@ -80,7 +80,8 @@ async function readIngress(api: Api): Promise<IngressResponse | undefined> {
   }
 }
 
-function listUses(kind: SecretConfigKind, { Spec }: Service): readonly { name: string; path?: string }[] {
+/** Lists the secrets or configs of a spec. Those of HTTP routes have no path. */
+export function listUses(kind: SecretConfigKind, Spec: Service["Spec"]): readonly { name: string; path?: string }[] {
   const { Secrets = [], Configs = [] } = Spec.TaskTemplate.ContainerSpec;
   const resolve = (directory: string, target = ""): string => (target.startsWith("/") ? target : directory + target);
   const files =

@@ -25,6 +25,7 @@ export function AlertsPage(): ReactNode {
           </EmptyState>
         </Card>
       )}
+      {!isCalm && <h2>Firing</h2>}
       <Problems />
       {isAdmin && <Webhooks />}
       {isLoaded && !isAdmin && (

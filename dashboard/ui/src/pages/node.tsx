@@ -74,10 +74,9 @@ function NodeView({ node }: { readonly node: LiveNode }): ReactNode {
       <Card title="Tasks" description={`${tasks.filter(isRunning).length} running`}>
         <TaskTable hidesNode filters={{ node: id }} version={getTasksVersion(tasks)} />
       </Card>
-      <Card title="Usage">
-        <Usage subject="nodes" id={id} />
-      </Card>
       <Outage node={node} />
+      <h2>Usage</h2>
+      <Usage subject="nodes" id={id} />
     </>
   );
 }

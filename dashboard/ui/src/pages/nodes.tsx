@@ -8,6 +8,7 @@ import { NodeActions } from "../components/node/node-actions.tsx";
 import { useNodeUsage } from "../components/node/node-cards.tsx";
 import { NodeRole, NodeState } from "../components/node/node-status.tsx";
 import { NodeSummary } from "../components/node/node-summary.tsx";
+import { Problems } from "../components/problem/problems.tsx";
 import { DialogButton } from "../components/resource/dialog-button.tsx";
 import { Table } from "../components/table.tsx";
 import { PageHeader } from "../components/ui/layout.tsx";
@@ -27,13 +28,13 @@ export function NodesPage(): ReactNode {
         <NodeLink id={node.id} />
         <small>{node.address}</small>
       </th>
-      <td>
+      <td className="node-status">
         <NodeState node={node} />
       </td>
       <td>
         <NodeRole node={node} />
       </td>
-      <td>
+      <td className="node-workload">
         {pluralize(tasks.get(node.id)?.filter(isRunning).length ?? 0, "task")}
         <small>
           {node.cpus} CPU, {formatMemory(node.memory)}
@@ -42,7 +43,7 @@ export function NodesPage(): ReactNode {
       <td className="node-usage">
         <Gauges node={node} usage={node.state === "ready" ? usage.get(node.id) : undefined} />
       </td>
-      <td>
+      <td className="node-versions">
         {node.skein && `Skein ${node.skein}`}
         <small>{node.engine && `Docker ${node.engine}`}</small>
       </td>
@@ -62,6 +63,9 @@ export function NodesPage(): ReactNode {
         )}
       </PageHeader>
       {cluster.isLoaded && <NodeSummary />}
+      {getSortedNodes(cluster).map(({ id }) => (
+        <Problems key={id} about={id} />
+      ))}
       <Table
         columns={isAdmin ? { ...columns, Actions: "3.5rem" } : columns}
         rows={getSortedNodes(cluster)}

@@ -177,6 +177,13 @@ describe("secrets and configs", () => {
     ]);
     for (let slot = 0; slot < 4; slot++) planned.play("work", "wait 60000");
     await region("Rotation in progress").waitFor({ state: "detached" });
+    // An unrelated update does not count as part of the rotation, but an older version in another service does.
+    await planned.skein("service", "update", "--detach", "--env-add=A=1", "shop_web");
+    await planned.skein("service", "rollback", "--detach", "shop_db");
+    const progress = region("Rotation incomplete").getByRole("listitem");
+    await progress.filter({ hasText: "shop_db" }).getByText("rolled back").waitFor();
+    await progress.filter({ hasText: "shop_web" }).getByText("up to date").waitFor();
+    await planned.skein("secret", "rotate", "--detach", "--resume", "shop_password");
     await user.open("shop_password");
     await user.waitForText("older version");
     await user.confirmAction("Remove", "skein secret rm shop_password");
@@ -207,8 +214,6 @@ describe("secrets and configs", () => {
     await region("Rotation in progress").waitFor();
     expect(getSecretName("shop_web")).toBe("shop_password.2");
     expect([...planned.rows.secrets()]).toHaveLength(2);
-    await planned.skein("service", "rollback", "--detach", "shop_web");
-    await region("Rotation incomplete").getByText("rolled back").waitFor();
   });
 
   test("shows a config as text, and starts its rotation from the current content", async () => {

@@ -1,19 +1,15 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import { listUses } from "../../../../../cli/secret-config/rotation.ts";
 import type { LiveSecretOrConfig, LiveService } from "../../../../../model/api/live.ts";
+import type { Service } from "../../../../../model/api/responses.ts";
 import { useCluster } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
+import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { Card } from "../ui/layout.tsx";
 import { ResumeAction } from "./rotate.tsx";
 import { type FileKind, listServices, usesFile } from "./usage.ts";
-
-interface Progress {
-  readonly tone: Tone;
-  readonly label: string;
-  readonly detail: string;
-  readonly isOutdated?: true;
-}
 
 interface RotationStatusProps {
   readonly kind: FileKind;
@@ -27,17 +23,61 @@ export function RotationStatus({ kind, versions }: RotationStatusProps): ReactNo
   const [newest, ...older] = versions;
   if (newest === undefined || older.length === 0) return undefined;
   const users = listServices(cluster, (service) => versions.some((version) => usesFile(service, kind, version)));
-  const rows = users.map((service) => {
+  const candidates = users.filter(
+    (service) => isUpdating(service) || older.some((version) => usesFile(service, kind, version)),
+  );
+  return candidates.length === 0 ? undefined : <StatusCard {...{ kind, newest, older, users, candidates }} />;
+}
+
+interface StatusCardProps {
+  readonly kind: FileKind;
+  readonly newest: LiveSecretOrConfig;
+  readonly older: readonly LiveSecretOrConfig[];
+  readonly users: readonly LiveService[];
+  /** The users whose rotation may be unfinished. */
+  readonly candidates: readonly LiveService[];
+}
+
+interface Progress {
+  readonly tone: Tone;
+  readonly label: string;
+  readonly detail: string;
+  readonly isOutdated?: true;
+}
+
+function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps): ReactNode {
+  // The previous specs show whether an update is part of the rotation, or an unrelated change.
+  const filters = encodeURIComponent(JSON.stringify({ id: candidates.map(({ id }) => id) }));
+  const revisions = candidates.map(({ revision }) => revision).join();
+  const { data = [] } = useFetch<readonly Service[]>(`/services?filters=${filters}`, revisions);
+  const usedOlderVersion = ({ id }: LiveService): boolean => {
+    const previous = data.find(({ ID }) => ID === id)?.PreviousSpec;
+    const names = previous === undefined ? [] : listUses(kind, previous).map(({ name }) => name);
+    return older.some(({ name }) => names.includes(name));
+  };
+  const getProgress = (service: LiveService): Progress => {
+    const state = service.update?.state ?? "";
     const outdated = older.find((version) => usesFile(service, kind, version));
-    return { service, ...getProgress(service, newest, outdated) };
-  });
+    if (outdated !== undefined) {
+      // A rollback from before the newest version existed is unrelated to the rotation.
+      const isRolledBack = state.startsWith("rollback") && (service.update?.at ?? 0) >= newest.createdAt;
+      const label = isRolledBack ? "rolled back" : "not updated";
+      return { tone: isRolledBack ? "bad" : "busy", label, detail: `Uses ${outdated.name}`, isOutdated: true };
+    }
+    if (!isUpdating(service) || !usedOlderVersion(service))
+      return { tone: "good", label: "up to date", detail: `Uses ${newest.name}` };
+    return state === "paused"
+      ? { tone: "bad", label: "update paused", detail: "Open the service to see the cause" }
+      : { tone: "busy", label: "updating", detail: "Replacing tasks" };
+  };
+  const rows = users.map((service) => ({ service, ...getProgress(service) }));
   const doneCount = rows.filter(({ tone }) => tone === "good").length;
   if (doneCount === rows.length) return undefined;
   const isResumable = rows.some(({ isOutdated }) => isOutdated);
   return (
     <Card
       title={isResumable || rows.some(({ tone }) => tone === "bad") ? "Rotation incomplete" : "Rotation in progress"}
-      description={`Services on ${newest.name}: ${doneCount} of ${rows.length}`}
+      description={`Services updated to ${newest.name}: ${doneCount} of ${rows.length}`}
       actions={isResumable ? <ResumeAction kind={kind} row={newest} /> : undefined}
     >
       <ul className="service-rows">
@@ -53,15 +93,6 @@ export function RotationStatus({ kind, versions }: RotationStatusProps): ReactNo
   );
 }
 
-function getProgress({ update }: LiveService, newest: LiveSecretOrConfig, outdated?: LiveSecretOrConfig): Progress {
-  // An update from before the newest version existed is unrelated to the rotation.
-  const state = update !== undefined && update.at >= newest.createdAt ? update.state : undefined;
-  if (outdated !== undefined) {
-    const isRolledBack = state?.startsWith("rollback") === true;
-    const label = isRolledBack ? "rolled back" : "not updated";
-    return { tone: isRolledBack ? "bad" : "busy", label, detail: `Uses ${outdated.name}`, isOutdated: true };
-  }
-  if (state === "paused") return { tone: "bad", label: "update paused", detail: "Open the service to see the cause" };
-  if (state === "updating") return { tone: "busy", label: "updating", detail: "Replacing tasks" };
-  return { tone: "good", label: "up to date", detail: `Uses ${newest.name}` };
+function isUpdating({ update }: LiveService): boolean {
+  return update?.state === "updating" || update?.state === "paused";
 }
