@@ -34,11 +34,16 @@ try {
   const devtools = await context.newCDPSession(page);
   await devtools.send("Performance.enable");
   const { link } = await cluster.open();
+  let bytes = 0;
+  page.on("response", (response) => {
+    bytes += Number(response.headers()["content-length"] ?? 0);
+  });
   const began = performance.now();
   await page.goto(link);
   await page.getByRole("link", { name: "service-0", exact: true }).waitFor();
   await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))");
   report("first page", performance.now() - began, "ms");
+  report("first page: size without the streamed cluster state", bytes / 1_000, "KB");
 
   const { origin } = new URL(link);
   for (const path of ["/services", "/"]) {

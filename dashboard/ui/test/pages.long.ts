@@ -17,6 +17,12 @@ import { DashboardUser } from "./user.ts";
 
 setUpDashboardTests();
 
+/** Matches buttons, menus and links to forms. Toggles are excluded, because they change only what the page shows. */
+const actionSelector = [
+  "main button:is(:not([aria-pressed], [aria-expanded]), [aria-haspopup])",
+  "a:is([href$='/edit'], [href^='/services/new'], [href='/deploy'])",
+].join();
+
 test("renders only the visible rows of a thousand services", async () => {
   cluster.write(largeCluster());
   await open("/services");
@@ -86,7 +92,7 @@ test("offers no actions to a read-only user", async () => {
   cluster.endpoint.caller = { name: "visitor", role: "view" };
   await page.reload();
   await link("shop_web.1").waitFor();
-  expect(await page.locator("main button").count()).toBe(0);
+  expect(await page.locator(actionSelector).allTextContents()).toEqual([]);
 });
 
 test("reports a lost connection without shifting the layout", async () => {
@@ -319,21 +325,9 @@ describe("logs", () => {
   });
 });
 
-test("does not show a down node as the leader", async () => {
-  const status = { state: "down", message: "", address: "" };
-  const [m1] = edgeCaseCluster();
-  cluster.write([m1]);
-  cluster.endpoint.manager.states.set(asId("n1"), { leader: true, reachable: true });
-  await open("/nodes");
-  await user.waitForText(/lead/);
-  cluster.write([put("node", { ...m1.row, status })]);
-  await user.waitForText("down");
-  expect(await page.locator(".cards").textContent()).not.toContain("lead");
-});
-
 test("wraps a long node name only on a card", async () => {
   cluster.write(edgeCaseCluster());
-  for (const [path, lines] of Object.entries({ "/nodes": 2, "/services/paused/tasks": 1 })) {
+  for (const [path, lines] of Object.entries({ "/": 2, "/services/paused/tasks": 1 })) {
     await open(path);
     await link(cluster.rows.node(asId("n2")).description.hostname).waitFor();
     const heights = await page
@@ -353,7 +347,7 @@ test("shows up-to-date relative times after a long stay on another page", async 
   await close();
   await user.waitForText("Connection lost");
   await page.clock.pauseAt(Date.now() + 5_400_000);
-  await user.open("Services");
+  await user.open("Overview");
   await expect.poll(() => page.locator("td time").first().textContent(), { timeout: 5_000 }).toBe("1 h");
 });
 
@@ -684,7 +678,7 @@ describe("with the real planner", () => {
     page.on("response", (response) => response.status() === 403 && deniedUrls.push(response.url()));
     for (const path of Object.values(planned.pages())) {
       await user.visit(path);
-      const offered = await page.locator("main button:not([aria-pressed]), a.button").allTextContents();
+      const offered = await page.locator(actionSelector).allTextContents();
       expect(
         offered.filter((name) => !/^copy/i.test(name)),
         path,

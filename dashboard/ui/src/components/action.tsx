@@ -99,7 +99,7 @@ export function ActionDialog(props: ActionProps & { readonly onClose: () => void
         )}
         {isBusy && isOffline && (
           <p className="error warning" role="status">
-            Waiting for a manager. The request is retried until you cancel it, for up to 30 seconds.
+            Waiting for a manager. The request is retried for up to 30 seconds, unless you cancel it.
           </p>
         )}
         <menu>

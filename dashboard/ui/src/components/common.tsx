@@ -116,16 +116,6 @@ export function LoadingOrError({ error = "" }: { readonly error?: string }): Rea
   return error === "" ? <p className="empty">Loading…</p> : <p className="error">{error}</p>;
 }
 
-/** Renders the page heading and sets the document title. */
-export function Heading({ children }: { readonly children: string }): ReactNode {
-  return (
-    <>
-      <title>{`${children} · Skein`}</title>
-      <h1>{children}</h1>
-    </>
-  );
-}
-
 /** A list of labeled values. Empty values are omitted. */
 export function DetailList({ details }: { readonly details: Readonly<Record<string, ReactNode>> }): ReactNode {
   return (

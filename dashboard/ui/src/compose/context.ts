@@ -2,22 +2,20 @@ import { type Api, ApiError } from "../../../../cli/api/client.ts";
 import { UnavailableError } from "../../../../cli/api/outage.ts";
 import type { Context } from "../../../../cli/command.ts";
 import { createTerminal } from "../../../../cli/terminal.ts";
-import { ApiResponseError, callApi, type RequestOptions, UnreachableError } from "../data/api.ts";
+import { ApiResponseError, type CancellableOptions, callApi, UnreachableError } from "../data/api.ts";
 
 /**
  * Creates the CLI context for the browser: the API with the signed-in user's permissions, and no files or environment.
  * `print` receives all output.
  */
-export function createBrowserContext(
-  print: (text: string) => void = () => undefined,
-  signal = new AbortController().signal,
-): Context {
+export function createBrowserContext(print: ((text: string) => void) | undefined, signal: AbortSignal): Context {
+  const write = print ?? (() => undefined);
   const terminal = createTerminal({
     isInteractive: false,
     isStderrInteractive: false,
     width: 120,
     height: 40,
-    exact: { print, warn: print },
+    exact: { print: write, warn: write },
   });
   const api: Api = {
     endpoint: location.origin,
@@ -35,7 +33,7 @@ export function createBrowserContext(
 async function call<ResponseBody>(
   path: string,
   query: Parameters<Api["get"]>[1],
-  options: RequestOptions,
+  options: CancellableOptions,
 ): Promise<ResponseBody> {
   const parameters = Object.entries(query ?? {}).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
   try {

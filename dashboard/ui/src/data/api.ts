@@ -22,6 +22,12 @@ export interface RequestOptions {
   readonly retryTimeoutMs?: number;
 }
 
+/** A write requires a signal, because it would otherwise keep retrying after the user has cancelled it. */
+export type CancellableOptions = RequestOptions & { readonly signal: AbortSignal };
+type ReadOptions = RequestOptions & { readonly method?: "GET" };
+/** Requests to these paths are never retried. */
+type EnginePath = `/${"containers" | "exec"}/${string}`;
+
 const retryMs = 1_000;
 
 const signalsWithChanges = new WeakSet<AbortSignal>();
@@ -36,6 +42,8 @@ export function hasAppliedChanges(signal: AbortSignal): boolean {
  * unavailable, writes are retried with the same idempotency key so that they are applied only once. The signal aborts
  * the request in flight and all retries.
  */
+export function callApi<ResponseBody>(path: string, options?: ReadOptions | CancellableOptions): Promise<ResponseBody>;
+export function callApi<ResponseBody>(path: EnginePath, options: RequestOptions): Promise<ResponseBody>;
 export async function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
   const { method = "GET", retryTimeoutMs = 30_000, signal } = options;
   // Container and exec requests are forwarded to a Docker Engine, which does not support idempotency keys.

@@ -23,8 +23,10 @@ export function Tiles({
   const ready = nodes.filter(({ state }) => state === "ready");
   const managers = nodes.filter(({ isManager }) => isManager).length;
   const troubledIds = new Set(cluster.problems.map(({ about }) => about.id));
+  // Jobs and stopped services are not expected to run, so they are neither healthy nor unhealthy.
   const services = rows.filter(({ service }) => !isJob(service));
   const tones = services.map((row) => getServiceState(row, troubledIds.has(row.service.id))[0]);
+  const idleCount = tones.filter((tone) => tone === "off").length;
   return (
     <ul className="tiles" aria-label="Cluster summary">
       <Tile
@@ -57,11 +59,8 @@ export function Tiles({
         title="Services"
         href="/services"
         value={tones.filter((tone) => tone === "good").length}
-        suffix={`of ${services.length} healthy`}
-        parts={(["good", "busy", "bad", "off"] as const).map((tone) => [
-          tone,
-          tones.filter((other) => other === tone).length,
-        ])}
+        suffix={`of ${services.length - idleCount} healthy`}
+        parts={(["good", "busy", "bad"] as const).map((tone) => [tone, tones.filter((other) => other === tone).length])}
       >
         {pluralize(
           rows.reduce((sum, row) => sum + row.running, 0),

@@ -28,8 +28,8 @@ interface MeterProps {
   readonly text: (amount: number) => string;
 }
 
-/** A labeled usage bar. Its parent must be a `dl` with the class "gauges". */
-export function Meter({ label, used, total, text }: MeterProps): ReactNode {
+/** A labeled usage bar. */
+function Meter({ label, used, total, text }: MeterProps): ReactNode {
   const isKnown = used !== undefined && total > 0;
   const share = isKnown ? Math.min(1, used / total) : 0;
   return (
