@@ -80,11 +80,7 @@ test("creates a service in a stack, and shows hostile text as text", async () =>
   expect(await user.findAxeViolations()).toEqual([]);
   await user.press("Create service", page.getByRole("dialog"));
   // The server warns that the simulated nodes have no HTTP proxy.
-  await page
-    .getByRole("dialog", { name: "Saved shop_api with warnings" })
-    .getByText(/HTTP|HAProxy/)
-    .first()
-    .waitFor();
+  await page.getByRole("dialog", { name: "Saved shop_api with warnings" }).getByText("no node serves routes").waitFor();
   await apply("Open the service", "shop_api");
   expect(getService("shop_api").spec).toMatchObject({
     Labels: { "com.docker.stack.namespace": "shop", "skein.http.host": "api.example.com" },
