@@ -1,5 +1,3 @@
-import type { Labels } from "./meta.ts";
-
 /** The swarm label with the cluster's display name. Docker requires the name in the swarm spec to be "default". */
 export const clusterNameLabel = "skein.name";
 
@@ -9,10 +7,4 @@ const maxNameLength = 63;
 export function findClusterNameError(name: string): string | undefined {
   if (name.length > maxNameLength) return `the name must be at most ${maxNameLength} characters long`;
   return /\p{Cc}/u.test(name) ? "the name must not contain control characters" : undefined;
-}
-
-/** Sets the name in the swarm's labels. An empty name removes the label. */
-export function withClusterName(labels: Labels | null, name: string): Labels {
-  const { [clusterNameLabel]: _previous, ...others } = labels ?? {};
-  return name === "" ? others : { ...others, [clusterNameLabel]: name };
 }

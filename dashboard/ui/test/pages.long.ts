@@ -461,7 +461,7 @@ describe("with the real planner", () => {
     await user.waitForText("Creating service shop_dump");
     expect(spec("shop_backup")).toBeUndefined();
     await user.press("Stop deploy");
-    await user.waitForText("Changes already applied were not rolled back.");
+    await user.waitForText("Changes that a manager had already accepted were not rolled back.");
   });
 
   test("deploys a pasted compose file with only the user's permissions", async () => {
@@ -512,9 +512,11 @@ describe("with the real planner", () => {
   test("shows a stack's map and exports its compose file", async () => {
     await user.open("shop");
     const map = page.getByRole("region", { name: "Map" });
+    await page.mouse.move(0, 0); // Hovering over the map would highlight other edges.
     await map.getByRole("link", { name: "back", exact: true }).focus();
     await map.getByText("used by shop_web, shop_backup, shop_db").waitFor();
-    expect([await map.locator("path").count(), await map.locator("path.lit").count()]).toEqual([10, 3]);
+    await expect.poll(() => map.locator("path.lit").count(), { timeout: 10_000 }).toBe(3);
+    expect(await map.locator("path").count()).toBe(10);
     await user.open("Compose");
     await user.press("Edit and deploy");
     await user.plan();
@@ -570,7 +572,9 @@ describe("with the real planner", () => {
   test("allows removing a config once no service uses it", async () => {
     await user.open("Configs", "shop_site");
     await link("proxy").waitFor();
-    expect(await page.getByRole("button", { name: "Remove" }).count()).toBe(0);
+    await user.press("Remove");
+    expect(await page.getByRole("dialog").getByRole("button", { name: "Remove" }).isDisabled()).toBe(true);
+    await user.press("Cancel");
     planned.play("rm shop_proxy");
     await user.confirmAction("Remove", "skein config rm shop_site");
     await user.waitForText("No configs yet");

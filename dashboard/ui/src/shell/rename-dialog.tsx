@@ -1,6 +1,7 @@
 import { type ReactNode, useState } from "react";
+import { withClusterName } from "../../../../cli/swarm/cluster-name.ts";
 import type { Swarm } from "../../../../model/api/responses.ts";
-import { findClusterNameError, withClusterName } from "../../../../model/cluster/name.ts";
+import { findClusterNameError } from "../../../../model/cluster/name.ts";
 import { ActionDialog } from "../components/action.tsx";
 import { quoteShellArgument } from "../components/format.ts";
 import { TextField } from "../components/ui/form.tsx";
