@@ -5,8 +5,10 @@ import { extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync, gzipSync } from "node:zlib";
 
-/** The built UI is next to the bundled programs, or in `dist` when running from source. */
-const uiDirectories = ["../web/", "../../dist/skein/web/"].map((path) => fileURLToPath(new URL(path, import.meta.url)));
+/** The location of the built UI relative to this module: in the bundled CLI, in the bundled daemon, and in a clone. */
+const uiDirectories = ["../web/", "../../web/", "../../dist/skein/web/"].map((path) =>
+  fileURLToPath(new URL(path, import.meta.url)),
+);
 
 /** Returns the directory of the built UI, or undefined if it has not been built. */
 export function findUiDirectory(): string | undefined {

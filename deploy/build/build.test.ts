@@ -65,6 +65,13 @@ test("the built CLI runs without sources or node_modules", async () => {
   }
 });
 
+test("the built daemon finds the dashboard's files", async () => {
+  const script = "require(process.argv[1]).findUiDirectory()";
+  const module = join(built, "dashboard/server/static-files.cjs");
+  const { stdout } = await run([process.execPath, "--print", script, module]);
+  expect(stdout.trim()).toBe(`${built}/web/`);
+});
+
 test("workers and CLI subcommands load only the code that they need", () => {
   expect(listLoadedSources("daemon/start.cjs").filter((source) => source.startsWith("raft/"))).toEqual([]);
   expect(listLoadedSources("manager/io/manager.cjs")).toContain("raft/io/raft-node.ts");
