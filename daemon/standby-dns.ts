@@ -5,8 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Assignments } from "../model/task/assignment.ts";
 import type { Logger } from "../node/log.ts";
 import { readIdentity, statePaths } from "../node/state/identity.ts";
-import { driverName } from "../overlay-net/container-networking.ts";
-import { startStandbyResolver } from "../overlay-net/io/dns/standby-resolver.ts";
+import { getPluginSocketPath, startStandbyResolver } from "../overlay-net/io/dns/standby-resolver.ts";
 import { StateStore } from "../worker/io/state/store.ts";
 import type { Settings } from "./flags.ts";
 
@@ -27,8 +26,7 @@ export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Lo
   const identity = await readIdentity(stateDir);
   const loadAssignments = async (): Promise<Assignments> =>
     identity === undefined ? new Map() : (await new StateStore(paths.worker, identity.nodeId).load()).assignments;
-  // Every version of skeind recreates its plugin socket when it starts.
-  const pluginSocket = join(pluginDir, `${driverName}.sock`);
+  const pluginSocket = getPluginSocketPath(pluginDir);
   let socketVersion = getFileVersion(pluginSocket);
   const resolver = await startStandbyResolver(paths.network, await loadAssignments());
   log.info(resolver === undefined ? "no task uses this node's DNS resolver" : "standby DNS resolver started");

@@ -1,4 +1,5 @@
 import type { Assignments } from "../../../model/task/assignment.ts";
+import { driverName } from "../../container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../../desired-state.ts";
 import { NameserverHealth } from "../../dns/nameserver-order.ts";
 import { dockerFallback } from "../../dns/resolv-conf.ts";
@@ -63,4 +64,9 @@ export async function startStandbyResolver(
       await host.close();
     },
   };
+}
+
+/** Every version of skeind recreates this socket when it starts, so the standby process can detect the restart. */
+export function getPluginSocketPath(pluginDir: string): string {
+  return `${pluginDir}/${driverName}.sock`;
 }
