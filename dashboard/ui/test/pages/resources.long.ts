@@ -395,7 +395,7 @@ describe("nodes", () => {
     planned.play("nodes m2 m3");
     reportManagers();
     await open("/nodes");
-    await user.waitForText("Quorum survives 1 failure");
+    await user.waitForText("Tolerates 1 failure");
     const row = page.getByRole("row").filter({ hasText: "m1" });
     await row.getByText("leader").waitFor();
     planned.play("kill m1");

@@ -18,7 +18,7 @@ export function NodeSummary(): ReactNode {
   const describeQuorum = (): string => {
     if (cluster.leaderless !== undefined) return "No leader";
     if (!isKnown) return "Checking reachability…";
-    return tolerated > 0 ? `Quorum survives ${pluralize(tolerated, "failure")}` : "Quorum survives no failure";
+    return tolerated > 0 ? `Tolerates ${pluralize(tolerated, "failure")}` : "No fault tolerance";
   };
   const sum = (field: "cpus" | "memory"): number => active.reduce((total, node) => total + node[field], 0);
   return (
