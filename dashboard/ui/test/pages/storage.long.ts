@@ -140,10 +140,11 @@ describe("volumes", () => {
 
   test("recovers a service from a backup when its node is down", async () => {
     storage.deploy("shop", backedUp);
-    const id = storage.backUp("shop_db");
-    storage.simulation.setStatus("w1", "down");
+    const { id } = storage.simulation.run({ kind: "backUpService", id: storage.service("shop_db").id });
+    storage.simulation.settle().setStatus("w1", "down");
     await open("/volumes/shop_data");
     await user.waitForText("The data is on w1, which is unreachable");
+    expect(await page.getByText("Backup completed").count()).toBe(0);
     await user.press("Recover from backup");
     await field("Node").selectOption("w2");
     await dialog().getByText("The backup is restored into shop_data on w2.").waitFor();

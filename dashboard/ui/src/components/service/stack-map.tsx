@@ -13,11 +13,14 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
   const { ways, mounts } = buildStackGraph(useCluster(), stack, services);
   // The hovered item: a service index or a resource key.
   const [hovered, setHovered] = useState<number | string>();
+  // Focus is tracked separately, because scrolling to a focused item can move another item away from the pointer.
+  const [focused, setFocused] = useState<number | string>();
+  const highlighted = hovered ?? focused;
   const hoverProps = (at: number | string): object => ({
     onPointerEnter: () => setHovered(at),
-    onFocus: () => setHovered(at),
+    onFocus: () => setFocused(at),
     onPointerLeave: () => setHovered(undefined),
-    onBlur: () => setHovered(undefined),
+    onBlur: () => setFocused(undefined),
   });
   const column = (label: string, all: readonly StackResource[]): ReactNode => (
     <ul aria-label={label}>
@@ -40,7 +43,7 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
       {all.flatMap(({ key, users }, at) =>
         users.map((user) => {
           const [from, to] = [(at + 0.5) / all.length, (user + 0.5) / rows.length];
-          const isHighlighted = hovered === key || hovered === user;
+          const isHighlighted = highlighted === key || highlighted === user;
           return (
             <path
               key={`${key} ${user}`}

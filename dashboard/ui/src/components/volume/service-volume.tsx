@@ -39,6 +39,10 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   const status = findBackupStatus({ Name, Services: [service.name] }, statuses);
   const sources = copies.filter(isCurrentCopy);
   const isAvailable = sources.some(({ Availability }) => Availability === "available");
+  // An earlier success must not appear above the banner about a failed node.
+  const isLost = !isAvailable && copies.some(isUnavailableCopy);
+  const shownRuns = runs.data?.filter(({ State }) => !isLost || State !== "complete") ?? [];
+  const showsMove = move?.Volumes.includes(Name) === true && !(isLost && move.State === "completed");
   const hasProblems = status !== undefined && status.Problems.length > 0;
   return (
     <>
@@ -52,8 +56,8 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
       <div className="storage-page">
         {children}
         <RequestErrors errors={[runs.error, polled.error]} />
-        {move?.Volumes.includes(Name) === true && <MoveBanner service={service} move={move} />}
-        <RunBanners runs={runs.data ?? []} problems={status?.Problems ?? []} />
+        {showsMove && <MoveBanner service={service} move={move} />}
+        <RunBanners runs={shownRuns} problems={status?.Problems ?? []} />
         {hasProblems && (
           <Banner
             tone={status.Condition === "prune-failed" ? "busy" : "bad"}
