@@ -90,7 +90,9 @@ describe("volumes", () => {
     await startMove("w2");
     storage.finishMove("shop_db", "w1", "w2");
     await user.waitForText("Moved from w1 to w2");
-    await row("old copy").getByText(/will be deleted in [67] days/).waitFor();
+    await row("old copy")
+      .getByText(/will be deleted in [67] days/)
+      .waitFor();
     expect(findTaskNode()).toBe("w2");
   });
 

@@ -21,7 +21,7 @@ function getBackupState({ Condition, Problems, Suspended, LastGoodAt }: BackupSt
   return LastGoodAt === undefined ? ["busy", "no backup yet"] : ["good", "backed up"];
 }
 
-export function BackupBadge({ status }: { readonly status: BackupStatus }): ReactNode {
+function BackupBadge({ status }: { readonly status: BackupStatus }): ReactNode {
   const [tone, label] = getBackupState(status);
   return <Badge tone={tone}>{label}</Badge>;
 }
