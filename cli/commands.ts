@@ -361,7 +361,10 @@ export function isGroup(found: CommandEntry | CommandGroup): found is CommandGro
   return "commands" in found;
 }
 
-/** Returns the words of every command and command group, such as ["backup", "target"], with each group first. */
+/**
+ * Returns the path of every command and command group, such as ["backup", "target"]. A group is listed before its
+ * commands.
+ */
 export function listCommands(
   known = commands,
 ): readonly { readonly words: readonly string[]; readonly isGroup: boolean }[] {

@@ -39,7 +39,7 @@ export const dashboard = command({
   },
 });
 
-/** Builds the UI if the CLI runs from a clone, and the build is missing or older than the sources. */
+/** Builds the UI if the CLI is running from a git clone and the existing build is missing or older than the sources. */
 async function updateBuild({ terminal, signal }: Pick<Context, "terminal" | "signal">): Promise<void> {
   const root = fileURLToPath(new URL("../", import.meta.url));
   if (!isBuildOutdated(root)) return;

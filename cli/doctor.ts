@@ -55,7 +55,7 @@ function formatResult({ Check, Passed, Warnings, Errors }: CheckSummary): string
   return Warnings > 0 ? `warning (${Warnings} of ${total})` : `ok (${total})`;
 }
 
-/** Formats the findings, with one line for all nodes that have the same finding. */
+/** Formats the findings. Nodes that have the same finding are combined on one line. */
 export function formatFindings(findings: readonly Finding[]): readonly string[] {
   const groups = Map.groupBy(
     findings,

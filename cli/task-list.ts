@@ -42,7 +42,7 @@ export const taskListFlags = {
 interface TaskListOptions {
   readonly now: number;
   readonly isTruncated: boolean;
-  /** Table output marks the older tasks of each slot. */
+  /** Whether the output is a table. Only tables mark the older tasks of each replica slot. */
   readonly isTable: boolean;
   readonly serviceNames: ReadonlyMap<string, string>;
   readonly nodeNames: ReadonlyMap<string, string>;

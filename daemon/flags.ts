@@ -115,8 +115,8 @@ const allFlags: readonly Flag[] = [...Object.values(flags), ...Object.values(rem
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Parses the settings. Flags take precedence over SKEIND_* environment variables, which take precedence over the
- * defaults. Throws SkeinError BAD_REQUEST with the name of the invalid flag or variable.
+ * Parses the settings. Flags override SKEIND_* environment variables, which override the defaults. Throws a BAD_REQUEST
+ * error that names the invalid flag or variable.
  */
 export function parseFlags(argv: readonly string[], environment: Environment): ParsedFlags {
   const values = readArguments(argv);
@@ -165,7 +165,9 @@ export function findUnknownVariables(environment: Environment): readonly string[
   return Object.keys(environment).filter((name) => name.startsWith("SKEIND_") && !knownVariables.has(name));
 }
 
-/** A setting's value and where it comes from: `source` is for example "--log-level" or "SKEIND_LOG_LEVEL". */
+/**
+ * A setting's value and its origin. `source` is a flag or variable name, such as "--log-level" or "SKEIND_LOG_LEVEL".
+ */
 interface ResolvedFlag {
   readonly source: string;
   readonly value: string;

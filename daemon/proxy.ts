@@ -13,7 +13,10 @@ import type { ProxyLoader } from "../worker/io/proxy/controller.ts";
 /** The users that HAProxy may run as, in order of preference. */
 const userNames = ["skein-proxy", "haproxy", "nobody"];
 
-/** Returns the loader of this host's HAProxy, whose directory is next to the API socket. Tests pass `overrides`. */
+/**
+ * Returns a function that loads this host's HAProxy controller. The proxy's directory is next to the API socket.
+ * `overrides` is for tests.
+ */
 export function createProxyLoader(socket: string, log: Logger, overrides: Partial<ProxyOptions> = {}): ProxyLoader {
   const { directory = resolve(dirname(socket), "ingress") } = overrides;
   return {

@@ -9,11 +9,16 @@ import { getPluginSocketPath, startStandbyResolver } from "../overlay-net/io/dns
 import { StateStore } from "../worker/io/state/store.ts";
 import type { Settings } from "./flags.ts";
 
-/** How long the new skeind process gets to restore the data plane. After this time, the node would be marked down. */
+/** How long a new skeind process has to restore the data plane. If it took longer, the node would be marked as down. */
 const startupMs = 15_000;
-/** Ends the standby process if skeind is never restarted, for example because the installation failed. */
+/**
+ * The standby process exits after this time if skeind is never restarted, for example because the installation failed.
+ */
 const lifetimeMsMax = 300_000;
-/** Long enough to answer a query that was forwarded to an external nameserver. */
+/**
+ * How long to wait for pending queries before exiting. This is enough for a query that was forwarded to an external
+ * nameserver.
+ */
 const drainMs = 4_000;
 const pollMs = 250;
 

@@ -31,11 +31,11 @@ export interface WorkerStartOptions {
   readonly socket: string;
   readonly dataplane: DataPlane;
   readonly proxy?: ProxyLoader;
-  /** Replaces the directory under /run that holds the secrets of tasks. Must be on a tmpfs. */
+  /** Overrides the directory under /run that holds the tasks' secrets. It must be on a tmpfs. */
   readonly secretsDirectory?: string;
-  /** Returns this host's node description for the identity. Rejects if the engine is unavailable. */
-  /** Replaces the real connections of `skein port-forward` in tests. */
+  /** Lets tests replace the connections that `skein port-forward` opens in containers. */
   readonly connectInContainer?: ContainerConnector | undefined;
+  /** Returns the description of this node, which has the given identity. Rejects if the engine is unavailable. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
   readonly random: Random;

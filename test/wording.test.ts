@@ -30,7 +30,7 @@ const replacements: Readonly<Record<string, string>> = {
   "replicas by load": "autoscaling",
   "(started|made|created) by hand": "standalone, manually",
   "heirs?": "replacement task",
-  // An nftables chain has this name, which must not change.
+  // The exception is for an nftables chain with this name, which must not be renamed.
   "(?<!(chain|…) )strangers?": "unauthenticated client",
   "remed(y|ies)": "fix",
   meanwhile: "concurrently, in the meantime",

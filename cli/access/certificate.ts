@@ -3,7 +3,7 @@ import { createHash, generateKeyPairSync, randomBytes, sign } from "node:crypto"
 export interface ClientCertificate {
   /** The certificate in PEM format. */
   readonly certificate: string;
-  /** The private key as unencrypted PEM, the only format that Docker clients read. */
+  /** The private key as unencrypted PEM. Docker clients cannot read any other format. */
   readonly key: string;
   /** Hex SHA-256 of the public key (SPKI, DER). Managers identify the client by this digest. */
   readonly digest: string;

@@ -84,7 +84,7 @@ function buildArchive({ name, hosts: [host] }: GrantRequest, files: ClientFiles)
 
 interface Instructions {
   readonly credentialsPath: string;
-  /** Where the user should move the credentials. */
+  /** The location to which the user should move the credentials. */
   readonly destination: string;
   readonly usageExample: string;
 }

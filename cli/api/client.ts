@@ -29,7 +29,10 @@ interface SendOptions {
   readonly upload?: Readable;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
-  /** The error of an earlier attempt that may have been applied. It is thrown unless the daemon can deduplicate. */
+  /**
+   * The error from an earlier attempt that the daemon may have applied. If the daemon does not support idempotency
+   * keys, this error is reported instead of sending the request again.
+   */
   readonly unknownOutcome?: UnavailableError;
 }
 
@@ -48,7 +51,7 @@ export interface Api {
   readonly endpoint: string;
   /** Present if the daemon is reached over SSH. */
   readonly ssh?: { readonly managers: readonly SshAddress[]; readonly contextName?: string };
-  /** Returns an agent that reuses connections. Present if `connect` is expensive. */
+  /** Returns an HTTP agent that reuses connections. Defined only if opening a connection is expensive. */
   readonly getAgent?: () => Agent;
   get<ResponseBody>(path: string, query?: Query, headers?: SendOptions["headers"]): Promise<ResponseBody>;
   /**
@@ -96,7 +99,8 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
       try {
         return await sendOnce(method, path, options);
       } catch (error) {
-        // The next connection may lead to another manager, which may run another version.
+        // Discard the cached capabilities, because the next connection may reach a manager that runs a different
+        // version.
         if (!(error instanceof ApiError)) capabilities = undefined;
         if (transport.managers.length === 1 || !isRejectedByThisManager(error)) throw error;
         transport.failOver(agent);
@@ -175,7 +179,10 @@ function isManagerRequest(path: string): boolean {
   return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
 }
 
-/** Rejects a change to the node itself if a failover could send that change to the wrong node. */
+/**
+ * Rejects a request that changes the connected node itself if several hosts are configured, because a failover could
+ * send the request to the wrong node.
+ */
 function requireSingleHost(hosts: readonly SshAddress[], method: string, path: string): void {
   const isNodeChange = /^\/(?:swarm\/(?:init|join|leave|unlock)|skein\/v1\/(?:restore|reconnect))$/.test(path);
   if (hosts.length === 1 || method === "GET" || !isNodeChange) return;
@@ -183,7 +190,7 @@ function requireSingleHost(hosts: readonly SshAddress[], method: string, path: s
   throw new CliError(`this command changes a single node, but the context has several managers: use ${choices}`);
 }
 
-/** Whether the node rejected the request without applying it, for a reason that may not affect other managers. */
+/** Whether this manager rejected the request without applying it, and another manager might accept the request. */
 function isRejectedByThisManager(error: unknown): boolean {
   return (
     error instanceof CliError &&
@@ -210,8 +217,8 @@ async function negotiateCapabilities(endpoint: Endpoint): Promise<DaemonCapabili
 }
 
 /**
- * A transient 503 has a Retry-After header. Older managers omit the header, so their "no leader" message is matched
- * too.
+ * Converts an error response to an error. A 503 is temporary if it has a Retry-After header. Older managers do not send
+ * that header, so their "no leader" message is also treated as temporary.
  */
 export async function toResponseError(response: IncomingMessage): Promise<CliError> {
   const status = response.statusCode ?? 0;

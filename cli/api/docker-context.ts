@@ -30,7 +30,8 @@ export function readContextEndpoint(
   const metadata = parseMetadata(text, name);
   const { Host: host = "", SkipTLSVerify: isUnverified } = metadata.Endpoints?.docker ?? {};
   const managers = metadata.Metadata?.[managersKey];
-  // If `docker context update` has set a host that is not in the list, the list may describe a different cluster.
+  // Use the list of managers only if it contains the context's host. Otherwise, `docker context update` has changed the
+  // host, and the list may describe a different cluster.
   if (host.startsWith("ssh://") && Array.isArray(managers) && managers.includes(host))
     return { host, otherHosts: managers.map(String).filter((other) => other !== host) };
   if (isUnverified === true)
@@ -45,8 +46,10 @@ export function readContextEndpoint(
 }
 
 /**
- * Returns whether the Docker context may lead to a remote swarm. Throws CliError if the context is missing or invalid.
- * An SSH address without a socket path was created for a Docker Engine, so it does not override the local skeind of a node.
+ * Returns whether the Docker context may point to a remote swarm. Throws CliError if the context is missing or invalid.
+ *
+ * An SSH address without a socket path was created for a Docker Engine. On a swarm node, such a context is ignored in
+ * favor of the local skeind.
  */
 export function isSwarmContext(name: string, environment: Environment, isNode: boolean): boolean {
   const { host } = readContextEndpoint(name, environment);
@@ -54,7 +57,7 @@ export function isSwarmContext(name: string, environment: Environment, isNode: b
   return /^ssh:\/\/[^/]*\/./.test(host) ? !host.endsWith("/docker.sock") : !isNode;
 }
 
-/** Returns the context selected by `docker context use`, if it may lead to a remote swarm. */
+/** Returns the context selected by `docker context use`, if it may point to a remote swarm. */
 export function currentContext(environment: Environment): string | undefined {
   try {
     const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";

@@ -15,7 +15,10 @@ export interface SshTarget {
   readonly contextName?: string;
 }
 
-/** The transport is added separately, so that other endpoints do not load the SSH code. */
+/**
+ * An SSH endpoint. The SSH transport is attached in a separate step, so that other kinds of endpoints do not load the
+ * SSH code.
+ */
 export interface SshEndpoint extends Omit<SshTarget, "managers"> {
   readonly transport: SshTransport;
 }
@@ -29,7 +32,7 @@ type SocketEndpoint =
       readonly text: string;
       /** Reads the TLS files. Throws CliError. */
       readonly tls?: () => Tls;
-      /** Sent with every request. */
+      /** The bearer token that is sent with every request. */
       readonly token?: string;
     };
 

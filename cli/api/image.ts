@@ -9,7 +9,7 @@ interface Distribution {
 }
 
 export interface PinnedImage {
-  /** A name with a digest. */
+  /** The image name, including its digest. */
   readonly reference: string;
   readonly platforms: NonNullable<Distribution["Platforms"]>;
 }
@@ -52,7 +52,10 @@ export function withImage(task: TaskSpec, image: PinnedImage): TaskSpec {
   return withPinnedImage(task, image.reference, platforms);
 }
 
-/** Each stack has its own tags in the cluster's image store. */
+/**
+ * Asks the daemon for an image's digest and platforms. The stack is part of the request, because each stack has its own
+ * tags in the cluster's image store.
+ */
 async function inspectDistribution(
   api: Api,
   image: string,

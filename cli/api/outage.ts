@@ -2,7 +2,7 @@ import { CliError } from "../error.ts";
 
 /** The managers are temporarily unavailable, for example during a leader election. */
 export class UnavailableError extends CliError {
-  /** False if the request was sent and may have been applied. */
+  /** True if the request was certainly not applied. False if it was sent and may have been applied. */
   readonly isUnapplied: boolean;
   constructor(message: string, { isUnapplied }: { readonly isUnapplied: boolean }) {
     super(message);

@@ -10,7 +10,7 @@ import type * as stored from "../../model/service/spec.ts";
 /** Fields for which the managers supply a default value. */
 type DefaultedField = "Protocol" | "TargetPort" | "PublishMode" | "Runtime";
 
-/** The request form of a model type. */
+/** Converts a stored type to the looser type that is used in requests. */
 export type RequestForm<Value> = Value extends string
   ? string
   : Value extends readonly (infer Item)[]

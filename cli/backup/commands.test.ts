@@ -32,7 +32,7 @@ function run(line: string, environment: Readonly<Record<string, string>> = {}): 
   return skein(line.split(" "), { host: stub.host, directory, environment, now: () => now });
 }
 
-/** Sets the responses by the end of the path. */
+/** Sets the stub's responses. Each key is matched against the end of the request path. */
 function respond(responses: Readonly<Record<string, Json>>, status = 200): void {
   stub.state.respond = ({ path }) => {
     const [, json] = Object.entries(responses).find(([suffix]) => path.endsWith(suffix)) ?? [];

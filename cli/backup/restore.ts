@@ -78,7 +78,8 @@ async function restoreService(
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
   if (values["dry-run"] === true) return 0;
   if (isPrompted && !(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
-  // The request names the backup and the node, so that the plan cannot change after the user has seen it.
+  // Include the backup and the node in the request, so that the restore cannot differ from the plan that the user has
+  // seen.
   const confirmed = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
   const { Runs } = await startRuns(context, service, action, confirmed, Warnings);
   const exitCode = await waitForRuns(context, Runs, values);
@@ -104,7 +105,7 @@ function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNull
 
 async function confirm({ signal }: Context): Promise<boolean> {
   const reader = createInterface({ input: process.stdin, output: process.stdout });
-  // Ctrl-C and the end of input reject the prompt.
+  // The prompt's promise is rejected on Ctrl-C and at the end of input.
   const reply = await reader.question("Continue? [y/N] ", { signal }).catch(() => "");
   reader.close();
   return /^y(es)?$/i.test(reply.trim());

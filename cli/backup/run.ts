@@ -98,7 +98,7 @@ export function toRunRequest(values: {
   };
 }
 
-/** Prints the warnings of the response, except for those in `shown`. */
+/** Starts the backup runs. Prints the warnings in the response, except for those that are already in `shown`. */
 export async function startRuns(
   context: Context,
   service: string,

@@ -14,7 +14,10 @@ import { printWarnings } from "./wait.ts";
 
 const path = "/skein/v1/backups/targets";
 
-/** Secrets are read from files or the environment, so that they appear in no process list or shell history. */
+/**
+ * Credentials are read from files or environment variables, so that they never appear in the process list or the shell
+ * history.
+ */
 const settingFlags = {
   "access-key-id": stringFlag("S3 access key ID"),
   "secret-key-file": stringFlag("File with the S3 secret access key"),
@@ -73,7 +76,8 @@ export const add = command({
     const response = await api
       .post<{ readonly Warnings: readonly string[] }>(path, { body })
       .catch((error: unknown) => {
-        // Without a response, the target may exist, and no later command can show its key.
+        // After a connection failure or a server error, the target may have been created anyway. Print the key now,
+        // because no later command can show it.
         if (!(error instanceof ApiError) || error.status >= 500) printKey();
         throw error;
       });

@@ -19,7 +19,7 @@ export function printWarnings({ terminal }: Context, warnings: readonly string[]
   for (const warning of warnings) terminal.warn(`Warning: ${warning}\n`);
 }
 
-/** Shows the progress of the runs until they have ended. Returns 1 if any run failed. */
+/** Shows the progress of the backup runs until they have finished. Returns exit code 1 if any run failed. */
 export async function waitForRuns(
   context: Context,
   ids: RunResponse["Runs"],

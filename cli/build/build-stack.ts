@@ -20,7 +20,7 @@ export interface BuildOptions {
   readonly skipsBuild: boolean;
 }
 
-/** Images by their normalized name. */
+/** The built images, keyed by normalized image name. */
 export type BuiltImages = ReadonlyMap<string, PinnedImage>;
 
 /** Builds a stack's images, and then pushes them. A failed build therefore changes nothing in the cluster. */
@@ -54,7 +54,10 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
 
 type StoredImages = readonly ImageSummary[] | ApiError;
 
-/** Returns the error if the daemon has no image store. An older build denies unknown routes to the deploy role. */
+/**
+ * Lists the images in the cluster's image store, or returns the error if the daemon has no image store. Older versions
+ * respond to the deploy role with 403 instead of 404 for an unknown route.
+ */
 async function listStoredImages({ api }: Context, stack: string): Promise<StoredImages> {
   try {
     return await api.get<readonly ImageSummary[]>("/skein/v1/images", { stack });
@@ -65,8 +68,9 @@ async function listStoredImages({ api }: Context, stack: string): Promise<Stored
 }
 
 /**
- * Decides whether to build an image. A named image that cannot be built is deployed like any other image, because
- * compose files are often copied to a server without their source. Records an error if no image is available.
+ * Decides whether to build an image. If an image cannot be built but the compose file sets its name, it is deployed
+ * like any other image, because compose files are often copied to a server without the source code. Records an error if
+ * no image is available.
  */
 function shouldBuild(
   { terminal }: Context,

@@ -106,7 +106,7 @@ describe("stack deploy", () => {
   });
 
   test.each(["--no-build", "no Dockerfile", "an older cluster"])("does not build with %s", async (obstacle) => {
-    // The attestation would be rejected by a build.
+    // A build would reject the `sbom` setting, so a successful deploy shows that no build was attempted.
     const { deploy, directory, docker, store, getImage } = await setUp({
       web: { build: { sbom: true }, image: "app:1" },
     });

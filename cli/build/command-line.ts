@@ -13,7 +13,7 @@ export interface BuildCommand {
 
 interface BuildTarget {
   readonly tags: readonly string[];
-  /** Undefined for the platform of the local engine. */
+  /** The target platform, or undefined to build for the local engine's platform. */
   readonly platform: string | undefined;
   readonly secrets: Compose["secrets"];
   readonly environment: Variables;
@@ -52,15 +52,17 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
     ...(section.no_cache ? ["--no-cache"] : []),
     ...(section.pull ? ["--pull"] : []),
     ...buildKitArgs,
-    // Other builders than the default builder keep the result in their own cache.
+    // Pass --load if a custom builder is selected, because such a builder otherwise keeps the image only in its own
+    // cache.
     ...(target.environment["BUILDX_BUILDER"] ? ["--load"] : []),
     "--",
     context,
   ];
   const environment = {
-    // A provenance attestation contains the time of the build. The legacy builder rejects --provenance=false.
+    // Disable provenance attestations, because they contain the build time. This uses an environment variable, because
+    // the legacy builder rejects --provenance=false.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
-    // Before version 23, docker uses BuildKit only on request.
+    // Before version 23, docker uses BuildKit only if DOCKER_BUILDKIT is set.
     ...(buildKitArgs.length > 0 && { DOCKER_BUILDKIT: target.environment["DOCKER_BUILDKIT"] || "1" }),
     ...secrets.environment,
   };

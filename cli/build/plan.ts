@@ -16,7 +16,7 @@ export interface ImageBuild {
   /** The key of the first service that builds the image. */
   readonly service: string;
   readonly section: Build;
-  /** Whether the file names the image. If so, the image may also exist in a registry. */
+  /** Whether the compose file sets the image name. If so, the image may also exist in a registry. */
   readonly isNamed: boolean;
   /** Returns the location of a key in the build section. */
   readonly locate: (...path: Path) => SourceLocation;
@@ -36,7 +36,7 @@ export function listBuilds({ compose, diagnostics }: LoadResult, stack: string):
   });
 }
 
-/** Returns the path of the Dockerfile or context that a build needs, if that path does not exist. */
+/** Returns the path of the Dockerfile or the build context if it is missing. */
 export function findMissingSource({ context = ".", dockerfile, dockerfile_inline: inline }: Build): string | undefined {
   if (isRemoteContext(context)) return undefined;
   if (!existsSync(context)) return context;
@@ -60,7 +60,7 @@ export function mergeBuilds(builds: readonly ImageBuild[]): readonly ImageBuild[
   return [...byName.values()];
 }
 
-/** Records an error for each setting that the build cannot honour. */
+/** Records an error for each build setting that Skein does not support. */
 export function checkBuild({ name, section, locate }: ImageBuild, compose: Compose): void {
   if (name.includes("@")) addError(locate(), "a built image cannot have a digest: remove the digest from image");
   if (section.dockerfile !== undefined && section.dockerfile_inline !== undefined)
@@ -92,7 +92,10 @@ function findSecretProblem(key: string, { secrets = {} }: Compose): string | und
   return secret.value === undefined ? `environment variable ${secret.environment} is not set` : undefined;
 }
 
-/** Returns the platforms to build, sorted. Without `platforms`, the image must run wherever its services may run. */
+/**
+ * Returns the sorted platforms to build for. If the build section has no `platforms`, they are the platforms of all
+ * nodes on which the image's services may run.
+ */
 export function choosePlatforms(
   { name, section }: ImageBuild,
   { stack, compose, nodes }: { readonly stack: string; readonly compose: Compose; readonly nodes: readonly Node[] },
@@ -104,7 +107,7 @@ export function choosePlatforms(
   return [...new Set(platforms.map(normalizePlatform))].toSorted();
 }
 
-/** Gives equal platforms one spelling, so that no platform is built twice. */
+/** Converts a platform to its canonical spelling, so that the same platform is not built twice. */
 function normalizePlatform(platform: string): string {
   const full = platform.includes("/") || platform === "linux" ? platform : `linux/${platform}`;
   return full

@@ -24,7 +24,7 @@ export function readSshContext(name: string, environment: Environment): readonly
 
 /** Creates an SSH context, or replaces its managers. The docker CLI uses only the first manager. */
 export function writeSshContext(name: string, managers: readonly SshAddress[], environment: Environment): void {
-  // This is the docker CLI's rule.
+  // The docker CLI applies the same rule to context names.
   if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default") {
     const rule = 'use two or more letters, digits and "_.+-", starting with a letter or digit. "default" is reserved';
     throw new CliError(`invalid context name "${name}": ${rule}`);
@@ -42,14 +42,14 @@ export function writeSshContext(name: string, managers: readonly SshAddress[], e
   });
 }
 
-/** Makes the context the current context of both CLIs. */
+/** Selects the context as the current context for both the skein and docker CLIs. */
 export function useContext(name: string, environment: Environment): void {
   if (name !== "default") requireContext(name, environment);
   const path = getConfigPath(environment);
   writeJson(path, { ...readJson(path), currentContext: name === "default" ? undefined : name });
 }
 
-/** Returns the name that `context use` has stored. */
+/** Returns the name of the context that was selected with `context use`. */
 export function readCurrentContextName(environment: Environment): string {
   return String(readJson(getConfigPath(environment))["currentContext"] || "default");
 }

@@ -52,7 +52,7 @@ describe("image push", () => {
   ])("reads the image from %s", async (_, environment, component, expected) => {
     const { run, docker, directory } = await setUpImageTest();
     docker.write("components", JSON.stringify([{ Name: component }]));
-    // The command stops at the missing image, so it connects to none of these addresses.
+    // The command fails because the image is missing, so it never connects to any of these addresses.
     docker.write("selected", "none");
     await run(push, { environment: { ...environment, DOCKER_CONFIG: directory } });
     expect(docker.takeCalls().at(-1)).toBe(`${expected} image inspect --format={{json .}} -- app:latest`);

@@ -9,7 +9,7 @@ interface LayerState {
   readonly size: number;
   /** The number of bytes read from the layer. Undefined until the upload starts. */
   readonly position?: number;
-  /** The number of bytes that the cluster has stored, which are compressed. */
+  /** The compressed size of the layer as stored in the cluster, in bytes. */
   readonly stored?: number;
 }
 
@@ -46,7 +46,7 @@ export class UploadProgress {
   #draw(): void {
     const { width, height } = this.#terminal;
     const all = [...this.#layers];
-    // The cursor cannot return to lines that have scrolled off the screen.
+    // Show only as many lines as fit on the screen, because lines that have scrolled off cannot be redrawn.
     const shown = all.length < height ? all : all.filter(([, { stored }]) => stored === undefined).slice(0, height - 1);
     this.#redraw(shown.map(([diffId, state]) => truncate(formatLayer(diffId, state), width)));
     this.#drawnAt = performance.now();

@@ -18,28 +18,28 @@ import { uploadLayers } from "./upload.ts";
 
 interface PushRequest {
   readonly docker: LocalDocker;
-  /** The normalized name. */
+  /** The normalized image name. */
   readonly name: string;
   readonly stack: string | undefined;
-  /** The local images that together make up the pushed image, for different platforms. */
+  /** The local images for different platforms that together form the pushed image. */
   readonly images: readonly LocalImage[];
 }
 
 interface UpdateRequest extends PushRequest {
-  /** The images that the cluster has. */
+  /** The images that are already in the cluster's image store. */
   readonly stored: readonly ImageSummary[];
 }
 
 interface PushResult {
-  /** The name with the digest. */
+  /** The image name, including its digest. */
   readonly reference: string;
   readonly platforms: readonly Platform[];
 }
 
-/** Like `pushImage`, but does not even export an image that the cluster already has under this name. */
+/** Like `pushImage`, but skips both the export and the upload if the cluster already has the image under this name. */
 export async function pushChangedImage(context: Context, request: UpdateRequest): Promise<PushResult> {
   const { name, images } = request;
-  // Only the IDs of the classic image store can match, because they are the digests of the configs.
+  // This lookup can succeed only with the classic image store, where an image's ID is the digest of its config.
   const current = findSameImage(
     request,
     images.map(({ Id }) => Id),
@@ -68,7 +68,10 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
   });
 }
 
-/** Prints what `pushImage` would do. The managers compute the digest of a new image, so its image ID stands in. */
+/**
+ * Prints what `pushImage` would do. For a new image, the image ID is used as a placeholder for the digest, because only
+ * the managers compute the digest.
+ */
 export function previewPush(context: Context, request: UpdateRequest): Promise<PushResult> {
   const { name, stack } = request;
   return withExports(context, request, async (exports) => {
@@ -93,7 +96,10 @@ function findSameImage({ stored, stack = "" }: UpdateRequest, ids: readonly stri
   return stored.find((image) => image.Stack === stack && image.ImageIDs.toSorted().join() === wanted);
 }
 
-/** An image with too few copies is pushed again, which restores any lost layers and waits for the second copy. */
+/**
+ * Whether enough nodes store the image. If not, the image is pushed again, which restores any lost layers and waits
+ * until a second node has a copy.
+ */
 async function hasEnoughCopies({ api }: Context, { Nodes }: ImageSummary): Promise<boolean> {
   const copies = Nodes.filter(({ Available }) => Available).length;
   return copies >= 2 || (copies === 1 && (await api.get<readonly Node[]>("/nodes")).length === 1);

@@ -28,7 +28,7 @@ export const push = command({
     // Fail before the export if the cluster is unreachable or has no image store.
     await listImages(context.api, stack);
     const docker = await findLocalDocker(context);
-    // With the tag, docker does not mistake the name for the start of an image ID.
+    // Include the tag, so that docker does not mistake the name for an image ID prefix.
     await pushImage(context, { docker, name, stack, images: [await docker.inspect(name)] });
     return 0;
   },

@@ -9,7 +9,7 @@ import { type FileRange, readRange, streamRange } from "./local/spool.ts";
 import { UploadProgress } from "./progress.ts";
 
 const maxConcurrentUploads = 3;
-/** About twice as fast as the default level, for a few percent more bytes. */
+/** This level is about twice as fast as the default, and its output is only a few percent larger. */
 const gzipLevel = 3;
 
 /** Uploads layers, which are keyed by diff ID, and returns the number of bytes that the cluster has stored. */
@@ -49,7 +49,10 @@ interface Upload {
   readonly onProgress: (position: number) => void;
 }
 
-/** Starts the layer again if the managers become unavailable. This is safe, because a layer is stored by its digest. */
+/**
+ * Uploads one layer, and restarts the upload if the managers become unavailable. Retrying is safe, because layers are
+ * stored by digest.
+ */
 async function uploadLayer({ api, terminal, signal }: Context, layer: Upload): Promise<LayerUploadResponse> {
   const outage = new OutageTracker({ warn: terminal.warn, signal });
   for (;;) {
@@ -83,7 +86,7 @@ async function openLayer({ range, onProgress }: Upload): Promise<Readable> {
     }
   }
   const content = Readable.from(read(), { objectMode: false });
-  // The pipeline passes an error to the gzip stream, where the API client handles it.
+  // The pipeline forwards any error to the gzip stream, and the API client handles it there.
   return isCompressed
     ? content
     : pipeline(content, createGzip({ level: gzipLevel, chunkSize: 65_536 }), () => undefined);

@@ -55,8 +55,8 @@ export function parseDestination(text: string): Destination {
 }
 
 /**
- * Chooses each host's address: the source address of its route to the first manager. In a new cluster, that manager
- * gets its best address that all other hosts can reach.
+ * Chooses the address that each host advertises, which is the source address of its route to the first manager. In a
+ * new cluster, the first manager uses the highest-ranked of its addresses that all other hosts can reach.
  */
 export async function chooseAddresses(request: AddressRequest): Promise<AddressPlan> {
   const { machines, newManagers, managers, subnet } = request;
@@ -66,7 +66,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   if (founder !== undefined && targets.length === 0)
     return { addresses: new Map(), problems: [describeNoAddress(founder, subnet)] };
   const probes = new Map(await Promise.all(joiners.map(async (from) => [from, await probe(from, targets)] as const)));
-  // Nothing listens on a new manager yet, so a refused connection proves that the path is open.
+  // Nothing is listening on a new manager yet, so "connection refused" proves that the manager is reachable.
   const reaches = (from: Machine, { address }: Destination): boolean => {
     const result = probes.get(from)?.get(address)?.result;
     return result === "open" || (result === "refused" && founder !== undefined);
@@ -110,7 +110,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
 /** Interfaces of containers and virtual machines, whose addresses other hosts cannot reach. */
 const localDevice = /^(lo$|docker|br-[\da-f]{12}$|veth|virbr|lx[cd]br|cni|podman|mesh0$|sk[gu])/;
 
-/** Returns the host's addresses, best first. */
+/** Returns the host's usable addresses, with the preferred address first. */
 function listCandidates({ facts }: Machine, subnet: Subnet | undefined): readonly string[] {
   const usable = facts.addresses.filter(
     ({ device, address }) => isIP(address) !== 0 && (subnet?.contains(address) ?? !localDevice.test(device)),
@@ -118,7 +118,8 @@ function listCandidates({ facts }: Machine, subnet: Subnet | undefined): readonl
   const publicDevices = usable
     .filter(({ address }) => isPublic(address) && !isIPv6(address))
     .map(({ device }) => device);
-  // Some providers add a private address to the public interface, for their own purposes.
+  // Rank a private address lower if it is on a public interface, because some providers add such an address for
+  // internal use.
   const rank = ({ device, address }: (typeof usable)[number]): number =>
     (isPublic(address) ? 4 : publicDevices.includes(device) ? 2 : 0) + (isIPv6(address) ? 1 : 0);
   return usable.toSorted((left, right) => rank(left) - rank(right)).map(({ address }) => address);

@@ -4,7 +4,7 @@ import type { Catalog } from "./package.ts";
 
 /* The checks that run before a command changes anything. Each problem names the host, the cause and the fix. */
 
-/** Space for the package, the previous package and the installed files. */
+/** The disk space needed for the new package, the previous package and the installed files. */
 const requiredMb = 500;
 const requiredMbWithEngine = 1_000;
 const maxClockSkewMs = 120_000;
@@ -37,10 +37,11 @@ export function describeMissingPackage(architecture: string): string {
   return `found no Skein package for ${architecture}. Build it with \`npm run package -- --arch ${architecture}\`, and pass it with --package`;
 }
 
-/** Returns the reasons why a host that is not a node cannot become one. `ports` are like "2377/tcp". */
+/** Returns the reasons why a host cannot become a node. Each entry of `ports` has the form "2377/tcp". */
 export function checkNewNode({ host, facts }: Machine, ports: readonly string[]): readonly string[] {
   const skewSeconds = Math.round(Math.abs(facts.clockAheadMs) / 1_000);
-  // Docker Swarm uses the same ports, so reporting them too would add nothing.
+  // Do not report port conflicts on a Docker Swarm node. Swarm uses the same ports, and the Swarm membership is already
+  // reported.
   const usedPorts = facts.isInDockerSwarm ? [] : ports.filter((port) => facts.usedPorts.includes(port));
   return withHostName(host.name, [
     facts.isInDockerSwarm &&
@@ -53,7 +54,7 @@ export function checkNewNode({ host, facts }: Machine, ports: readonly string[])
   ]);
 }
 
-/** `taken` has the hostnames of the cluster's other nodes. */
+/** Checks that the hostnames are unique. `taken` lists the hostnames of the cluster's existing nodes. */
 export function checkHostnames(machines: readonly Machine[], taken: readonly string[]): readonly string[] {
   return machines.flatMap(({ host, facts }, index) => {
     const earlier = machines.slice(0, index);
@@ -70,7 +71,10 @@ export function checkHostnames(machines: readonly Machine[], taken: readonly str
   });
 }
 
-/** Whether nodes with these two versions can be in one cluster: the versions are at most one minor version apart. */
+/**
+ * Whether nodes with these two versions can be in the same cluster. They can if they are at most one minor version
+ * apart.
+ */
 export function areCompatible(left: string, right: string): boolean {
   const [older, newer] = [parseVersion(left), parseVersion(right)].sort(
     (a, b) => a.major - b.major || a.minor - b.minor,
@@ -88,7 +92,7 @@ export function throwIfProblems(problems: readonly string[]): void {
   throw new CliError(`Found ${unique.length} problem${unique.length === 1 ? "" : "s"}:\n${list}Nothing was changed.`);
 }
 
-/** Prefixes each problem with the name, and drops the checks that passed. */
+/** Prefixes each problem with the host's name, and drops the entries of checks that passed. */
 export function withHostName(name: string, problems: readonly (string | false | undefined)[]): readonly string[] {
   return problems.filter((problem) => typeof problem === "string").map((problem) => `${name}: ${problem}`);
 }

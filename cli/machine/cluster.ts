@@ -22,7 +22,10 @@ export function isReachable(node: Node): boolean {
   return node.ManagerStatus?.Reachability === "reachable";
 }
 
-/** Completes "the node is …", or returns undefined if the node is healthy. */
+/**
+ * Describes why the node is unhealthy, as a phrase that follows "the node is". Returns undefined if the node is
+ * healthy.
+ */
 export function describeUnhealthy(node: Node): string | undefined {
   const { State, Message } = node.Status;
   if (State !== "ready") return Message ? `${State} (${Message})` : State;

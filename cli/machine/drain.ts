@@ -6,7 +6,10 @@ import { waitFor } from "./session.ts";
 
 const activeStates: readonly string[] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
 
-/** Describes the services with tasks that no other node can run. Global services are not expected to move. */
+/**
+ * Describes the services whose tasks cannot be moved to any other node. Global services are ignored, because their
+ * tasks never move.
+ */
 export async function findImmovableServices(cluster: NodeApi, node: Node): Promise<readonly string[]> {
   const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
   const globalIds = (await listServices(cluster))
@@ -16,7 +19,8 @@ export async function findImmovableServices(cluster: NodeApi, node: Node): Promi
     ({ ServiceID, Tasks, Moves }) =>
       !globalIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
   ).map(({ ServiceName, Reasons }) => {
-    // The hints after a semicolon are meant for a failed node, and include abandoning its data.
+    // Drop the hint that follows the semicolon. It is written for a failed node, and may suggest abandoning the node's
+    // data.
     const causes = Reasons.map((reason) => reason.split(";")[0]);
     return causes.length === 0 ? ServiceName : `${ServiceName} (${causes.join("; ")})`;
   });
@@ -45,7 +49,10 @@ export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts
   return new Map(services.map(({ ID, ServiceStatus }) => [ID, ServiceStatus?.RunningTasks ?? 0]));
 }
 
-/** Waits until the services run as many tasks as before, so that the next drain cannot stop a service's last task. */
+/**
+ * Waits until each service has as many running tasks as before the drain, so that draining the next node cannot stop a
+ * service's last task.
+ */
 export async function waitForServices(
   { session, timeoutMs }: Maintenance,
   cluster: NodeApi,

@@ -17,7 +17,7 @@ export interface NodeStatus {
   readonly ClusterError?: string;
 }
 
-/** The state of a host. A string is empty if it does not apply. */
+/** The facts collected from a host. String fields that do not apply are empty. */
 type HostFacts = ReturnType<typeof parseFacts>;
 
 export interface Machine {
@@ -41,7 +41,7 @@ function parseFacts(output: string, nowMs: number) {
     bootId: text("bootId"),
     /** The login user. */
     user: text("user"),
-    /** Debian's name of the CPU architecture. Empty without apt. */
+    /** The CPU architecture, as Debian names it. Empty if the host does not have apt. */
     architecture: text("architecture"),
     hasSystemd: flag("systemd"),
     freeMb: Math.floor(Number(text("freeKb")) / 1024),
@@ -49,14 +49,16 @@ function parseFacts(output: string, nowMs: number) {
       const [device = "", address = ""] = line.split(/[ /]/);
       return { device, address };
     }),
-    /** For example, "2377/tcp". */
+    /** The ports that are in use, such as "2377/tcp". */
     usedPorts: all("port"),
     hasWireguardModule: flag("wireguard"),
     firewall: text("firewall"),
     engineVersion: text("engine"),
     /** Docker Engine is installed, but not from a Debian package. */
     hasForeignEngine: flag("foreignEngine"),
-    /** The engine is a member of a Docker Swarm. The files decide if the engine is stopped. */
+    /**
+     * Whether the engine is in a Docker Swarm. If the engine is stopped, this is determined from its swarm state files.
+     */
     isInDockerSwarm: swarm === "" ? flag("swarmFiles") : swarm !== "inactive",
     /** The ID of the installed build. Empty if the package is missing or only partly installed. */
     build: text("build"),
@@ -64,7 +66,7 @@ function parseFacts(output: string, nowMs: number) {
     /** The installed build is 6b3cf54 or older. */
     isLegacy: flag("legacy"),
     hasForeignSkein: flag("foreignSkein"),
-    /** The job of an earlier command is still running. */
+    /** Whether a background job started by an earlier command is still running on the host. */
     isBusy: flag("busy"),
     nodeId: text("nodeId"),
     /** The build that a rollback installs. */
@@ -86,7 +88,7 @@ export function readStatus(host: Host): Promise<NodeStatus> {
   return createNodeApi(host).get<NodeStatus>("/skein/v1/status");
 }
 
-/** Inspects all hosts in parallel. A host that cannot be inspected becomes a problem. */
+/** Inspects all hosts in parallel. A host that cannot be inspected is reported as a problem. */
 export async function inspectHosts(
   hosts: readonly Host[],
 ): Promise<{ readonly machines: readonly Machine[]; readonly problems: readonly string[] }> {

@@ -12,7 +12,7 @@ import { createSession, type Session } from "./session.ts";
 interface RunOptions {
   /** Pass tokens and keys here, because other users of the host can read arguments. */
   readonly stdin?: string | { readonly file: string };
-  /** Set if running the script twice is harmless. The script is then repeated after a lost connection. */
+  /** Set if the script is idempotent. It is then run again after a lost connection. */
   readonly isRepeatable?: boolean;
 }
 
@@ -21,7 +21,10 @@ export interface Host {
   readonly address: SshAddress;
   /** [USER@]HOST[:PORT] */
   readonly name: string;
-  /** Runs a script with `sh -eu`, and returns its standard output. Values belong in `args`. Throws CliError. */
+  /**
+   * Runs a script with `sh -eu`, and returns its standard output. Pass values in `args` instead of inserting them into
+   * the script. Throws CliError.
+   */
   run(script: string, args?: readonly string[], options?: RunOptions): Promise<string>;
   /** Closes the SSH connection. The next script logs in again. */
   disconnect(): void;
@@ -52,14 +55,20 @@ export function createHosts(context: Context, addresses: readonly SshAddress[], 
   return addresses.map(createHostFactory(context, options));
 }
 
-/** The words before a command, and the text before its input, that make the command run as root. */
+/**
+ * How to run a command as root. `prefix` is prepended to the command's arguments, and `preamble` is prepended to its
+ * standard input.
+ */
 interface RootAccess {
   readonly prefix: readonly string[];
   readonly preamble: string;
 }
 
 const inputMarker = "skein-input-follows";
-/** sudo does not read the password if it needs none. The command must not receive that password as its input. */
+/**
+ * Skip the input up to the marker line. If sudo needs no password, it leaves the password unread, and the command must
+ * not receive it as input.
+ */
 const skipPassword = `while IFS= read -r line && [ "$line" != ${inputMarker} ]; do :; done; exec "$@"`;
 const detectAccess = `if [ "$(id -u)" = 0 ]; then echo root
 elif ! command -v sudo >/dev/null; then echo missing
@@ -137,7 +146,7 @@ export class SshHost implements Host {
     if (password === undefined)
       throw new CliError(`${this.name}: sudo needs a password. Use a terminal, or pass it with --password-stdin`);
     const sudo = ["sudo", "-k", "-S", "-p", "", "--"];
-    // The trial sends only the password, because sudo would take any further line as another attempt.
+    // Send only the password in this test run, because sudo would treat any further line as another password attempt.
     const trial = await this.#execute({ prefix: sudo, preamble: `${password}\n` }, ":", [], {});
     if (trial.exitCode !== 0) {
       const cause = summarizeOutput(trial.stderr);

@@ -18,15 +18,17 @@ import { getCliMessage } from "./session.ts";
 
 export interface JoinRequest {
   readonly hosts: readonly Host[];
-  /** The first hosts become managers. */
+  /** The number of hosts, from the start of the list, that become managers. */
   readonly managerCount: number;
-  /** The cluster to join. Without it, the first host creates a cluster, unless it has already done so. */
+  /**
+   * The cluster to join. If undefined, the first host creates a new cluster, unless that host has already created one.
+   */
   readonly cluster: NodeApi | undefined;
   readonly catalog: Catalog;
   readonly subnet: Subnet | undefined;
   /** By default, a new cluster is encrypted if it uses public addresses. */
   readonly encrypt: boolean | undefined;
-  /** Problems that the caller has found, which are reported together with those of the hosts. */
+  /** Problems that the caller has already found. They are reported together with the problems found on the hosts. */
   readonly problems: readonly string[];
 }
 
@@ -47,7 +49,7 @@ export interface JoinPlan {
   readonly notes: readonly string[];
 }
 
-/** Checks all hosts, and changes nothing. Throws one error that lists every problem. */
+/** Checks all hosts without changing anything. Throws a single error that lists every problem. */
 export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   const { hosts, catalog, subnet } = request;
   const { machines, problems: loginProblems } = await inspectHosts(hosts);
@@ -58,7 +60,7 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   const state = cluster === undefined ? undefined : await readCluster(cluster).catch(getCliMessage);
   if (typeof state === "string") problems.push(`failed to read the cluster's state: ${state}`);
   const { nodes = [], swarm } = (typeof state === "string" ? undefined : state) ?? {};
-  // Without the first manager, the hosts' memberships and addresses cannot be checked.
+  // If the first manager is unavailable, the other hosts' cluster membership and addresses cannot be checked.
   const isClusterKnown = swarm !== undefined || (cluster === undefined && first !== undefined);
 
   const findNode = ({ facts }: Machine): Node | undefined => nodes.find(({ ID }) => ID === facts.nodeId);
@@ -116,7 +118,7 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   return { steps, cluster, catalog, isEncrypted, notes: notes.filter((note) => note !== undefined) };
 }
 
-/** Returns the table of the plan, with tabs between the columns. */
+/** Formats the plan as table rows with tab-separated columns. */
 export function formatJoinPlan({ steps, cluster, catalog }: JoinPlan): readonly string[] {
   const rows = steps.map(({ machine: { host, facts }, role, address, node }, index) => {
     const found = catalog.get(facts.architecture);

@@ -37,7 +37,7 @@ export async function applyJoin(
     await addLabels(cluster, id, { ...labels, [sshLabel]: step.machine.host.name });
     if (step.role === "manager") await updateNode(cluster, id, (spec) => ({ ...spec, Role: "manager" }));
   };
-  // Raft changes its membership by one member at a time.
+  // Join the managers one at a time, because Raft adds only one member at a time.
   for (const step of steps.filter(({ role }) => role === "manager")) await join(step);
   await runOnAll(
     steps.filter(({ role }) => role === "worker"),
@@ -66,7 +66,7 @@ async function createCluster(session: Session, { steps: [first], isEncrypted }: 
   return api;
 }
 
-/** Returns the node's ID. */
+/** Joins the host to the cluster, and returns its node ID. */
 async function joinHost(session: Session, cluster: NodeApi, step: JoinStep): Promise<string> {
   const { host, facts } = step.machine;
   if (step.node !== undefined) return step.node.ID;

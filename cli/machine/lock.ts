@@ -8,9 +8,9 @@ import { ifFound, type NodeApi } from "./node-api.ts";
 import { getCliMessage, type Session } from "./session.ts";
 
 /*
- * A lease that lets only one command restart or remove nodes at a time. The lease is a config, because every version of
- * Skein creates a config atomically and checks its version on update. No clocks are compared: the lease has expired if
- * its version stays the same while another command waits.
+ * A lease that allows only one command at a time to restart or remove nodes. The lease is stored as a config, because
+ * every Skein version creates configs atomically and rejects updates to an outdated version. Expiry does not depend on
+ * synchronized clocks: a waiting command treats the lease as expired if the config's version stops changing.
  */
 
 export const lockName = "skein-machine-lock";
@@ -42,7 +42,8 @@ export async function withLock<Result>(
   let pending: Promise<unknown> = Promise.resolve();
   const confirm = (): Promise<void> => {
     const renewal = pending.then(renew);
-    // A renewal fails while the managers restart. The next `confirm` of the caller detects a lost lease.
+    // Ignore a failed renewal, which is expected while the managers restart. If the lease was lost, the caller's next
+    // `confirm` call detects that.
     pending = renewal.catch(() => undefined);
     return renewal;
   };
@@ -52,7 +53,7 @@ export async function withLock<Result>(
   } finally {
     clearInterval(timer);
     await pending;
-    // A lease that cannot be removed expires.
+    // Ignore a failure to release the lease, because it will expire anyway.
     if (!session.signal.aborted) await release(api, holder.token).catch(getCliMessage);
   }
 }

@@ -8,14 +8,14 @@ import { runDoctor } from "./join.ts";
 import { createNodeApi, type NodeApi, withFailover } from "./node-api.ts";
 import { getCliMessage, type Session, waitFor } from "./session.ts";
 
-/** The inputs that the commands for existing nodes share. */
+/** The inputs shared by all commands that operate on existing nodes. */
 export interface Maintenance {
   readonly session: Session;
   /** The API of the current context. */
   readonly api: NodeApi;
   readonly createHost: (address: SshAddress) => Host;
   readonly isDryRun: boolean;
-  /** The limit for each wait, such as a drain or a restart. */
+  /** The timeout for each wait, such as for a drain or a restart. */
   readonly timeoutMs: number;
 }
 
@@ -29,7 +29,7 @@ export function toMember(machine: Machine, node: Node): Member {
   return { ...machine, node, name: getNodeName(node) };
 }
 
-/** Logs in to the address in the node's label. Returns the problem if that fails. */
+/** Connects over SSH to the address in the node's label. Returns a description of the problem if that fails. */
 export async function connectNode({ createHost }: Maintenance, node: Node): Promise<Member | string> {
   const name = getNodeName(node);
   const fix = `Set it with \`skein node update --label-add ${sshLabel}=USER@HOST ${name}\``;
@@ -37,7 +37,8 @@ export async function connectNode({ createHost }: Maintenance, node: Node): Prom
   if (address === undefined) return `${name}: the node has no SSH address. ${fix}`;
   try {
     const machine = await inspectHost(createHost(parseSshAddress(address)));
-    // A provider may have given the address to another server. After an interrupted removal, the host has no node ID.
+    // Verify that the host is still this node, because the provider may have reassigned the address to another server.
+    // The host has no node ID if an earlier removal was interrupted.
     const { nodeId, hostname } = machine.facts;
     const hasLeft = nodeId === "" && hostname === name && node.Spec.Availability === "drain";
     if (nodeId === node.ID || hasLeft) return toMember(machine, node);
@@ -47,15 +48,17 @@ export async function connectNode({ createHost }: Maintenance, node: Node): Prom
   }
 }
 
-/** Returns an API that stays available while any one manager is down. It prefers managers that are not members, because the
- * command does not restart them. `fallback` is tried last. */
+/**
+ * Returns an API client that keeps working while any one manager is down. It prefers managers that are not in
+ * `members`, because the command does not restart those managers. `fallback` is tried last.
+ */
 export function connectManagers(
   { createHost }: Maintenance,
   nodes: readonly Node[],
   members: readonly Member[],
   fallback: NodeApi,
 ): NodeApi {
-  // A request to a manager whose skeind does not start has to time out, so such a manager comes last.
+  // Put managers whose skeind is not responding last, because each request to such a manager has to wait for a timeout.
   const connected = members
     .filter(({ node }) => isManager(node))
     .toSorted((left, right) => Number(left.status === undefined) - Number(right.status === undefined))
@@ -99,11 +102,12 @@ export async function waitUntilHealthy(
       await createNodeApi(host).post("/swarm/unlock", { UnlockKey: unlockKey });
     if (State !== "active") return `its state is ${State}${reason ? ` (${reason})` : ""}`;
     if (Role === "manager" && status.Cluster === undefined) return status.ClusterError ?? "it cannot reach the leader";
-    // A manager answers a read only after it has caught up with the leader.
+    // Query a restarted manager directly. It responds to a read only after it has caught up with the leader.
     const node = await (Role === "manager" ? createNodeApi(host) : cluster).get<Node>(`/nodes/${ID}`);
     const unhealthy = describeUnhealthy(node);
     if (unhealthy !== undefined) return `it is ${unhealthy}`;
-    // A node stays "ready" during a short restart. Only a request through the leader proves that it has reconnected.
+    // A node's status stays "ready" during a short restart, so send a request through the leader to confirm that the
+    // node has reconnected.
     const findings = await runDoctor(cluster, [ID]);
     return findings.find(
       ({ Check, Severity, Node }) => Check === "node" && Severity === "error" && (Node === name || Node === ID),
@@ -120,7 +124,10 @@ function parseLabel(node: Node): readonly SshAddress[] {
   }
 }
 
-/** Returns the host's API, which first checks that the host is this node and not a manager of another cluster. */
+/**
+ * Returns an API client for the host. The client first verifies that the host is the expected node, and not a manager
+ * of another cluster.
+ */
 function requireNode(host: Host, node: Node): NodeApi {
   const api = createNodeApi(host);
   let isVerified = false;

@@ -12,12 +12,12 @@ export interface NodeApi {
 }
 
 const readTimeoutMs = 20_000;
-/** A manager's join includes the transfer of the cluster state. */
+/** The timeout for write requests. It is long, because joining as a manager includes transferring the cluster state. */
 const writeTimeoutMs = 180_000;
 
 /**
- * Returns the API of a host that has any version of the Skein package. Each request is one remote command with its own
- * timeout and no retry, because the callers restart daemons and need to observe when they are down.
+ * Returns an API client for a host with any version of the Skein package. Each request runs as one remote command with
+ * its own timeout. Requests are not retried, because the callers restart daemons and need to see when a daemon is down.
  */
 export function createNodeApi(host: Host, socketPath = skeinSocket): NodeApi {
   const send = async <Body>(method: string, path: string, body?: unknown): Promise<Body> => {
@@ -29,7 +29,7 @@ export function createNodeApi(host: Host, socketPath = skeinSocket): NodeApi {
     const value = parseJson(text);
     if (status >= 400) throw new ApiError(status, (value as { message?: string } | undefined)?.message ?? text);
     if (value === undefined && text !== "") throw new CliError(`${host.name}: invalid response to ${method} ${path}`);
-    return value as Body; // As in the other client, responses are assumed to match the documented types.
+    return value as Body; // As in the main API client, responses are assumed to match the documented types.
   };
   return {
     get: (path) => send("GET", path),

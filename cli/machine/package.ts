@@ -12,7 +12,7 @@ export interface Package {
   readonly path: string;
   readonly version: string;
   readonly architecture: string;
-  /** Identifies the package's content, and can also be computed from an installation. */
+  /** The build ID, which identifies the package's content. The same ID can be computed from an installed package. */
   readonly build: string;
   readonly sha256: string;
 }
@@ -96,7 +96,10 @@ function readPackage(path: string): Package {
   }
 }
 
-/** A Debian package is an ar archive. Its member control.tar.gz is a tar archive of small files with short names. */
+/**
+ * Reads the package's control files. A Debian package is an ar archive that contains control.tar.gz. The files in that
+ * tar archive are small and have short names.
+ */
 function readControlFiles(content: Buffer): ReadonlyMap<string, Buffer> {
   if (content.toString("latin1", 0, 8) !== "!<arch>\n") throw new Error("it is not a Debian package");
   const members = new Map<string, Buffer>();

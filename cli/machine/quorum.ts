@@ -6,10 +6,13 @@ export const allowQuorumLossFlag = boolFlag(
   "With only one or two managers, accept that the cluster cannot be changed while a manager restarts",
 );
 
-/** Returns why restarting the node would cost quorum, or undefined if the restart is safe or accepted. */
+/**
+ * Returns an error message if restarting the node would cause loss of quorum. Returns undefined if the restart is safe,
+ * or if the user has allowed loss of quorum.
+ */
 export function checkRestart(nodes: readonly Node[], id: string, allowQuorumLoss: boolean): string | undefined {
   const { managers, target, others, unreachable } = countManagers(nodes, id);
-  // An unreachable manager does not count towards quorum, so restarting it cannot cost quorum.
+  // An unreachable manager is not contributing to quorum, so restarting it cannot cause loss of quorum.
   if (target === undefined || !isReachable(target) || others * 2 > managers) return undefined;
   if (unreachable !== "")
     return `restarting ${getNodeName(target)} would cause loss of quorum, because these managers are unreachable: ${unreachable}. Recover them first, or remove them with \`skein machine rm --force\``;
@@ -17,7 +20,7 @@ export function checkRestart(nodes: readonly Node[], id: string, allowQuorumLoss
   return `the cluster has only ${managers === 1 ? "one manager" : "two managers"}, so it has no quorum while a manager restarts. During that time, the cluster cannot be changed and failed tasks are not replaced. Use three managers, or accept this with --allow-quorum-loss`;
 }
 
-/** Returns why the remaining managers would have no quorum without the node. */
+/** Returns an error message if removing the node would leave the remaining managers without quorum. */
 export function checkRemoval(nodes: readonly Node[], id: string): string | undefined {
   const { managers, target, others, unreachable } = countManagers(nodes, id);
   if (target === undefined || others * 2 > managers - 1) return undefined;
@@ -26,7 +29,7 @@ export function checkRemoval(nodes: readonly Node[], id: string): string | undef
   return `removing ${getNodeName(target)} would cause loss of quorum, because these managers are unreachable: ${unreachable}. Recover or remove them first`;
 }
 
-/** Returns the nodes as they will be when the managers among `recovering` are reachable. */
+/** Returns a copy of the nodes in which the managers in `recovering` are marked as reachable. */
 export function assumeReachable(nodes: readonly Node[], recovering: readonly Node[]): readonly Node[] {
   return nodes.map((node) =>
     node.ManagerStatus !== undefined && recovering.some(({ ID }) => ID === node.ID)

@@ -22,7 +22,10 @@ export interface RebootRequest extends Maintenance {
   readonly allowQuorumLoss: boolean;
 }
 
-/** Set during a reboot, so that a repeated command can finish it. The value is "AVAILABILITY BOOT_ID" from before. */
+/**
+ * This node label is set during a reboot, so that running the command again can finish an interrupted reboot. Its value
+ * is "AVAILABILITY BOOT_ID", both recorded before the reboot.
+ */
 const rebootLabel = "skein.reboot";
 
 export async function rebootNodes(request: RebootRequest): Promise<void> {
@@ -33,7 +36,8 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   const members = results
     .filter((result) => typeof result !== "string")
     .sort((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
-  // An interrupted reboot is finished first, so that manager counts towards quorum again.
+  // Treat a manager with an interrupted reboot as reachable in the quorum check, because its reboot is finished before
+  // any other reboot starts.
   const expected = assumeReachable(
     nodes,
     members.map(({ node }) => node).filter((node) => readProgress(node) !== undefined),
@@ -50,7 +54,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   }
   if (request.isDryRun) return;
 
-  // The manager that reboots last serves the requests, because a request to a rebooting host has to time out.
+  // Send requests to the manager that reboots last, because each request to a rebooting host has to wait for a timeout.
   const cluster = connectManagers(request, nodes, members.toReversed(), request.api);
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
@@ -75,7 +79,7 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
     bootId: await readBootId(),
   };
   const unlockKey = await readUnlockKey(cluster);
-  // After an interruption, the counts from before the drain are unknown.
+  // When resuming an interrupted reboot, the task counts from before the drain are unknown, so wait for all tasks.
   const running = readProgress(node) === undefined ? await countRunningTasks(cluster) : "all";
 
   if ((await readBootId()) === bootId) {
@@ -95,7 +99,7 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
     session.log(`${name}: rebooting`);
     await host.run(scripts.reboot, [bootId], { isRepeatable: true });
     await waitFor(session, `${name} to boot`, timeoutMs, async () => {
-      // An open connection would hang until its timeout when the host goes down.
+      // Disconnect now, because an open SSH connection would hang until its timeout when the host goes down.
       host.disconnect();
       return (await readBootId()) === bootId ? "it has not shut down yet" : undefined;
     });
@@ -110,7 +114,10 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
   session.log(`${name}: ready`);
 }
 
-/** Returns the state of an interrupted reboot. A user cancels that reboot by ending the drain. */
+/**
+ * Returns the saved state of an interrupted reboot. Returns undefined if the node is no longer drained, which is how a
+ * user cancels that reboot.
+ */
 function readProgress({ Spec }: Node) {
   const [text, bootId] = Spec.Labels?.[rebootLabel]?.split(" ") ?? [];
   const availability = (["active", "pause", "drain"] as const).find((known) => known === text);
@@ -119,7 +126,7 @@ function readProgress({ Spec }: Node) {
     : { availability, bootId };
 }
 
-/** The leader is the last manager, so that there is only one election. */
+/** Sorts the leader after the other managers, so that the reboots cause only one election. */
 function rank({ node }: Member): number {
   if (readProgress(node) !== undefined) return 0;
   if (describeUnhealthy(node) !== undefined) return 1;

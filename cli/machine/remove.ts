@@ -12,7 +12,10 @@ import { waitFor, withHint } from "./session.ts";
 
 export interface RemoveRequest extends Maintenance {
   readonly names: readonly string[];
-  /** Accepts an unreachable host, and data and tasks that cannot move. Never accepts loss of quorum. */
+  /**
+   * Removes the node even if its host is unreachable, or if it has data or tasks that cannot be moved. A removal that
+   * would cause loss of quorum is still rejected.
+   */
   readonly force: boolean;
   readonly onRemoved: (node: Node) => void;
 }
@@ -21,7 +24,7 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   const { session, api, force } = request;
   const nodes = await listNodes(api);
   const { found, problems } = resolveNodes(nodes, request.names);
-  // Removing an unreachable manager first lowers the quorum for the removals that follow.
+  // Remove unreachable managers first, because that lowers the quorum that the later removals need.
   const targets = found.toSorted((left, right) => Number(isReachable(left)) - Number(isReachable(right)));
   const results = await Promise.all(targets.map((node) => connectNode(request, node)));
   const members = results.filter((result) => typeof result !== "string");
@@ -91,7 +94,7 @@ async function removeNode(
   session.log(`${name}: removed${hasLeft ? "" : ". Before you reuse the host, run `skein swarm leave --force` on it"}`);
 }
 
-/** Describes the data and the tasks that the cluster would lose with the node. */
+/** Describes the data and the tasks that would be lost by removing the node. */
 async function findLosses(api: NodeApi, node: Node): Promise<readonly string[]> {
   // Build 6b3cf54 does not track volumes.
   const copies = (await ifFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];

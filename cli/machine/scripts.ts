@@ -1,13 +1,19 @@
 /*
- * The shell scripts that run as root on hosts. They are constants: all values arrive as arguments or on standard input.
- * They use nothing that an older Skein package lacks.
+ * The shell scripts that run as root on hosts. The scripts are constants, and receive all values as arguments or on
+ * standard input. They must also work with older Skein packages.
  */
 
-/** Holds BUILD.deb for the installed and the previous build, and the file `previous` with the previous build's ID. */
+/**
+ * This directory contains BUILD.deb for both the installed and the previous build. The file `previous` in it contains
+ * the previous build's ID.
+ */
 const store = "/var/lib/skein-machine";
 const unit = "skein-machine.service";
 
-/** The control files whose combined hash identifies a build. Builds of the same version have different IDs. */
+/**
+ * The control files that are hashed together to form a build ID. Different builds of the same version have different
+ * IDs.
+ */
 export const buildFiles = ["md5sums", "preinst", "postinst", "prerm", "postrm"] as const;
 
 const functions = `
@@ -82,13 +88,19 @@ require("http").request({ socketPath, method, path, headers, agent: false }, (re
   response.on("error", fail).pipe(process.stdout);
 }).on("error", fail).end(body);`;
 
-/** Sends the HTTP request that standard input describes, with the package's Node.js. Prints the status and the body. */
+/**
+ * Reads a description of an HTTP request from standard input, and sends the request using the Node.js bundled with
+ * Skein. Prints the status and the body.
+ */
 const request = `exec /usr/lib/skein/node_modules/node-linux-*/bin/node -e '${httpClient}'`;
 
 /** Argument: BUILD. */
 const hasPackage = `[ ! -e "${store}/$1.deb" ] || echo yes`;
 
-/** Arguments: BUILD SHA256. The package gets its name only when it is complete. */
+/**
+ * Arguments: BUILD SHA256. Stores an uploaded package. The file is renamed to its final name only after the upload is
+ * complete.
+ */
 const upload = `
 mkdir -p ${store}
 part=$(mktemp ${store}/upload.XXXXXX)
@@ -146,7 +158,10 @@ apt_install() {
 }
 `;
 
-/** A job. Arguments: BUILD|- PACKAGE… Installs whichever is missing. Docker Engine is a dependency of the package. */
+/**
+ * A script for `runJob`. Arguments: BUILD|- PACKAGE… Installs the build and the packages if they are missing. Docker
+ * Engine is installed as a dependency of the Skein package.
+ */
 const install = `${aptFunctions}
 build=$1
 shift
@@ -164,8 +179,9 @@ done
 systemctl start skeind.socket skeind.service docker.service`;
 
 /**
- * A job. Argument: BUILD. Downloads the build's dependencies, and keeps a package of the installed build. If that build
- * was installed manually, the package is rebuilt from the installed files.
+ * A script for `runJob`. Argument: BUILD. Downloads the dependencies of the new build, and saves a package of the
+ * installed build for a rollback. If that build was installed manually, the package is rebuilt from the installed
+ * files.
  */
 const prepareUpgrade = `${aptFunctions}
 apt_install --download-only "${store}/$1.deb"
@@ -187,7 +203,7 @@ sync $tree.part
 mv $tree.part "${store}/$build.deb"
 rm -rf $tree`;
 
-/** Argument: the new BUILD. Makes the installed build the target of a rollback, and deletes older packages. */
+/** Argument: the new BUILD. Records the installed build as the rollback target, and deletes older packages. */
 const recordPrevious = `${functions}
 build=$(installed_build)
 [ -n "$build" ] && [ "$build" != "$1" ] || exit 0
@@ -200,8 +216,9 @@ for file in *.deb *.legacy upload.*; do
 done`;
 
 /**
- * A job. Argument: NAME. Archives the state directory of a manager that has no backup API. skeind is suspended during
- * the copy, so the archive is as consistent as the state after a crash. Unlike a restart, this loses no DNS query.
+ * A script for `runJob`. Argument: NAME. Archives the state directory of a manager that has no backup API. skeind is
+ * suspended during the copy, so the archive is crash-consistent. Suspending skeind, unlike restarting it, does not drop
+ * DNS queries.
  */
 const copyState = `
 umask 077
@@ -234,7 +251,7 @@ systemd-run --quiet --collect /bin/sh -c 'sleep 1; systemctl reboot'`;
 
 const readBootId = "cat /proc/sys/kernel/random/boot_id";
 
-/** Argument: USER. The group owns the API socket. */
+/** Argument: USER. Adds the user to the docker group, which owns the API socket. */
 const joinDockerGroup = `id -nG -- "$1" | tr ' ' '\\n' | grep -qx docker || usermod --append --groups docker -- "$1"`;
 
 export const scripts = {

@@ -26,8 +26,8 @@ const pollMs = 1_000;
 const reportAfterMs = 10_000;
 
 /**
- * Polls until `findObstacle` returns undefined. A CliError counts as an obstacle, because hosts and managers restart
- * during the wait. `goal` completes "waiting for".
+ * Polls until `findObstacle` returns undefined. Polling continues after a CliError, because hosts and managers restart
+ * during the wait. `goal` is the phrase that follows "waiting for" in messages.
  */
 export async function waitFor(
   session: Session,
@@ -63,7 +63,7 @@ export async function runOnAll<Item>(items: readonly Item[], action: (item: Item
   if (failures.length > 0) throw new CliError(failures.join("\n"));
 }
 
-/** Appends a hint to the CliError of `work`. */
+/** Runs `work`, and appends a hint to any CliError that it throws. */
 export async function withHint<Result>(getHint: () => string, work: () => Promise<Result>): Promise<Result> {
   try {
     return await work();

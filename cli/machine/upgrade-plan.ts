@@ -23,9 +23,9 @@ export function describeTarget({ facts }: Machine, target: UpgradeTarget): strin
 }
 
 /**
- * Unhealthy nodes come first, because restarting them risks nothing and may repair them. Nodes that have the build
- * already come next, so that a resumed upgrade verifies them before it changes anything. Then come the followers, the
- * leader and the workers.
+ * Sorts the nodes into upgrade order. Unhealthy nodes come first, because restarting them is safe and may repair them.
+ * Nodes that already have the new build come next, so that a resumed upgrade verifies them before it changes anything.
+ * They are followed by the follower managers, the leader and the workers.
  */
 export function sortForUpgrade(
   members: readonly Member[],
@@ -48,7 +48,8 @@ export function checkUpgrade(
   target: UpgradeTarget,
   allowQuorumLoss: boolean,
 ): readonly string[] {
-  // The upgrade stops unless each member becomes healthy. Only the other managers can be unreachable for all of it.
+  // Treat the managers being upgraded as reachable in the quorum check, because the upgrade stops if one of them does
+  // not become healthy. Only the other managers can stay unreachable throughout the upgrade.
   const expected = assumeReachable(
     nodes,
     members.map(({ node }) => node),

@@ -37,7 +37,7 @@ export interface UpgradeRequest extends Maintenance {
   readonly target: UpgradeTarget;
   /** These addresses take precedence over the nodes' labels. */
   readonly addresses: readonly SshAddress[];
-  /** The names of nodes to leave as they are. */
+  /** The names of the nodes that are not upgraded. */
   readonly skip: readonly string[];
   readonly allowQuorumLoss: boolean;
   readonly backup: BackupOptions;
@@ -73,7 +73,8 @@ async function rollOut(request: UpgradeRequest, given: Awaited<ReturnType<typeof
 
   const cluster = connectManagers(request, [], members, entry);
   await withLock(session, cluster, target === "previous" ? "upgrade --rollback" : "upgrade", async (lock) => {
-    // An interrupted command may have left an installation running, and the previous lock holder may have changed hosts.
+    // Inspect the hosts again. An interrupted command may have left an installation running, or the command that held
+    // the lock before may have modified the hosts.
     const current = await Promise.all(members.map(reinspect));
     const unlockKey = await readUnlockKey(cluster);
     for (const { node, host } of current)
@@ -100,7 +101,10 @@ interface Rollout {
   readonly unlockKey: string;
 }
 
-/** Does everything that can fail without harm before the first installation: uploads, downloads and the backup. */
+/**
+ * Runs the uploads, downloads and the backup before the first installation, so that a failure in these steps does no
+ * harm.
+ */
 async function prepare(rollout: Rollout, members: readonly Member[], catalog: Catalog): Promise<void> {
   const { request, cluster } = rollout;
   const { session } = request;
@@ -126,7 +130,8 @@ async function prepare(rollout: Rollout, members: readonly Member[], catalog: Ca
 
 async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<void> {
   const { session, backup } = rollout.request;
-  // The leader creates a backup, and any of the managers can be the leader.
+  // Backups are created by the leader, and any manager can be the leader. If one manager has no backup API, copy its
+  // state directory instead.
   const legacy = managers.find(({ facts }) => facts.isLegacy);
   if (legacy !== undefined) return restart(rollout, legacy, () => copyStateDirectory(session, legacy));
   if (managers[0] === undefined) throw new CliError("failed to back up the cluster state: no manager is running");
@@ -151,7 +156,10 @@ async function installAll(rollout: Rollout, members: readonly Member[]): Promise
   }
 }
 
-/** Runs an action that interrupts skeind as soon as quorum allows it, and waits until the node is healthy again. */
+/**
+ * Waits until the node can restart without loss of quorum, runs an action that interrupts skeind, and then waits until
+ * the node is healthy again.
+ */
 async function restart(
   { request, cluster, lock, unlockKey }: Rollout,
   member: Member,
@@ -191,7 +199,10 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], give
   };
 }
 
-/** Managers on the command line select the cluster, so that the command works without a context. */
+/**
+ * Returns the API to use. If managers are given on the command line, their cluster is used, so that the command works
+ * without a context.
+ */
 function findEntryPoint({ api }: UpgradeRequest, given: readonly Machine[]): NodeApi {
   const managers = given.filter(({ status }) => status?.Node.Role === "manager");
   const [first] = managers;
@@ -205,7 +216,10 @@ async function isClusterDown(request: UpgradeRequest, given: readonly Machine[])
   return typeof nodes === "string";
 }
 
-/** Without a leader, there is no lock to take and no quorum to protect. Only hosts whose skeind is down are changed. */
+/**
+ * Restores the hosts whose skeind is down when the cluster has no leader. Other hosts are not changed. No lock is taken
+ * and quorum is not checked, because both require a leader.
+ */
 async function restoreFailedHosts(
   { session, isDryRun, timeoutMs }: UpgradeRequest,
   failed: readonly Machine[],

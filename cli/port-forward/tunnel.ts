@@ -2,7 +2,10 @@ import { request } from "node:http";
 import type { Duplex } from "node:stream";
 import { type Api, toResponseError } from "../api/client.ts";
 
-/** Sends an upgrade request on a new API connection, and returns the raw connection. The signal applies until then. */
+/**
+ * Sends an HTTP upgrade request on a new API connection, and returns the raw connection. The signal has no effect after
+ * the connection is returned.
+ */
 export function openTunnel(api: Api, path: string, signal: AbortSignal): Promise<Duplex> {
   const headers = { ...api.headers, connection: "Upgrade", upgrade: "tcp", "content-length": 0 };
   return new Promise((resolve, reject) => {

@@ -37,12 +37,12 @@ export function buildRouteListing(routes: readonly RouteSummary[]): Listing {
   };
 }
 
-/** Returns each problem once, because routes share certificates and proxies. */
+/** Returns the routes' problems without duplicates. Duplicates occur because routes share certificates and proxies. */
 export function listRouteProblems(routes: readonly RouteSummary[]): readonly string[] {
   return [...new Set(routes.flatMap(({ Problems }) => Problems))];
 }
 
-/** Returns the date on which the first of the route's certificates expires. */
+/** Returns the earliest expiry date among the route's certificates. */
 function formatExpiry({ Certificates }: RouteSummary): string {
   const [first = "-"] = Certificates.flatMap(({ NotAfter }) => NotAfter ?? []).sort();
   return first.slice(0, 10);

@@ -1,19 +1,28 @@
 import type { AccessLogLine } from "../../model/api/route-responses.ts";
 
-/** A proxy may log requests slightly out of order. Entries this close to a node's newest entry are compared by value. */
+/**
+ * A proxy may log requests slightly out of order. Entries within this time of a node's newest entry are therefore
+ * deduplicated by content instead of by timestamp.
+ */
 const reorderWindowMs = 5_000;
 
 interface NodePosition {
   readonly newestEnd: number;
-  /** How often each entry within the window has been seen. Identical requests can occur in the same millisecond. */
+  /**
+   * The number of times that each entry in the reorder window has been seen. A count is needed because identical
+   * requests can occur in the same millisecond.
+   */
   readonly counts: ReadonlyMap<string, { readonly end: number; readonly count: number }>;
 }
 
-/** Finds the new entries in overlapping responses. Each node has its own position, so their clocks may differ. */
+/**
+ * Finds the new entries in overlapping access log responses. The position is tracked per node, because node clocks may
+ * differ.
+ */
 export class AccessLogCursor {
   readonly #positions = new Map<string, NodePosition>();
 
-  /** Returns the entries that no earlier call has received. */
+  /** Returns the entries that were not passed to an earlier call. */
   advance(entries: readonly AccessLogLine[]): readonly AccessLogLine[] {
     const added = new Set(
       [...Map.groupBy(entries, ({ NodeID }) => NodeID)].flatMap(([node, own]) => this.#advanceNode(node, own)),

@@ -36,7 +36,8 @@ export const logs = command({
     const path = `/skein/v1/services/${encodeURIComponent(service)}/access-log`;
     const query = { since: since === undefined ? undefined : parseSinceFlag(since, context.now()) };
     const print = createPrinter(context, format);
-    // A follower needs at least one full poll as its starting point, even if it prints fewer entries.
+    // With --follow, fetch at least as many entries as a later poll will, even if fewer are printed. Otherwise, the
+    // next poll would treat older entries as new.
     const isShort = follow === true && /^\d+$/.test(tail) && Number(tail) < pollSize;
     const first = await context.api.get<AccessLogResponse>(path, { ...query, tail: isShort ? String(pollSize) : tail });
     const skipped = isShort ? Math.max(0, first.Entries.length - Number(tail)) : 0;
@@ -67,7 +68,7 @@ async function poll(
   }
 }
 
-/** A warning is printed once for as long as consecutive responses repeat it. */
+/** Returns a function that prints a response. A warning is not printed again while consecutive responses repeat it. */
 function createPrinter({ terminal }: Context, format: string | undefined): (response: AccessLogResponse) => void {
   let previous: readonly string[] = [];
   return ({ Entries, Warnings }) => {

@@ -50,7 +50,8 @@ export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: s
     api.get<readonly Service[]>("/services"),
     kind === "secret" ? readIngress(api) : undefined,
   ]);
-  // If the first version was removed, the lookup of its name can match the ID prefix of an unrelated object.
+  // Filter by name, because if the first version was removed, looking up its name can match the ID prefix of an
+  // unrelated object.
   const versions = found.filter(({ Spec }) => (Spec.Labels[versionLabel] ?? Spec.Name) === baseName);
   const newest = versions.at(-1) ?? selected;
   const names = new Set(versions.map(({ Spec }) => Spec.Name));
@@ -80,7 +81,7 @@ async function readIngress(api: Api): Promise<IngressResponse | undefined> {
   }
 }
 
-/** Lists the secrets or configs of a spec. Those of HTTP routes have no path. */
+/** Lists the secrets or configs that a service spec uses. A secret or config that an HTTP route uses has no `path`. */
 export function listUses(kind: SecretConfigKind, Spec: Service["Spec"]): readonly { name: string; path?: string }[] {
   const { Secrets = [], Configs = [] } = Spec.TaskTemplate.ContainerSpec;
   const resolve = (directory: string, target = ""): string => (target.startsWith("/") ? target : directory + target);
@@ -91,7 +92,10 @@ export function listUses(kind: SecretConfigKind, Spec: Service["Spec"]): readonl
   return [...files, ...listLabelReferences(Spec.Labels).filter((reference) => reference.kind === kind)];
 }
 
-/** Returns the follow-up steps without which a rotation to the version `newName` would be undone or incomplete. */
+/**
+ * Returns the manual steps that the user must take after rotating to the version `newName`. Without these steps, the
+ * rotation would be incomplete or later reverted.
+ */
 export function listRotationWarnings(plan: RotationPlan, newName: string): readonly string[] {
   const { kind, newest, users, ingressFlags } = plan;
   const owner = newest.Spec.Labels[stackLabel];

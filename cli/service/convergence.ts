@@ -19,7 +19,7 @@ type ConvergenceStatus =
   | { readonly kind: "working" }
   /** The service is in the desired state, but must remain so for the monitor period. */
   | { readonly kind: "settled" }
-  /** The canary tasks are running, and the update waits for a user. */
+  /** The canary tasks are running, and the update is waiting for a user to promote it. */
   | { readonly kind: "held" }
   | { readonly kind: "failed"; readonly reason: string; readonly releaseTaskId?: string | undefined };
 
@@ -35,7 +35,10 @@ export interface Convergence {
   readonly note: string;
   /** How long the service must stay settled to count as converged. */
   readonly monitorMs: number;
-  /** Set during a stage whose duration the service's own labels limit. */
+  /**
+   * Set while a release command runs or canary tasks are being observed. The service's labels limit the duration of
+   * these phases.
+   */
   readonly hasOwnTimeout?: true;
 }
 
@@ -52,11 +55,17 @@ export interface WaitTarget {
   readonly isRollback?: boolean;
   /** The pinned image that the service keeps, because the requested tag could not be resolved. */
   readonly keptImage?: string | undefined;
-  /** The command has only scaled or started the service, so it waits for the replicas and not for a held update. */
+  /**
+   * Set if the command only scaled or started the service. It then waits for the replicas, and ignores an update that
+   * is still in its release or canary phase.
+   */
   readonly ignoresHold?: boolean;
 }
 
-/** Returns `WaitTarget.olderUpdate` for a command that sends a spec. A held update outlasts such a command. */
+/**
+ * Returns the `WaitTarget.olderUpdate` value for a command that sends a spec. Returns undefined during a release or
+ * canary phase, because that update continues after the command and must not be ignored.
+ */
 export function getOlderUpdate({ UpdateStatus }: Service): string | undefined {
   return UpdateStatus?.Phase === undefined ? UpdateStatus?.StartedAt : undefined;
 }
@@ -73,7 +82,7 @@ export function computeConvergence(input: {
     target.olderUpdate !== undefined && input.service.UpdateStatus?.StartedAt === target.olderUpdate;
   const { UpdateStatus: _, ...withoutStatus } = input.service;
   const isHeld = input.service.UpdateStatus?.Phase !== undefined;
-  // The first deploy has no replicas to wait for.
+  // The release or canary phase of a first deploy cannot be ignored, because there are no earlier replicas to wait for.
   const ignoresHold = isHeld && target.ignoresHold === true && input.service.PreviousSpec !== undefined;
   const service: Service = (isHeld ? ignoresHold : isPreviousUpdate) ? withoutStatus : input.service;
   const tasks = input.tasks.filter((task) => isCurrentIteration(service, task) && task.Role === undefined);

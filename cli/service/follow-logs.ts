@@ -62,8 +62,8 @@ class LogProgress {
   readonly #positions = new Map<string, LogPosition>();
   #replays = new Map<string, ReplayFilter>();
   /**
-   * The cutoff time for tasks that have no recorded log position. After a reconnect, lines of those tasks are dropped
-   * if they are older than this time.
+   * The cutoff time for tasks that have no recorded log position. After a reconnect, older lines from those tasks are
+   * dropped.
    */
   #floorNanos = 0n;
 

@@ -8,7 +8,10 @@ import { createFrameReader } from "./log-frames.ts";
 const tailLines = 100;
 const timeoutMs = 15_000;
 
-/** Prints the end of a failed release command's log to stderr. A log that cannot be read does not hide the failure. */
+/**
+ * Prints the last lines of a failed release command's log to stderr. Errors while reading the log are ignored, so that
+ * they do not hide the failure.
+ */
 export async function printReleaseLog(context: Context, service: string, taskId: string): Promise<void> {
   const { terminal } = context;
   try {

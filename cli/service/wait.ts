@@ -81,7 +81,7 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
         return reportKeptImages(context, targets) || reportConverged(context, views, isQuiet);
       }
       last = { views, states };
-      // The default timeout must not cut short a release command or the observation of canary tasks.
+      // Do not apply the default timeout while a release command runs or canary tasks are being observed.
       if (
         options.timeout === undefined &&
         views.some(({ hasOwnTimeout }) => hasOwnTimeout) &&
@@ -151,7 +151,8 @@ function createPoller(
     );
     const listTasks = async (service: readonly string[], more: Record<string, string[]>): Promise<readonly Task[]> =>
       service.length === 0 ? [] : api.poll("/tasks", { filters: encodeFilters([], { ...more, service }) }, pollSignal);
-    // The replicas of a held update are not up to date, but they are the tasks that serve requests.
+    // During an update's release or canary phase, the old tasks still serve requests. List all tasks of such a service,
+    // not only the up-to-date tasks.
     const heldIds = services.filter(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined).map(({ ID }) => ID);
     const otherIds = ids.filter((id) => !heldIds.includes(id));
     const tasks = [...(await listTasks(otherIds, { "_up-to-date": ["true"] })), ...(await listTasks(heldIds, {}))];

@@ -1,6 +1,8 @@
 import { CliError } from "../error.ts";
 
-/** An SSH destination. The user's SSH configuration supplies the omitted parts, and `host` may be an alias from it. */
+/**
+ * An SSH destination. Omitted fields come from the user's SSH configuration, and `host` may be an alias defined there.
+ */
 export interface SshAddress {
   readonly user?: string;
   /** A host name or an IP address. An IPv6 address has no brackets. */

@@ -6,7 +6,7 @@ import { SshConnection } from "./connection.ts";
 import type { DialOptions } from "./dial.ts";
 import { SshTransport } from "./transport.ts";
 
-/** Prepares the endpoint of -H or of a context. No process is started before the first request. */
+/** Creates the endpoint for -H or for a Docker context. No ssh process is started until the first request. */
 export function createSshEndpoint(
   { managers, ...target }: SshTarget,
   { environment, terminal }: Pick<Context, "environment" | "terminal">,

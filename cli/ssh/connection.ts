@@ -15,7 +15,7 @@ export interface RemoteOptions {
 export interface RemoteResult {
   readonly exitCode: number;
   readonly stdout: string;
-  /** The last 64 KiB. */
+  /** The last 64 KiB of the command's stderr. */
   readonly stderr: string;
 }
 
@@ -27,7 +27,10 @@ interface SharedLogin {
   sessionCount: number;
 }
 
-/** sshd allows 10 sessions per connection by default, and may still count a session that has just exited. */
+/**
+ * By default, sshd allows 10 sessions per connection. Stay below that limit, because a session that has just exited may
+ * still be counted.
+ */
 const maxSessionsPerLogin = 8;
 
 /**

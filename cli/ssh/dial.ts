@@ -5,9 +5,12 @@ import { summarizeOutput } from "./error.ts";
 import { disconnectedExitCode, readUntil, type SshSession, toDisconnectError } from "./session.ts";
 
 export interface DialOptions {
-  /** The path of the socket. The default is the path in the address, or else Skein's socket. */
+  /**
+   * The path of the API socket. Defaults to the path in the SSH address, or to Skein's default socket if the address
+   * has no path.
+   */
   readonly socket?: string;
-  /** Used if the user can open the socket neither directly nor with passwordless sudo. */
+  /** Used only if the user cannot open the socket directly or with passwordless sudo. */
   readonly sudoPassword?: string;
 }
 
@@ -33,9 +36,11 @@ const sudoNotice = "skein-trying-sudo";
 const pingTimeoutMs = 30_000;
 
 /**
- * The docker CLI is preferred, because it also works with versions of skein that lack `system dial-stdio`. The shell
- * consumes the first line of input, which is the sudo password, so the password can never reach the socket. sudo caches
- * credentials per parent process, which is why the last sudo must not replace the shell.
+ * The remote script that connects its stdin and stdout to the API socket. It prefers the docker CLI, because some
+ * versions of skein lack `system dial-stdio`.
+ *
+ * The first line of input is the sudo password. The shell reads that line, so the password can never reach the socket.
+ * The last sudo command must not be run with `exec`, because sudo caches credentials per parent process.
  */
 const dialScript = `
 IFS= read -r password
@@ -53,8 +58,8 @@ sudo -n -- "$@"
 exit $?`;
 
 /**
- * Connects to an API socket on the host, and pings the daemon. Throws SshError or DaemonError, in which case the daemon
- * has received no request of the caller. The signal applies only until this function returns.
+ * Connects to an API socket on the host, and pings the daemon. Throws SshError or DaemonError before any of the
+ * caller's requests is sent. The signal has no effect after this function returns.
  */
 export async function dialSocket(
   ssh: SshConnection,

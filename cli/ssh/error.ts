@@ -2,8 +2,8 @@ import { CliError } from "../error.ts";
 import { formatSshTarget, type SshAddress } from "./address.ts";
 
 /**
- * Only with "disconnected" may the remote command have run. "no-session" means that the login succeeded, but the host
- * did not start the command.
+ * The kind of SSH failure. The remote command may have run only if the kind is "disconnected". "no-session" means that
+ * the login succeeded, but the host did not start the command.
  */
 type SshFailure =
   | "no-client"
@@ -27,7 +27,7 @@ export class SshError extends CliError {
   }
 }
 
-/** Converts the stderr of a failed login to an error that names the fix. */
+/** Converts the stderr of a failed login to an error that explains how to fix the problem. */
 export function toLoginError(address: SshAddress, stderr: string): SshError {
   const { user, host, port } = address;
   const target = `${port === undefined ? "" : `-p ${port} `}${user === undefined ? "" : `${user}@`}${host}`;

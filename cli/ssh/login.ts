@@ -3,7 +3,7 @@ import { SshError, toLoginError } from "./error.ts";
 import { createControlPath, type Environment, type SshProcess, setReferenced, spawnSsh } from "./processes.ts";
 
 export interface SshOptions {
-  /** The environment of ssh. Its PATH locates ssh. */
+  /** The environment variables for the ssh process. PATH is used to find the ssh binary. */
   readonly environment: Environment;
   /** Whether ssh may prompt on the terminal for a password, a passphrase or the confirmation of a host key. */
   readonly canPrompt?: boolean;
@@ -15,7 +15,10 @@ export interface Login {
   readonly controlPath: string;
 }
 
-/** These options override settings for interactive logins. No option affects host key checks or authentication. */
+/**
+ * These options override SSH settings that are meant for interactive logins. None of them affects host key checks or
+ * authentication.
+ */
 const commonOptions = [
   "RemoteCommand=none",
   "ClearAllForwardings=yes",
@@ -40,7 +43,7 @@ export function formatSshArguments({ user, host, port }: SshAddress, options: re
 let promptQueue: Promise<unknown> = Promise.resolve();
 let promptCount = 0;
 
-/** Whether a login may be waiting for the user. */
+/** Whether a login may currently be prompting the user for input. */
 export function isPrompting(): boolean {
   return promptCount > 0;
 }

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { CliError } from "../error.ts";
 
 /*
- * Starts ssh processes, and makes sure that they exit with the CLI. A process that is killed cannot clean up, so a
- * watchdog shell reads the current process IDs from a pipe, and terminates those processes when the pipe closes.
+ * Starts ssh processes, and makes sure that they exit with the CLI. The CLI cannot clean up if it is killed. A watchdog
+ * shell therefore reads the ssh process IDs from a pipe, and terminates those processes when the pipe closes.
  */
 
 export type SshProcess = ChildProcessWithoutNullStreams;
@@ -21,7 +21,7 @@ export function spawnSsh(argv: readonly string[], environment: Environment): Ssh
   watchdog ??= startWatchdog();
   const { update } = watchdog;
   const child = spawn("ssh", argv, { env: environment });
-  // The exit status reports why ssh stopped reading.
+  // Ignore write errors, because the exit status reports why ssh stopped reading.
   child.stdin?.on("error", () => undefined);
   if (child.pid === undefined) return child;
   running.add(child);
@@ -42,7 +42,7 @@ export function createControlPath(): string {
 
 /** Sets whether the process prevents the CLI from exiting. */
 export function setReferenced(child: SshProcess, isReferenced: boolean): void {
-  // The pipes of a child process are sockets.
+  // The cast is safe, because the pipes of a child process are sockets.
   const pipes = [child.stdin, child.stdout, child.stderr] as unknown as readonly Socket[];
   for (const handle of [child, ...pipes.filter((pipe) => !pipe.destroyed)]) handle[isReferenced ? "ref" : "unref"]();
 }
@@ -54,7 +54,7 @@ function startWatchdog(): NonNullable<typeof watchdog> {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true,
   });
-  // Without the watchdog, the exit handler still covers every exit that is not caused by a signal.
+  // Ignore watchdog errors. The exit handler still cleans up, unless the CLI is killed by a signal.
   for (const emitter of [shell, shell.stdin]) emitter.on("error", () => undefined);
   shell.unref();
   process.once("exit", () => {

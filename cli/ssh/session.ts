@@ -18,8 +18,9 @@ export const disconnectedExitCode = 255;
 
 const startMarker = "skein-session-started";
 /**
- * The marker separates the command's output from any output of the user's shell startup files, and proves that the
- * command was started. The PATH of a non-interactive session often lacks the sbin directories.
+ * The script prints a marker before it starts the command. The marker separates the command's output from any output of
+ * the user's shell startup files, and proves that the command was started. PATH is extended, because non-interactive
+ * sessions often lack the sbin directories.
  */
 const launcher = `PATH="$PATH:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin"; echo ${startMarker}; exec "$@"`;
 
@@ -30,7 +31,7 @@ export function startSession(
   argv: readonly string[],
   environment: Environment,
 ): { readonly process: SshProcess; readonly started: Promise<SshSession> } {
-  // If the server allows no further session on the shared connection, ssh opens a separate connection.
+  // If the server rejects another session on the shared connection, ssh opens a separate connection.
   const options = ["ControlMaster=no", `ControlPath=${controlPath}`, "BatchMode=yes", "PermitLocalCommand=no"];
   const commandLine = `exec ${quoteCommand(["sh", "-c", launcher, "sh", ...argv])}`;
   const child = spawnSsh([...formatSshArguments(address, options), commandLine], environment);
@@ -55,7 +56,10 @@ export function toDisconnectError(address: SshAddress, stderr: string): SshError
   return new SshError(address, "disconnected", summarizeOutput(stderr) || "the connection was closed");
 }
 
-/** Reads up to the end of `delimiter`, and leaves the rest unread. `text` is the last part of the data before it. */
+/**
+ * Reads up to and including `delimiter`, and leaves the rest of the stream unread. `text` is the last part of the data
+ * that preceded the delimiter.
+ */
 export function readUntil(stream: Readable, delimiter: string): Promise<{ isFound: boolean; text: string }> {
   let data = Buffer.alloc(0);
   if (stream.destroyed) return Promise.resolve({ isFound: false, text: "" });

@@ -76,7 +76,7 @@ export class SshSocket extends Duplex {
     }
     const { stdout } = session.process;
     stdout.on("data", (chunk: Buffer) => this.push(chunk) || stdout.pause()).resume();
-    // Only the exit code distinguishes the end of the data from a lost connection.
+    // Check the exit code, because it is the only way to distinguish a normal end of the stream from a lost connection.
     void session.exitCode.then((exitCode) => {
       if (exitCode !== disconnectedExitCode) this.push(null);
       else this.destroy(Object.assign(new Error("the SSH connection was lost"), { code: "ECONNRESET" }));

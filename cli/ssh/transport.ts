@@ -11,11 +11,14 @@ import type { SshSession } from "./session.ts";
 import { SshSocket } from "./socket.ts";
 
 /**
- * Opens API connections to one of several managers, and stays with that manager while it works. The transport never
- * resends data: a failover affects only new connections, and the API client decides which requests to repeat.
+ * Opens API connections to one of several managers, and keeps using that manager until it fails. The transport never
+ * resends data: a failover affects only new connections, and the API client decides which requests to retry.
  */
 export class SshTransport {
-  /** A host that is switched off causes a long timeout, so the next manager is tried in parallel after this delay. */
+  /**
+   * Connecting to a powered-off host takes a long time to fail, so the next manager is tried in parallel after this
+   * delay.
+   */
   static headStartMs = 2_000;
   readonly #connections: readonly SshConnection[];
   readonly #options: DialOptions;
@@ -44,7 +47,7 @@ export class SshTransport {
     return new SshSocket((signal) => this.#dial(signal));
   }
 
-  /** Prefers the next manager from now on, unless that has already happened since `agent` was obtained. */
+  /** Switches to the next manager, unless another caller has already switched since `agent` was obtained. */
   failOver(agent: Agent): void {
     if (agent !== this.#agent) return;
     this.#current = ((this.#current ?? 0) + 1) % this.#connections.length;
@@ -105,7 +108,7 @@ export class SshTransport {
 
   async #dialManager(connection: SshConnection, signal: AbortSignal): Promise<SshSession> {
     const { session, swarmStatus = "active/manager" } = await dialSocket(connection, this.#options, signal);
-    // A single host may be any node, as with `skein -H ssh://HOST swarm join`.
+    // If only one host is configured, it does not have to be a manager, as with `skein -H ssh://HOST swarm join`.
     if (this.#connections.length === 1 || swarmStatus === "active/manager") return session;
     terminate(session.process);
     const unlock = `the manager is locked. Run \`skein -H ${formatSshUrl(connection.address)} swarm unlock\``;

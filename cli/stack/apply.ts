@@ -82,8 +82,8 @@ async function fetchNetworksByName(api: Api, stack: string): Promise<ReadonlyMap
 }
 
 /**
- * Whether some but not all of the deployed services were removed. If all were removed, the removal is treated as having
- * happened after the deploy.
+ * Whether another client has removed some, but not all, of the deployed services. If it removed all of them, the
+ * removal is treated as having happened after the deploy.
  */
 async function isPartiallyRemoved(api: Api, stack: string, waitTargets: readonly WaitTarget[]): Promise<boolean> {
   const existingIds = new Set((await listStackServices(api, stack)).map(({ ID }) => ID));

@@ -25,8 +25,8 @@ export interface DeployProgress {
   /** API paths of the objects that this deploy has created or updated. */
   readonly touchedPaths: string[];
   /**
-   * Whether the deploy has waited for a dependency to start. If so, any concurrent change to the stack counts as newer
-   * than this deploy, and must not be overwritten.
+   * Whether the deploy has waited for a dependency to start. If so, any concurrent change to the stack is considered
+   * newer than this deploy, and must not be overwritten.
    */
   hasWaited: boolean;
 }
@@ -41,7 +41,7 @@ export interface Deployment {
     readonly detach?: boolean | undefined;
     readonly "resolve-image"?: string | undefined;
   };
-  /** The images that this deploy has built, by their normalized name. */
+  /** The images that this deploy has built, keyed by normalized name. */
   readonly builtImages?: ReadonlyMap<string, PinnedImage>;
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
   readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
@@ -137,8 +137,8 @@ function concurrentCreateError({ Name }: ServiceSpec): CliError {
 }
 
 /**
- * Returns the query parameters that forbid overwriting concurrent changes. They apply once this deploy has waited for a
- * dependency, because any concurrent deploy is then the newer one.
+ * Returns the query parameters that prevent this deploy from overwriting concurrent changes. They are used only after
+ * it has waited for a dependency, because a concurrent deploy is then considered newer.
  */
 function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string, string>> {
   return hasWaited ? { overwrite: "false" } : {};

@@ -101,8 +101,8 @@ function getStackName({ name }: Compose): string {
 
 async function requireManager(api: Api, stack: string): Promise<void> {
   const { Swarm: swarm } = await api.get<Info>("/info");
-  // The error in /info may be transient, as during an election. Send a manager request, which either succeeds or fails
-  // with the actual cause.
+  // The error in /info may be temporary, for example during an election. Send a request to the managers, which either
+  // succeeds or fails with the actual cause.
   if ((swarm.Error ?? "") !== "") await listStackServices(api, stack);
   else if (!swarm.ControlAvailable) {
     throw new CliError(

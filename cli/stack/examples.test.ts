@@ -12,8 +12,8 @@ import { skein } from "../test/session.ts";
 import { type Stub, startStub } from "../test/stub.ts";
 
 /*
- * A typical compose file from the example fixtures. `means` is the relevant subset of the `stack config` output.
- * `problem` and `warnings` are prefixes of the expected messages.
+ * A typical compose file from the example fixtures. The field `means` is the relevant part of the expected `stack
+ * config` output. `problem` and `warnings` are prefixes of the expected messages.
  */
 
 interface Example {

@@ -10,9 +10,9 @@ import { listStackObjects, removeIfExists, type StackObject } from "./remove.ts"
 import { versionLabel } from "./secret-config.ts";
 
 /**
- * Returns the stack's networks, secrets and configs that neither the compose file nor a service needs. An object that
- * the file declares as external counts as needed, even if the stack created it. `isUser` selects the services whose
- * references are considered.
+ * Returns the stack's networks, secrets and configs that are not needed by the compose file or by any service. An
+ * object that the file declares as external is considered needed, even if the stack created it. `isUser` selects the
+ * services whose references are checked.
  */
 export async function findUnusedObjects(
   api: Api,
@@ -42,8 +42,8 @@ export async function findUnusedObjects(
 }
 
 /**
- * Returns the specs that the service may still run. This includes the previous spec if an unfinished update (with
- * `--detach`) could still roll back automatically, or if the update is held.
+ * Returns the specs that the service may still run. The previous spec is included if an unfinished update could still
+ * roll back automatically (with `--detach`), or if the update is in its release or canary phase.
  */
 function getActiveSpecs({ Spec, PreviousSpec, UpdateStatus }: Service): readonly Service["Spec"][] {
   const mayRollBack = UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";
@@ -61,7 +61,10 @@ function getReferencedIds({ TaskTemplate, Networks }: Service["Spec"]): readonly
   ];
 }
 
-/** Removes the stack's unused networks, secrets and configs. An object that a task or container still uses stays, with a warning. */
+/**
+ * Removes the stack's unused networks, secrets and configs. If a task or container still uses an object, the object is
+ * kept and a warning is printed.
+ */
 export async function pruneObjects({ api, terminal }: Context, request: DeployRequest): Promise<void> {
   for (const { kind, id, name } of await findUnusedObjects(api, request)) {
     try {

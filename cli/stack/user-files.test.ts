@@ -6,7 +6,7 @@ import { parse } from "yaml";
 import { parseNetwork } from "../service/spec/attachment.ts";
 import { type Outcome, skein } from "../test/session.ts";
 
-/* Compose files as users write, paste and save them. */
+/* Tests compose files with the quirks that users introduce when they write, paste and save them. */
 
 let directory: string;
 beforeEach(() => {

@@ -135,7 +135,8 @@ export const finish = command({
   run: async (context, values, names) => {
     const takeover = await connect(context, values, names);
     if (!isSwarmRemoved(takeover.state)) {
-      // The lock is stored in Swarm, so it can protect only the decision.
+      // Hold the lock only while recording the decision to finish. The lock is stored in Docker Swarm, which the later
+      // steps remove.
       await runLocked(takeover, "finish", async () => {
         if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase));
         const container = await findContainer(takeover, (side) => side === "Swarm");
@@ -179,7 +180,7 @@ function isSwarmRemoved({ phase }: State): boolean {
 
 interface Connection extends Takeover {
   state: State;
-  /** False until `start` has stored a state on the manager. */
+  /** False until `takeover start` has saved the takeover state on the manager. */
   hasState: boolean;
   confirmLock: () => Promise<void>;
 }
@@ -222,7 +223,10 @@ async function connect(
   return takeover;
 }
 
-/** A `start` and a `back` at the same time could run a service in both clusters. */
+/**
+ * Runs `work` under the takeover lock. If `takeover start` and `takeover back` ran concurrently, a service could run in
+ * both clusters.
+ */
 async function runLocked(takeover: Connection, name: string, work: () => Promise<void>): Promise<void> {
   if (isSwarmRemoved(takeover.state)) throw new CliError(describePhase(takeover.state.phase));
   await withLock(takeover.session, takeover.swarm, `takeover ${name}`, async (lock) => {

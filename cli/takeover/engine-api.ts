@@ -4,7 +4,10 @@ import type { Host } from "../machine/host.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { scripts } from "./scripts.ts";
 
-/** Returns the API of a host's Docker Engine, and with it of Docker Swarm. The host does not need Skein. */
+/**
+ * Returns a client for a host's Docker Engine API, which includes the Docker Swarm API. Skein does not have to be
+ * installed on the host.
+ */
 export function createEngineApi(host: Host, socket = "/var/run/docker.sock", registryAuth?: string): NodeApi {
   const send = async <Body>(method: string, path: string, body?: unknown): Promise<Body> => {
     const content = body === undefined ? "" : JSON.stringify(body);

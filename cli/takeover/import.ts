@@ -70,7 +70,10 @@ export async function checkNetwork({ skein }: Takeover): Promise<void> {
 
 export type ServiceCreator = (spec: ServiceSpec) => Promise<unknown>;
 
-/** Copies networks, secrets, configs and services to Skein. The services are stopped. Earlier copies are replaced. */
+/**
+ * Copies networks, secrets, configs and services to Skein, replacing any that were copied earlier. The services are
+ * created in the stopped state.
+ */
 export async function importObjects(
   takeover: Takeover,
   snapshot: Snapshot,
@@ -123,7 +126,10 @@ export async function importObjects(
   );
 }
 
-/** Swarm leaves a copy of a volume on every node where a task has run. Skein must use only the copies that are in use. */
+/**
+ * Makes Skein ignore unused volume copies. Swarm leaves a copy of a volume on every node where a task has run, and
+ * Skein must use only the copies that are currently mounted.
+ */
 export async function abandonUnusedCopies({ skein, state, session }: Takeover, { volumes }: Plan): Promise<void> {
   const all = await skein.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false");
   for (const [name, nodes] of volumes) {

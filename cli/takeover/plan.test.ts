@@ -16,7 +16,10 @@ function createService(replicas: number, source?: string, rest: Partial<ServiceS
   return { ...meta, ID: "s1", Spec, Endpoint: { Spec: {} } };
 }
 
-/** Each letter is the node of a slot, and "-" is a slot without a task. */
+/**
+ * Creates tasks from a string with one character per replica slot. A letter names the task's node, and "-" is a slot
+ * without a task.
+ */
 function createTasks(layout: string): readonly Task[] {
   const running = { ServiceID: "s1", DesiredState: "running", Status: { State: "running" } };
   return [...layout].flatMap((NodeID, index) =>

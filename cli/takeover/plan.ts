@@ -17,14 +17,14 @@ import {
   toNetworkRequest,
 } from "./specs.ts";
 
-/** Swarm keeps the default ports until it is removed, so Skein uses these ports. */
+/** Skein uses these alternative ports, because Docker Swarm occupies the default ports until it is removed. */
 export const ports = { cluster: 2378, dataPath: 4791, encryption: 4792 } as const;
 
 export interface Plan {
   readonly services: readonly ServiceRecord[];
-  /** The nodes on which tasks mount each named volume. */
+  /** Maps each named volume to the nodes on which tasks mount it. */
   readonly volumes: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Each problem prevents the takeover. */
+  /** The problems that prevent the takeover. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
 }

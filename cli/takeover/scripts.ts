@@ -32,7 +32,7 @@ sync "$part"
 mv "$part" ${statePath}
 sync ${stateDirectory}`;
 
-/** Argument: NAME. Creates an image without files, and prints its ID and the host's directories with programs. */
+/** Argument: NAME. Creates an empty image. Prints the image's ID, and the host directories that contain binaries. */
 const createEmptyImage = `
 ${docker} image inspect --format '{{.Id}}' "$1" 2>/dev/null | grep . || head -c 1024 /dev/zero | ${docker} import - "$1"
 for directory in /bin /lib /lib64 /usr; do [ ! -d $directory ] || echo $directory; done`;
@@ -46,7 +46,10 @@ container=$1
 shift
 ${docker} exec "$container" /bin/sh -ec 'for file; do /usr/bin/base64 -w0 "/run/secrets/$file"; echo; done' sh "$@"`;
 
-/** Argument: the engine's data directory. Raft appends to its log in the meantime, for which tar exits with 1. */
+/**
+ * Argument: the engine's data directory. Archives Swarm's state. Exit code 1 from tar is expected, because Raft appends
+ * to its log during the copy.
+ */
 const archiveSwarm = `
 umask 077
 mkdir -p ${stateDirectory}

@@ -40,7 +40,7 @@ export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, 
   const containers = await Promise.all(
     [...engines].map(async ([id, engine]) => [id, await listContainers(engine)] as const),
   );
-  // Services refer to the predefined networks by IDs that the network list omits.
+  // The network list omits the IDs that services use to refer to the predefined networks.
   const listed = new Set(networks.map(({ Id }) => Id));
   const unlisted = new Set(services.flatMap(getNetworkIds).filter((id) => !listed.has(id)));
   const predefined: Network[] = [];
@@ -66,7 +66,7 @@ export function getServiceName({ Labels }: Container): string | undefined {
   return Labels?.["com.docker.swarm.service.name"];
 }
 
-/** Returns the orchestrator whose task the container is, or undefined for a standalone container. */
+/** Returns the orchestrator that manages the container, or undefined for a standalone container. */
 export function getOrchestrator(container: Container): "Swarm" | "Skein" | undefined {
   if (getServiceName(container) === undefined) return undefined;
   return container.Labels?.["skein.managed"] === undefined ? "Swarm" : "Skein";

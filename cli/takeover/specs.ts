@@ -3,21 +3,24 @@ import { takeoverLabel } from "../../model/labels/takeover.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 
-/* Pure conversions of specs. */
+/* Pure functions that convert specs between Docker Swarm and Skein. */
 
-/** A service as the takeover stores it. All IDs are Swarm's. */
+/** A service as recorded in the takeover state. All IDs in it are Docker Swarm IDs. */
 export interface ServiceRecord {
   readonly spec: ServiceSpec;
   /** The node of each replica that was running, by slot number. Empty unless the service is replicated. */
   readonly slots: Readonly<Record<string, string>>;
-  /** The number of tasks that were running. A switch is complete when as many tasks run again. */
+  /**
+   * The number of tasks that were running. Switching the service to the other orchestrator is complete when the same
+   * number of tasks is running again.
+   */
   readonly running: number;
 }
 
 export function recordService({ ID, Spec, Endpoint }: Service, tasks: readonly Task[]): ServiceRecord {
   const running = tasks.filter((task) => task.ServiceID === ID && isRunning(task));
   const slots = running.flatMap(({ Slot, NodeID }) => (Slot && NodeID ? [[`${Slot}`, NodeID] as const] : []));
-  // Clients use the ports that Swarm has assigned automatically, so these ports become part of the spec.
+  // Add the ports that Swarm assigned automatically to the spec, because clients already use them.
   const Ports = Endpoint.Ports ?? Spec.EndpointSpec?.Ports;
   return {
     spec: {
@@ -35,7 +38,7 @@ export function isRunning({ DesiredState, Status }: Task): boolean {
   return DesiredState === "running" && Status.State === "running";
 }
 
-/** Whether the task has a container with a process, or may be about to get one. */
+/** Whether the task's container is running or may be about to start. */
 export function isActive({ Status }: Task): boolean {
   return ["assigned", "accepted", "preparing", "ready", "starting", "running"].includes(Status.State);
 }
@@ -48,22 +51,25 @@ export function isEngineSocket(path = ""): boolean {
   return /^(\/var)?\/run\/docker\.sock$/.test(path);
 }
 
-/** Whether the service's tasks depend on files of their nodes. */
+/** Whether the service's tasks depend on data that is stored on their nodes. */
 export function hasNodeData({ TaskTemplate }: ServiceSpec): boolean {
   const mounts = TaskTemplate.ContainerSpec.Mounts ?? [];
   return hasNodeVolumes(TaskTemplate) || mounts.some(({ Type, Source }) => Type === "bind" && !isEngineSocket(Source));
 }
 
-/** A scaling step, and the only nodes that may run the service's tasks after it. Without `nodes`, any node may. */
+/**
+ * One scaling step: a replica count, and the nodes that may run the service's tasks after the step. If `nodes` is
+ * undefined, all nodes are allowed.
+ */
 export interface Stage {
   readonly replicas: number;
   readonly nodes?: readonly string[];
 }
 
 /**
- * Returns the scaling steps that put each replica on its node, or undefined if there are no such steps. Neither API can
- * assign a slot to a node. However, both schedulers fill the lowest free slot and choose the node with the fewest tasks
- * of the service, so adding one replica and one node at a time has the same effect.
+ * Returns the scaling steps that put each replica back on its node, or undefined if that is impossible. Neither Swarm's
+ * nor Skein's API can assign a replica slot to a node. However, both schedulers fill the lowest free slot and choose
+ * the node with the fewest tasks of the service, so adding one replica and one node at a time has the same effect.
  */
 export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | undefined {
   const replicas = spec.Mode.Replicated?.Replicas ?? 0;
@@ -78,10 +84,13 @@ export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | un
   return isPerSlot && nodes.length > 1 ? undefined : [{ replicas, nodes }];
 }
 
-/** The service label that marks the temporary specs of a switch. */
+/** The service label that marks a spec as temporary while the service is switched to the other orchestrator. */
 export const switchLabel = "skein-takeover";
 
-/** Returns the spec of a stage. Constraints cannot express "or", so they exclude all other nodes. */
+/**
+ * Returns the service spec for one scaling step. Constraints cannot express "or", so the allowed nodes are selected by
+ * excluding all other nodes.
+ */
 export function applyStage(spec: ServiceSpec, { replicas, nodes }: Stage, allNodes: readonly string[]): ServiceSpec {
   const excluded = allNodes.filter((id) => nodes !== undefined && !nodes.includes(id));
   const { Placement = {} } = spec.TaskTemplate;
@@ -90,7 +99,8 @@ export function applyStage(spec: ServiceSpec, { replicas, nodes }: Stage, allNod
     ...spec,
     Labels: { ...spec.Labels, [switchLabel]: "starting" },
     ...(spec.Mode.Replicated !== undefined && { Mode: { Replicated: { Replicas: replicas } } }),
-    // Preferences would override the choice of the node with the fewest tasks.
+    // Remove the placement preferences, because they would stop the scheduler from choosing the node with the fewest
+    // tasks.
     TaskTemplate: {
       ...spec.TaskTemplate,
       Placement: nodes ? { ...Placement, Constraints, Preferences: [] } : Placement,
@@ -98,7 +108,10 @@ export function applyStage(spec: ServiceSpec, { replicas, nodes }: Stage, allNod
   };
 }
 
-/** Returns a Swarm spec without tasks and ports. A global service cannot be scaled, so it gets an impossible constraint. */
+/**
+ * Returns a spec that makes Swarm stop the service's tasks and release its ports. A global service cannot be scaled to
+ * zero, so it gets a constraint that no node satisfies.
+ */
 export function stopInSwarm(spec: ServiceSpec): ServiceSpec {
   const Placement = { ...spec.TaskTemplate.Placement, Constraints: ["node.id==skein-takeover"] };
   return {
@@ -111,7 +124,10 @@ export function stopInSwarm(spec: ServiceSpec): ServiceSpec {
   };
 }
 
-/** Returns a Skein spec without tasks. A stopped service keeps its ports, so the ports that Swarm needs are removed. */
+/**
+ * Returns a spec that makes Skein stop the service's tasks. A stopped service keeps its published ports, so the ports
+ * that Swarm needs are removed from the spec.
+ */
 export function stopInSkein(spec: ServiceSpec, swarmPorts: readonly number[]): ServiceSpec {
   const Ports = (spec.EndpointSpec?.Ports ?? []).filter(({ PublishedPort = 0 }) => !swarmPorts.includes(PublishedPort));
   return {
@@ -125,7 +141,7 @@ export function getPublishedPorts(services: readonly ServiceRecord[]): readonly 
   return services.flatMap(({ spec }) => spec.EndpointSpec?.Ports ?? []).map(({ PublishedPort = 0 }) => PublishedPort);
 }
 
-/** Replaces Swarm's IDs of nodes, networks, secrets and configs. */
+/** Replaces Swarm's node, network, secret and config IDs with the corresponding IDs in Skein. */
 export function translateSpec({ Networks, ...spec }: ServiceSpec, ids: Readonly<Record<string, string>>): ServiceSpec {
   const translate = (id: string): string => (Object.hasOwn(ids, id) ? (ids[id] ?? id) : id);
   const { ContainerSpec, Placement } = spec.TaskTemplate;
@@ -150,7 +166,10 @@ export function translateSpec({ Networks, ...spec }: ServiceSpec, ids: Readonly<
   };
 }
 
-/** Returns the request that creates the network in Skein. The subnets are kept, because they are never in use twice. */
+/**
+ * Returns the request that creates the network in Skein. The subnets are kept, because Swarm and Skein never use them
+ * at the same time.
+ */
 export function toNetworkRequest({ Id, Name, Driver, EnableIPv6, Internal, Attachable, IPAM, ...network }: Network) {
   const { "com.docker.network.driver.overlay.vxlanid_list": _, ...Options } = network.Options ?? {};
   const Labels = { ...network.Labels, [takeoverLabel]: Id };

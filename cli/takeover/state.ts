@@ -5,27 +5,30 @@ import { scripts, statePath } from "./scripts.ts";
 import type { ServiceRecord } from "./specs.ts";
 
 /**
- * The progress of a takeover, which is stored on one Swarm manager. A command stores the new phase before it changes
- * a service, so the original specs survive any interruption.
+ * The progress of a takeover, which is stored on one Swarm manager. Each command saves the new phase before it changes
+ * any service, so the original specs survive an interruption.
  */
 export interface State {
-  /** In "swarm" and "skein", that orchestrator runs the services. "starting" and "returning" are the switches. */
+  /**
+   * In the phases "swarm" and "skein", that orchestrator runs the services. In "starting", the services are moving to
+   * Skein. In "returning", they are moving back to Swarm.
+   */
   readonly phase: "swarm" | "starting" | "skein" | "returning" | "finishing" | "finished";
-  /** By Swarm's node ID. */
+  /** The nodes, keyed by their Swarm node ID. */
   readonly nodes: Readonly<Record<string, { readonly ssh: string; readonly isActive: boolean }>>;
   readonly services: readonly ServiceRecord[];
-  /** Skein's IDs of nodes, networks, secrets and configs, by Swarm's IDs. */
+  /** Maps Swarm's node, network, secret and config IDs to the corresponding IDs in Skein. */
   readonly ids: Readonly<Record<string, string>>;
-  /** A hash of each spec in Skein at the end of `start`, by service name. */
+  /** The hash of each Skein service spec when `takeover start` finished, keyed by service name. */
   readonly hashes?: Readonly<Record<string, string>>;
 }
 
 export async function readState(manager: Host): Promise<State | undefined> {
   const text = await manager.run(scripts.readState, [], { isRepeatable: true });
   try {
-    return text === "" ? undefined : (JSON.parse(text) as State); // Only `writeState` writes the file.
+    return text === "" ? undefined : (JSON.parse(text) as State); // The cast is safe, because only `writeState` writes this file.
   } catch {
-    // The parser's message could quote a service's environment variables.
+    // Omit the JSON parser's message, because it could quote a service's environment variables.
     throw new CliError(`${manager.name}: ${statePath} is not valid JSON. Restore the file from a backup`);
   }
 }

@@ -27,7 +27,10 @@ export function readSwarm({ swarm, members }: Pick<Takeover, "swarm" | "members"
   return readSnapshot(swarm, new Map(members.map(({ id, engine }) => [id, engine])));
 }
 
-/** Stores the specs and the tasks' nodes. Swarm is read again, because a task can move during the preparation. */
+/**
+ * Saves the service specs and the node of each task. Swarm's state is read again, because a task may have moved while
+ * Skein was being prepared.
+ */
 export async function recordSwarm(
   takeover: Takeover,
   imported: Plan,
@@ -74,7 +77,7 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
   ];
 }
 
-/** Checks that Swarm can run the services again, and stores the nodes that have their data now. */
+/** Checks that Swarm can run the services again, and saves which nodes currently have each service's data. */
 export async function recordSkein(takeover: Takeover): Promise<void> {
   const { skein, swarm, state, session } = takeover;
   const [services, nodes, swarmServices] = await Promise.all([
@@ -119,7 +122,8 @@ export function getBackSteps(takeover: Takeover): readonly Step[] {
       title: "Stopping the services in Skein",
       run: async () => {
         await stopSkein(takeover);
-        // A deployment to the paused Swarm leaves pending tasks, which would start on arbitrary nodes.
+        // Stop Swarm's services again. Deploying to the paused Swarm creates pending tasks, which would otherwise start
+        // on arbitrary nodes.
         if (await isSwarmPaused(takeover)) await stopSwarm(takeover);
       },
     },
@@ -138,7 +142,10 @@ export function getBackSteps(takeover: Takeover): readonly Step[] {
   ];
 }
 
-/** Returns the stored services with the nodes on which their replicas have run last. Data can move in either cluster. */
+/**
+ * Returns the saved services, each with the nodes on which its replicas last ran. The nodes are looked up again,
+ * because either orchestrator may have moved a replica and its data.
+ */
 async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceRecord[]> {
   const { state } = takeover;
   const api = getApi(takeover, side);
@@ -161,7 +168,8 @@ async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceR
     const slots = { ...record.slots };
     for (const [slot, before] of Object.entries(record.slots)) {
       const task = started.findLast(({ Slot }) => `${Slot}` === slot);
-      // Swarm's history has tasks from before the takeover, whose nodes can be outdated.
+      // On Swarm, use only running tasks. Its task history includes tasks from before the takeover, and their nodes may
+      // be outdated.
       const isCurrent = task !== undefined && (side === "Skein" || isRunning(task));
       slots[slot] = isCurrent ? toSwarmId(task.NodeID) : before;
       const outdated = copies.find(

@@ -31,8 +31,8 @@ export function getApi({ swarm, skein }: Takeover, side: Side): NodeApi {
 }
 
 /**
- * Pauses the nodes first. Swarm then starts no task, neither to replace a failed task on a node without its data, nor
- * for a deployment that is still sent to Swarm.
+ * Stops Swarm's services. The nodes are paused first, so that Swarm starts no new tasks. Otherwise, it could replace a
+ * failed task on a node without the task's data, or start tasks for a deploy that is still sent to Swarm.
  */
 export async function stopSwarm(takeover: Takeover): Promise<void> {
   await setAvailability(takeover, "Swarm", "pause");
@@ -44,7 +44,10 @@ export async function stopSwarm(takeover: Takeover): Promise<void> {
   );
 }
 
-/** Stops all services, because a service that was created in Skein can mount the same volumes. */
+/**
+ * Stops all Skein services, not only the imported services, because a service that was created in Skein can mount the
+ * same volumes.
+ */
 export async function stopSkein(takeover: Takeover): Promise<void> {
   const { skein, state } = takeover;
   await setAvailability(takeover, "Skein", "pause");
@@ -59,7 +62,10 @@ export async function isSwarmPaused({ swarm, state }: Takeover): Promise<boolean
   return (await listNodes(swarm)).some(({ ID, Spec }) => state.nodes[ID]?.isActive && Spec.Availability === "pause");
 }
 
-/** Changes the nodes that were active in Swarm. The nodes of the cluster that does not run the services stay paused. */
+/**
+ * Sets the availability of the nodes that were originally active in Swarm. Nodes are kept paused in whichever cluster
+ * is not running the services.
+ */
 async function setAvailability(takeover: Takeover, side: Side, Availability: "active" | "pause"): Promise<void> {
   const { nodes, ids } = takeover.state;
   for (const [swarmId, { isActive }] of Object.entries(nodes)) {
@@ -68,7 +74,10 @@ async function setAvailability(takeover: Takeover, side: Side, Availability: "ac
   }
 }
 
-/** Waits until no task of the source, and no task of a stopped service of the target, can write to a volume. */
+/**
+ * Waits until the stopped services can no longer write to a volume. This covers all tasks in the source cluster, and
+ * the tasks of stopped services in the target cluster.
+ */
 export async function waitUntilStopped(takeover: Takeover, source: Side, target: Side): Promise<void> {
   const services = await getApi(takeover, target).get<readonly Service[]>("/services");
   const stopped = services.filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped");
@@ -90,7 +99,7 @@ export async function waitUntilStopped(takeover: Takeover, source: Side, target:
   });
 }
 
-/** Describes a matching task container that has a process. Throws if any engine does not respond. */
+/** Describes a running task container that matches the predicate. Throws if any engine does not respond. */
 export async function findContainer(
   { members }: Takeover,
   matches: (side: Side, service: string) => boolean,
@@ -126,7 +135,8 @@ export async function startServices(takeover: Takeover, side: Side): Promise<voi
       const stage = service && getNextStage(record, service.Spec, own);
       if (service !== undefined && stage !== undefined) {
         const spec = applyStage(record.spec, stage, allNodes);
-        // Skein's list of a host's listening ports can still include the ports that Swarm has just released.
+        // Skip Skein's port conflict check, because its list of a host's listening ports may still include the ports
+        // that Swarm has just released.
         const Labels = { ...spec.Labels, ...(side === "Skein" && { "skein.take-ports": "true" }) };
         await writeSpec(api, service, { ...spec, Labels });
       }
@@ -137,7 +147,10 @@ export async function startServices(takeover: Takeover, side: Side): Promise<voi
   });
 }
 
-/** Returns the stage to apply now. A stage follows when all tasks of the previous stage have a node. */
+/**
+ * Returns the next scaling step, or undefined if there is nothing to apply yet. A step is applied only after all tasks
+ * from the previous step have been assigned to a node.
+ */
 export function getNextStage(record: ServiceRecord, current: ServiceSpec, tasks: readonly Task[]): Stage | undefined {
   const stages = getStages(record);
   if (stages === undefined) throw new CliError(`the nodes with the data of ${record.spec.Name} are unknown`);
@@ -162,7 +175,7 @@ function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readon
   return isMissing ? "a node with its data has no task" : undefined;
 }
 
-/** Writes the original specs. Neither orchestrator restarts a task when a constraint is removed. */
+/** Restores the original service specs. Neither orchestrator restarts a task when a constraint is removed. */
 export async function restoreSpecs(takeover: Takeover, side: Side): Promise<void> {
   const specs = new Map(
     listSwitched(takeover).map((record) => [record.spec.Name, translateRecord(takeover, side, record).spec]),
@@ -172,7 +185,10 @@ export async function restoreSpecs(takeover: Takeover, side: Side): Promise<void
   );
 }
 
-/** Jobs are not switched, because both starting and updating a job would run it again. */
+/**
+ * Lists the services that move between the orchestrators. Jobs are excluded, because starting or updating a job would
+ * run it again.
+ */
 export function listSwitched({ state }: Takeover): readonly ServiceRecord[] {
   return state.services.filter(({ spec }) => !isJob(spec));
 }
@@ -185,7 +201,10 @@ function translateRecord({ state: { ids } }: Takeover, side: Side, record: Servi
 
 const maxUpdateRounds = 5;
 
-/** Applies `change` until it returns undefined for every service. Managers also update services, so conflicts can occur. */
+/**
+ * Applies `change` repeatedly until it returns undefined for every service. Repeating handles version conflicts, which
+ * occur because the managers also update services.
+ */
 async function updateServices(api: NodeApi, change: (spec: ServiceSpec) => ServiceSpec | undefined): Promise<void> {
   for (let round = 0; round < maxUpdateRounds; round += 1) {
     let isDone = true;

@@ -20,7 +20,7 @@ export interface Member {
   readonly engine: NodeApi;
 }
 
-/** The dependencies of the steps, and the stored state. */
+/** The saved takeover state, and the dependencies that the takeover steps use. */
 export interface Takeover {
   readonly session: Session;
   readonly members: readonly Member[];
@@ -51,8 +51,8 @@ export async function runSteps({ session, confirmLock }: Takeover, steps: readon
 }
 
 /**
- * Logs in to every node of the Swarm. `hosts` starts with a manager. The other nodes are reached at their stored SSH
- * address, or else with the manager's user and port at their address in the Swarm.
+ * Connects over SSH to every node of the Swarm. The first entry of `hosts` must be a manager. Each other node is
+ * reached at its saved SSH address. If it has none, its Swarm address is used with the manager's SSH user and port.
  */
 export async function connectMembers(
   hosts: readonly [Host, ...Host[]],

@@ -65,7 +65,7 @@ function formatPrintf(format: string, inputs: Inputs): string {
   });
 }
 
-const maxWidth = 1_000_000; // Validates a padding width against the same limit as Go.
+const maxWidth = 1_000_000; // The maximum padding width, which is the same as in Go.
 
 function toWidth(input: unknown): number {
   const width = Math.trunc(toNumber(input)) || 0;

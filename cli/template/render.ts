@@ -8,7 +8,7 @@ import { formatGoValue, isTrue, mapStrings } from "./value.ts";
 type Sanitizer = (text: string) => string;
 
 interface Options {
-  /** Makes an unknown top-level field an error, as in the list commands of the docker CLI. */
+  /** If true, an unknown top-level field is an error, as in the docker CLI's list commands. */
   readonly strict?: boolean;
   /** Sanitizes the strings from `data` that reach the output. Text written in the template is left unchanged. */
   readonly sanitize?: Sanitizer | undefined;

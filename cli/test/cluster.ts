@@ -56,7 +56,7 @@ export class Cluster {
     for (const line of ["work", "wait 60000", "work"]) this.#script.run(line);
   }
 
-  /** Runs one command of the planner's scenario language. */
+  /** Runs one command in the syntax of the planner's scenario files. */
   play(command: string): void {
     this.#script.run(command);
   }

@@ -144,7 +144,7 @@ function withHistory({ state }: Stub): void {
     ]);
 }
 
-/** Splits a command line at spaces. The templates here contain no spaces, except after `json`. */
+/** Splits a command line at spaces. The only spaces inside the templates in this file follow `json`. */
 function splitArguments(line: string): readonly string[] {
   return line.split(" ").map((word) => word.replaceAll("{{json.", "{{json ."));
 }

@@ -30,7 +30,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
-/** Runs with the Node.js of the PATH, without any installed packages. */
+/** Runs a built program with the Node.js from PATH and without any installed npm packages. */
 async function runBuilt(program: string, ...args: readonly string[]): Promise<string> {
   const env = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` };
   return (await run([join(built, "bin", program), ...args], { env })).stdout;

@@ -5,7 +5,7 @@ import { version } from "../../base/version.ts";
 
 const minNodeVersion = 24;
 
-/** Checks the version first, because an older Node.js would fail later with an obscure error. */
+/** The launcher checks the Node.js version first, because an older version would fail later with an obscure error. */
 const launcher = `#!/usr/bin/env node
 if (parseInt(process.versions.node, 10) < ${minNodeVersion}) {
   console.error("skein requires Node.js ${minNodeVersion} or newer, but this is Node.js " + process.versions.node);
@@ -14,7 +14,10 @@ if (parseInt(process.versions.node, 10) < ${minNodeVersion}) {
 require("../cli/main.cjs");
 `;
 
-/** Adds a launcher and a manifest to a build of the CLI, and packs the build next to its directory. Returns the path. */
+/**
+ * Adds a launcher and a package.json to a CLI build, and creates an npm tarball next to the build directory. Returns
+ * the tarball's path.
+ */
 export function packCli(directory: string): string {
   const manifest = {
     name: "skein-cli",

@@ -86,7 +86,8 @@ function dropSourceMap(code: string): { code: string; map: { mappings: "" } } {
  * Names an output file. A dynamically imported module keeps its source path, so that stack traces identify the module.
  */
 function getChunkName(program: string, { facadeModuleId }: PreRenderedChunk): string {
-  // A dependency must not keep its path, because npm omits node_modules directories from a package.
+  // Do not use a dependency's source path as its file name, because npm omits node_modules directories when it packs a
+  // package.
   if (facadeModuleId == null || facadeModuleId.includes("/node_modules/")) return `${program}/shared/[name].cjs`;
   return `${relative(root, facadeModuleId).replace(/\.ts$/, "")}.cjs`;
 }

@@ -35,7 +35,8 @@ export async function powerOff(host: HostPlan): Promise<void> {
   if (init !== undefined) process.kill(init.pid, "SIGKILL");
   await unplug(host);
   if (init !== undefined) await waitForExit(init, host);
-  // The directory of the sockets outlives the host, but on a real host the proxy's files would be lost with /run.
+  // Delete the proxy's files. On a real host they are in /run and would be lost, but the lab keeps this directory after
+  // a power-off.
   rmSync(`${host.runDirectory}/ingress`, { recursive: true, force: true });
   await removeCgroups(`${getLabPaths(host.lab).cgroup}/${host.name}`);
 }

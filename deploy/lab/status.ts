@@ -6,7 +6,7 @@ import { readCable } from "./underlay.ts";
 export interface DaemonStatus {
   readonly socket: string;
   readonly log: string;
-  /** The process id on this machine; null if the daemon is not running. */
+  /** The process ID outside the lab's namespaces, or null if the daemon is not running. */
   readonly pid: number | null;
   readonly answers: boolean;
 }

@@ -16,13 +16,13 @@ export function formatControlFile({ version, architecture, installedKb, maintain
     `Architecture: ${architecture.deb}`,
     `Maintainer: ${maintainer}`,
     `Installed-Size: ${installedKb}`,
-    // The first three dependencies are for Node.js. HAProxy has no minimum version here, because Debian 11 ships 2.2 and
-    // can still run everything except routes.
+    // The first three dependencies are for Node.js. No minimum HAProxy version is declared, because Debian 11 ships
+    // HAProxy 2.2, and everything except HTTP routes still works there.
     "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10), haproxy, passwd, rsync",
     // Used by encrypted networks. wireguard-go is needed only if the kernel lacks WireGuard.
     // The SSH client is used by SFTP backup targets.
     "Suggests: wireguard-tools, wireguard-go, openssh-client",
-    // Used by volume backups. It is not a dependency, because Debian 11 has no suitable version.
+    // restic is used by volume backups. It is only recommended, because Debian 11 has no suitable version.
     "Recommends: restic (>= 0.14)",
     "Section: admin",
     "Priority: optional",

@@ -82,7 +82,7 @@ export function findDebianMirror(addresses: readonly string[]): string | undefin
 /** Returns apt settings that override the host's. Other host settings, such as proxies, still apply. */
 export function formatAptSettings(workDirectory: string): string {
   return [
-    // Otherwise the host's apt hooks would clean the host's package cache.
+    // Disable the host's apt hooks, which would otherwise clean the host's package cache.
     "#clear APT::Update::Post-Invoke;",
     "#clear APT::Update::Post-Invoke-Success;",
     `Dir::Etc::sourcelist "${workDirectory}/sources.list";`,

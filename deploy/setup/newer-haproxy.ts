@@ -3,8 +3,8 @@ import { dirname } from "node:path";
 import { unpackFromSuite } from "./debian-suite.ts";
 
 /**
- * Copies HAProxy from Debian 13 or unstable into `directory`, and returns the path of a script that runs it with the
- * suite's own libraries. It is copied because HAProxy runs as a user who may not be able to read the cache.
+ * Copies HAProxy from Debian 13 or unstable into `directory`, and returns the path of a script that runs it with that
+ * Debian release's libraries. A copy is needed because the user that HAProxy runs as may not be able to read the cache.
  */
 export async function copyNewerHaproxy(suite: "trixie" | "sid", directory: string): Promise<string> {
   const root = await unpackFromSuite(suite, ["haproxy"], { withDependencies: true });
@@ -13,7 +13,7 @@ export async function copyNewerHaproxy(suite: "trixie" | "sid", directory: strin
   for (const path of [dirname(loader), "usr/sbin/haproxy"])
     cpSync(`${root}/${path}`, `${directory}/${path}`, { recursive: true, verbatimSymlinks: true });
   const script = `${directory}/haproxy`;
-  // HAProxy reloads by executing its argv[0], which must therefore be this script.
+  // Set argv[0] to this script, because HAProxy reloads by executing its argv[0].
   const flags = `--argv0 "$0" --library-path ${directory}/${dirname(loader)}`;
   writeFileSync(script, `#!/bin/sh\nexec ${directory}/${loader} ${flags} ${directory}/usr/sbin/haproxy "$@"\n`, {
     mode: 0o755,

@@ -1,4 +1,4 @@
-/** Package managers for which the names of the packages are known. */
+/** The package managers for which the required package names are known. */
 export type PackageManager = "apt" | "dnf" | "pacman" | "apk";
 
 /** A tool that the lab needs, and the packages that provide it. */

@@ -2,7 +2,7 @@ import { realClock } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 
 export interface PollOptions {
-  /** What is being waited for, as in "timed out after 60 s waiting for …". */
+  /** The condition being waited for. It completes the message "timed out after 60 s waiting for …". */
   readonly what: string;
   readonly timeoutMs: number;
   readonly everyMs?: number;

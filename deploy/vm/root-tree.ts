@@ -13,7 +13,10 @@ export interface Distribution {
 
 /** The files of a minimal Debian server with systemd, Docker Engine and the release's own kernel. */
 export interface RootTree extends Kernel, Distribution {
-  /** The host cannot run the programs of a foreign architecture, so those packages are only extracted. */
+  /**
+   * True if the tree is for another CPU architecture. Its packages are then only extracted, because the host cannot run
+   * their programs.
+   */
   readonly isForeign: boolean;
 }
 

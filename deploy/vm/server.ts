@@ -24,7 +24,7 @@ export class Server {
   #console = "";
   #bootId = "";
 
-  /** `number` is the last byte of the address: see disk-image.sh. */
+  /** `number` is the last byte of the server's IP address (see disk-image.sh). */
   constructor(network: VmNetwork, hostname: string, number: 11 | 12) {
     this.hostname = hostname;
     this.address = `192.0.2.${number}`;
@@ -69,7 +69,10 @@ export class Server {
     return output.stdout.trim();
   }
 
-  /** Like `sh`, but returns every exit code: 255 if the guest is unreachable. `stdout` includes the script's stderr. */
+  /**
+   * Like `sh`, but returns the exit code instead of throwing. The code is 255 if the guest is unreachable. `stdout`
+   * includes the script's stderr.
+   */
   async attempt(script: string, timeoutMs = emulationTimeoutMs): Promise<Output> {
     const input = `(set -e\n${script}\n) </dev/null 2>&1; echo "exit=$?"; exit\n`;
     // Keepalives detect a guest that has crashed or rebooted.

@@ -120,7 +120,7 @@ function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: B
     ["-kernel", `${kernel.root}/boot/vmlinuz-${kernel.version}`, "-initrd", initramfs],
     ["-append", "console=ttyS0 panic=-1 quiet mitigations=off nokaslr no_timer_check cryptomgr.notests"],
     ["-nic", `user,model=virtio-net-pci,restrict=on,ipv6=off${forwards.join("")}`],
-    // The host's page cache outlives QEMU, so the guest's flushes need not reach the host's disk.
+    // Skip flushes to the host's disk. They are not needed, because the host's page cache survives when QEMU is killed.
     ...disks.map((path) => ["-drive", `file=${escapeCommas(path)},format=raw,if=virtio,cache=unsafe`]),
     ...shares.map(({ host, tag }) => ["-virtfs", `local,path=${escapeCommas(host)},mount_tag=${tag},${readOnly}`]),
   ].flat();

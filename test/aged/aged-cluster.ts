@@ -110,7 +110,7 @@ export class AgedCluster {
     );
     const installed = this.#logged(name, "installed a snapshot");
     await this.#stop(name);
-    // The log keeps 500 entries before a snapshot, so the follower must fall further behind than that.
+    // The Raft log retains the 500 entries before a snapshot, so the follower must fall more than 500 entries behind.
     await this.#churn(600, 10);
     const taken = this.#logged(leader.name, "took a snapshot");
     while (this.#logged(leader.name, "took a snapshot") === taken) await this.#churn(10, 1_000_000);

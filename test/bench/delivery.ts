@@ -20,8 +20,9 @@ import { quantile } from "./rest-client.ts";
 import type { Benchmark, Row } from "./run.ts";
 
 /*
- * Redeploys a 130 MB image to five nodes after a change of 1 MB. Each cluster has a client host with an engine for the
- * builds and with Debian's docker-registry. Skein uses the registry only to count the downloads of an outside image.
+ * Redeploys a 130 MB image to five nodes after changing 1 MB of it. Each cluster has a client host that runs an engine
+ * for the builds, and Debian's docker-registry. With Skein, the registry is used only to count how often an external
+ * image is downloaded.
  */
 
 const registryPort = 5_000;
@@ -30,7 +31,7 @@ const cleanUpMs = 3_000;
 
 interface Run {
   readonly seconds: number;
-  /** The part of the time until the deploy command returned, which includes the build and the push. */
+  /** The time until the deploy command returned, including the build and the push. */
   readonly commandSeconds: number;
   /** The bytes that each node received. */
   readonly received: readonly number[];
@@ -97,7 +98,7 @@ async function measureDeploy(cluster: Cluster, version: string): Promise<Run> {
   };
 }
 
-/** Both deploys are detached, so that the same event stops the timer. */
+/** Both clusters deploy with --detach, so that the timer stops on the same event for both. */
 function listDeployCommands(cluster: Cluster): readonly (readonly string[])[] {
   const { lab } = cluster;
   const deploy = ["stack", "deploy", "--detach=true", "-c", `${getDirectory(lab)}/compose.yml`, "shop"];

@@ -13,7 +13,7 @@ export function cpuSecondsWithChildren(pid: number): number {
   return getTimes(pid).reduce((sum, ticks) => sum + ticks, 0) / ticksPerSecond;
 }
 
-/** Returns the user and system ticks of the process, followed by those of its children. */
+/** Returns the process's user and system CPU ticks, followed by the user and system ticks of its children. */
 function getTimes(pid: number): readonly number[] {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
     .replace(/^.*\) /, "")

@@ -11,7 +11,7 @@ import { pendingChanges, pendingStarts } from "./observe/convergence.ts";
 import { readObjects } from "./observe/objects.ts";
 import { runProbes } from "./observe/probes.ts";
 
-/** These timeouts only elapse in a failing step. */
+/** The options for one step. The timeouts are reached only if the step fails. */
 export interface StepOptions {
   readonly prefix: string;
   /** How long a cluster may take to converge. */

@@ -143,7 +143,10 @@ export class ExampleCluster {
     );
   }
 
-  /** Keeps the certificate orders of examples on this host, where the CA is unavailable and no host name exists. */
+  /**
+   * Makes the examples order certificates from a local CA that is unavailable, with a resolver that knows no hostnames.
+   * No request leaves this host.
+   */
   async #useLocalCa(manager: TestNode): Promise<void> {
     const resolver = createSocket("udp4", (query, { address, port }) => {
       query.writeUInt16BE(nxdomainFlags, 2);

@@ -83,7 +83,8 @@ export const recipes: readonly Recipe[] = [
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
 
-  // Release commands and canary updates. In-memory containers never exit, so a release command never finishes.
+  // Recipes for release commands and canary updates. In-memory containers never exit, so a release command never
+  // finishes.
   {
     matches: /^skein service promote /,
     before: ["skein service update --no-resolve-image --label-add skein.canary=1 --env-add N=2 web"],
@@ -108,7 +109,8 @@ export const recipes: readonly Recipe[] = [
     after: ['test -z "$(skein image ls | grep app:v1)"'],
   },
 
-  // HTTP routes. An example that changes the ACME directory or the DNS provider must have no route with `tls: auto`.
+  // Recipes for HTTP routes. An example that changes the ACME directory or the DNS provider must not have a route with
+  // `tls: auto`.
   { matches: /--label skein\.http\.host=/, after: ["grep ^https://shop.example.com output"] },
   {
     matches: /^skein route logs .* web$/,
@@ -125,7 +127,7 @@ export const recipes: readonly Recipe[] = [
     before: ["CLOUDFLARE_TOKEN=token", "TSIG_KEY=$(openssl rand -base64 32)"],
   },
 
-  // Creating, joining and restoring a swarm.
+  // Recipes for creating, joining and restoring a swarm.
   {
     matches: /swarm init (?!.*--force-new-cluster)/,
     withoutSwarm: true,

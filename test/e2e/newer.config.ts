@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
 
-/** Short cluster tests on several versions of Docker Engine. The files take turns using one lab. */
+/** Short cluster tests on several versions of Docker Engine. The files run one at a time in a shared lab. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,

@@ -4,9 +4,11 @@ import { setTimeout as delay } from "node:timers/promises";
 
 /*
  * An in-memory image registry (distribution API v2) that runs on the client host until its standard input closes. It
- * requires a password if one is given, and prints a line for each manifest request. `GET /faults?NAME=VALUE` sets the
- * fields of `faults`. `GET /requests` returns and clears the list of reads. `GET /index?image=NAME/TAG` replaces the
- * tag's manifest with an index. Usage: node registry.ts PORT [USER:PASSWORD]
+ * requires a password if one is given, and prints a line for each manifest request. Usage: node registry.ts PORT
+ * [USER:PASSWORD]
+ * - `GET /faults?NAME=VALUE` sets the fields of `faults`.
+ * - `GET /requests` returns and clears the list of read requests.
+ * - `GET /index?image=NAME/TAG` replaces the tag's manifest with an index.
  */
 
 const [port = "5000", credentials] = process.argv.slice(2);
@@ -89,7 +91,10 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
   }
 }
 
-/** Like an index on Docker Hub, the index also lists another platform and an attestation. Their manifests are missing. */
+/**
+ * Wraps a manifest in an index. As on Docker Hub, the index also lists another platform and an attestation. The
+ * registry has no manifests for those two entries.
+ */
 function wrapInIndex(key: string): boolean {
   const manifest = manifests.get(key);
   if (manifest === undefined) return false;

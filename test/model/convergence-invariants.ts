@@ -38,7 +38,7 @@ function checkDesiredState(state: State, task: Task): void {
   if (isLive(task)) {
     if (task.status.error !== undefined) return; // The task is pending and reports why.
     if (isUnreachable(state, task) || isWaitingForFencedTask(state, task)) return;
-    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // The task that it replaces must keep running.
+    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // At the minimum number of available tasks, the task being replaced must keep running.
     assertInvariant(
       task.nodeId !== undefined && status.state === "running",
       `${id} is ${status.state}, but its desired state is ${desiredState}`,

@@ -197,7 +197,7 @@ export class ClusterSimulation {
     return some.length;
   }
 
-  /** Checks that a worker's incrementally updated assignments match those computed from scratch. */
+  /** Checks that a worker's incrementally updated assignments match the assignments computed from scratch. */
   #compare(worker: Worker): void {
     if (this.#world.state.node(worker.id)?.status.state !== "ready") return;
     this.#sync(worker);

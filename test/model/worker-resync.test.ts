@@ -40,8 +40,8 @@ interface Connection {
 class SyncSimulation {
   readonly #random: Random;
   /**
-   * The stored objects behind each part of the assignments. All managers have the same objects, but each manager builds
-   * its own parts from them.
+   * The stored objects from which each part of the assignments is built. All managers have the same objects, but each
+   * manager builds the parts separately.
    */
   readonly #rows = new Map(partNames.map((name) => [name, new Map<string, AssignmentItem>()]));
   #parts = new Map<string, SharedPart>();
@@ -133,7 +133,7 @@ class SyncSimulation {
   }
 
   #sendHello({ isRestart = false } = {}): Connection {
-    // A restart discards the items of an assignment set that was only partly received.
+    // A restarted worker discards any assignments that it had only partly received.
     const held = (isRestart ? undefined : this.#connection?.reader.withPartialSet(this.#held)) ?? this.#held;
     const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
     return { stream, reader: new AssignmentReader(held), messages: [] };

@@ -13,7 +13,7 @@ import { buildPackages } from "./build-package.ts";
 
 const machine = new DebianMachine(process.env["SKEIN_LAB"] ?? "e2erpm");
 const polling = { timeout: 120_000, interval: 500 };
-/** The repository is mounted at /mnt inside the simulated host. */
+/** Converts a path for use inside the simulated host, where the repository is mounted at /mnt. */
 const inMachine = (path: string): string => `/mnt/${relative(repositoryRoot, path)}`;
 
 let rpms: readonly string[];

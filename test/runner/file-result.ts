@@ -8,7 +8,7 @@ export interface FileResult {
   readonly skipped: readonly string[];
 }
 
-/** Appends one line of JSON per test file to the file that the environment variable FILE_RESULTS names. */
+/** Appends one line of JSON per test file to the file named by the FILE_RESULTS environment variable. */
 export class FileResultReporter implements Reporter {
   onTestModuleEnd(module: TestModule): void {
     const path = process.env["FILE_RESULTS"];

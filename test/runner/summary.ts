@@ -17,7 +17,7 @@ export function exitWithSummary(outcomes: readonly Outcome[]): void {
   process.exitCode = exitCode;
 }
 
-/** In CI, a step that did not run or that skipped a test counts as failed. Elsewhere it is only listed. */
+/** In CI, a step is treated as failed if it did not run or skipped a test. Outside CI, such a step is only listed. */
 export function summarize(all: readonly Outcome[], run: { readonly isCi: boolean; readonly seconds: number }): Summary {
   const outcomes = run.isCi ? all.map(failIfSkipped) : all;
   const count = (kind: Outcome["kind"]): number => outcomes.filter((outcome) => outcome.kind === kind).length;

@@ -7,11 +7,14 @@ import type { Compose, Service } from "../schema/compose-file.ts";
 /** Returns the service's image. A service that has only a build section gets an image that is named after it. */
 export function getImageName(stack: string, key: string, { image = "", build }: Service): string {
   if (image !== "" || build === undefined) return image;
-  // Service names allow runs of separators, such as "_-", that image names do not.
+  // Service names may contain consecutive separators, such as "_-", which are not valid in image names.
   return `${stack}_${key}`.toLowerCase().replaceAll(/[^a-z0-9]{2,}/g, (run) => (/^(?:__|-+)$/.test(run) ? run : "_"));
 }
 
-/** Removes the secrets that only builds use, such as a package registry's token. They stay on the client. */
+/**
+ * Removes the secrets that are used only by builds, such as a token for a package registry. These secrets are never
+ * sent to the cluster.
+ */
 export function withoutBuildSecrets(compose: Compose): Compose {
   const services = Object.values(compose.services ?? {});
   const buildSecrets = new Set(services.flatMap(({ build }) => build?.secrets ?? []).map(({ source }) => source));
@@ -26,7 +29,7 @@ export function withoutBuildSecrets(compose: Compose): Compose {
   return { ...compose, secrets: Object.fromEntries(kept) };
 }
 
-/** The names of the OCI image specification for the architectures that `uname -m` reports differently. */
+/** Maps architecture names from `uname -m` to their OCI names, where the two differ. */
 const ociArchitectures: ReadonlyMap<string, string> = new Map([
   ["x86_64", "amd64"],
   ["aarch64", "arm64"],
@@ -36,8 +39,9 @@ const ociArchitectures: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Returns the platforms of the nodes that the service's constraints allow, such as "linux/amd64". Nodes that are down
- * or drained are included, so that the image does not change with their state. If no node matches yet, all nodes count.
+ * Returns the platforms, such as "linux/amd64", of the nodes that match the service's constraints. Nodes that are down
+ * or drained are included, so that the built image does not depend on node availability. If no node matches yet, the
+ * platforms of all nodes are returned.
  */
 export function getNodePlatforms({ deploy }: Service, nodes: readonly Node[]): readonly string[] {
   const constraints = parseConstraints(deploy?.placement?.constraints ?? []);

@@ -3,7 +3,7 @@ import { splitRouteKey } from "../schema/skein-keys.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
-/** A secret or config that an HTTP route uses. No container has to mount it. */
+/** A secret or config that an HTTP route uses. It does not have to be mounted in a container. */
 export interface RouteReference {
   readonly kind: "secret" | "config";
   readonly name: string;
@@ -40,7 +40,7 @@ export function toRouteKeys(labels: Labels): Labels {
   );
 }
 
-/** Returns the secrets and configs that a service's route labels name. */
+/** Returns the secrets and configs that a service's HTTP route labels refer to. */
 export function listLabelReferences(labels: Labels): readonly RouteReference[] {
   return Object.entries(toRouteKeys(labels)).flatMap(([key, value]) => parseRouteReference(key, value) ?? []);
 }

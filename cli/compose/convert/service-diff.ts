@@ -11,7 +11,7 @@ import { CliError } from "../../error.ts";
 import { imageLabel } from "./stack-plan.ts";
 
 export interface ServiceChange {
-  /** "restart" replaces all tasks. "change" keeps them running. */
+  /** The effect of the deploy on the service. "restart" replaces all tasks, whereas "change" keeps them running. */
   readonly effect: "create" | "change" | "restart" | "keep";
   /** Short descriptions of the differences. */
   readonly details: readonly string[];
@@ -41,8 +41,8 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
     ),
     ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
   ];
-  // The service has a label that records the image name from the compose file. If no other difference was found, that
-  // label must have changed.
+  // If no other difference was found, the change must be in the label that records the image name from the compose
+  // file.
   return { effect, details: details.length > 0 ? details : ["labels"], before, after };
 }
 

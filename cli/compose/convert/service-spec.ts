@@ -33,7 +33,10 @@ import { getObjectName, imageLabel, withStackLabel } from "./stack-plan.ts";
 export interface References {
   readonly secrets: readonly SecretReference[];
   readonly configs: readonly ConfigReference[];
-  /** Returns the name of the newest version of a secret or config that a route uses, if the stack stores versions. */
+  /**
+   * Returns the name of the newest version of a secret or config that an HTTP route uses. Set only if the stack keeps
+   * versions of its secrets and configs.
+   */
   readonly getNewestName?: (reference: RouteReference) => string | undefined;
 }
 
@@ -297,7 +300,10 @@ function toNanoCpus(text: string | undefined): number | undefined {
   return text === undefined ? undefined : parseCpus(text);
 }
 
-/** Makes the managers hold a release command until `depends_on` is met, because a deploy with --detach does not wait. */
+/**
+ * Returns the label that makes the managers delay the release command until the services in `depends_on` are ready. The
+ * managers must do this, because with --detach the CLI does not wait for dependencies.
+ */
 function toReleaseDependencies({ depends_on = {} }: Service, labels: Record<string, string>): Record<string, string> {
   const names = Object.keys(depends_on);
   return labels[releaseLabels.command] === undefined || names.length === 0

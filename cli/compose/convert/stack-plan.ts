@@ -62,7 +62,7 @@ export function planStack(stack: string, compose: Compose, readData: (file: stri
   };
 }
 
-/** Returns the swarm name of the object that the file calls `key`. */
+/** Returns the name in the swarm of the object that has this key in the compose file. */
 export function getObjectName(
   stack: string,
   key: string,

@@ -25,7 +25,7 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
     const hostLabel = getRouteLabel(name, "host");
     const minimal = { [hostLabel]: requiredKeys.host, [getRouteLabel(name, "port")]: requiredKeys.port };
     const host = { [hostLabel]: labels[hostLabel] ?? requiredKeys.host };
-    // Whether a redirect is valid depends on the route's hosts.
+    // Validate `redirect-from` together with the route's hosts, because its validity depends on them.
     const needsHost = setting === "redirect-from" && findRouteError({ ...minimal, ...host }) === undefined;
     const error =
       findReferenceError(key, value, compose) ??
@@ -41,8 +41,8 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
 }
 
 /**
- * Records an error for each route that conflicts with an earlier route of the file. Managers only warn about conflicts
- * within a stack, because a deploy updates its services one by one.
+ * Records an error for each route that conflicts with an earlier route in the same file. The managers only warn about
+ * conflicts within a stack, because a deploy updates the stack's services one at a time.
  */
 export function checkRouteConflicts(stack: string, compose: Compose, locate: Locate): void {
   const claims = Object.keys(compose.services ?? {}).flatMap((key) => {

@@ -13,7 +13,10 @@ interface SpecError {
   readonly path: Path;
 }
 
-/** Runs the managers' validators that need only the spec. Returns undefined if the spec is valid. */
+/**
+ * Runs the managers' validators, except for validators that need the cluster state. Returns undefined if the spec is
+ * valid.
+ */
 export function findSpecError(sent: ServiceSpec): SpecError | undefined {
   const reason = validate(sent);
   return reason === undefined ? undefined : { reason, path: locateError(sent, reason) };

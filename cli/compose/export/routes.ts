@@ -2,7 +2,10 @@ import { routeKeys } from "../../../model/http/route.ts";
 import { type RouteReference, renameRouteReferences, toRouteKeys } from "../convert/route-references.ts";
 import { routeListKeys, splitRouteKey } from "../schema/skein-keys.ts";
 
-/** Converts a service's `skein.http.*` labels to the value of `x-skein.http`. `declare` returns the top-level key. */
+/**
+ * Converts a service's `skein.http.*` labels to the value of `x-skein.http`. `declare` adds a secret or config to the
+ * top level of the compose file, and returns its key.
+ */
 export function exportRoutes(
   labels: Readonly<Record<string, string>>,
   declare: (reference: RouteReference) => string,
@@ -12,7 +15,8 @@ export function exportRoutes(
     return { name, setting, value: exportValue(setting, value) };
   });
   const entries = [...Map.groupBy(settings, ({ name }) => name)].flatMap(([name, route]): [string, unknown][] => {
-    // A route that is named like a key, such as "auth", would collide with that key of the unnamed route.
+    // If a route has the same name as a setting, such as "auth", write its settings as dotted keys. A nested mapping
+    // would collide with that setting of the unnamed route.
     const prefix = routeKeys.some((key) => key === name) ? `${name}.` : "";
     const fields = route.map(({ setting, value }): [string, unknown] => [`${prefix}${setting}`, value]);
     return name === "" || prefix !== "" ? fields : [[name, Object.fromEntries(fields)]];

@@ -128,7 +128,7 @@ function withBuildContexts(services: Services): Services {
   return Object.fromEntries(entries);
 }
 
-/** Drops empty mappings. */
+/** Drops the entries whose value is an empty mapping. */
 function omitEmptyMappings<Mappings extends Readonly<Record<string, object>>>(mappings: Mappings): Partial<Mappings> {
   const entries = Object.entries(mappings).filter(([, mapping]) => Object.keys(mapping).length > 0);
   // The cast is safe, because the result has a subset of the original entries.

@@ -97,8 +97,8 @@ function omitUndefined<Fields extends object>(
 }
 
 /**
- * `earlier` is the merged result of the earlier files. Removes from it the values that a later file tags with !override
- * or !reset.
+ * Removes the values that a later file tags with !override or !reset from `earlier`, which is the merged result of the
+ * preceding files.
  */
 export function omitReplacedPaths(earlier: Compose, replaced: readonly Path[]): Compose {
   const keptEntries = replaced.map((path) =>

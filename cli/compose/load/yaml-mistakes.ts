@@ -1,8 +1,8 @@
 import { type Document, visit } from "yaml";
 
 /*
- * A common mistake from pasting or saving a file. The YAML parser reports only the resulting syntax error, often on
- * another line.
+ * A common mistake made when pasting or saving a file. The YAML parser reports only the resulting syntax error, often
+ * on a different line.
  */
 
 export interface YamlMistake {

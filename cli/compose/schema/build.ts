@@ -19,12 +19,15 @@ import {
 } from "./parsers.ts";
 
 /*
- * The `build` section of a service. Every key of the Compose Specification is parsed here. Settings that Skein cannot
- * honour are rejected only when the image is built, because a file can also be deployed without its source.
+ * The `build` section of a service. All build keys in the Compose Specification are parsed here. Unsupported settings
+ * are rejected only when the image is built, because a compose file can also be deployed without building.
  */
 
 export type Build = ParserOutput<typeof longBuild> & {
-  /** The default context. It is separate from `context` until all files are merged, so that it overrides nothing. */
+  /**
+   * The default build context. It is stored separately from `context` until all files are merged, so that a default
+   * never overrides an explicit value from another file.
+   */
   readonly directory?: string;
 };
 

@@ -150,7 +150,7 @@ const deploy = record({
 const pullPolicy: Parser<string | undefined> = (value, location) => {
   const policy = text(value, location);
   if (["always", "missing", "if_not_present"].includes(policy)) return policy;
-  // A service with a build section is built on every deploy, so this policy describes the default.
+  // Accept "build" without a warning, because a service with a build section is built on every deploy anyway.
   if (policy === "build") return undefined;
   if (!/^(?:|never|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
     fail(location, `must be always or missing, not "${policy}"`);

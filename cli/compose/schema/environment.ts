@@ -10,8 +10,8 @@ import { bool, listOf, nullablePairs, oneOfStrings, type Parser, record, stringO
 type Environment = Readonly<Record<string, string | null>>;
 
 /**
- * Parses `environment`. A variable without a value is taken from the client's environment. An empty string counts as a
- * value and is kept, because it can be intentional, for example to disable a proxy.
+ * Parses `environment`. A variable without a value is taken from the client's environment. An empty string is kept as
+ * the value, because it can be intentional, for example to disable a proxy.
  */
 export const environment: Parser<Environment> = (value, location) => {
   const input = nullablePairs(value, location);

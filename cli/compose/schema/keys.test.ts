@@ -60,8 +60,8 @@ test.each(everyKey)(
   (section, key, values) => {
     const rows = parseTableRows(titles[section] ?? "");
     const outcomes = new Set(values.map((value) => getOutcome(section, key, value)));
-    // Some forms of a key never have an effect, such as `command:` without a value. Count a key as having no effect
-    // only if that is true for all of its forms.
+    // Some forms of a key never have an effect, such as `command:` without a value. Treat a key as having no effect
+    // only if none of its forms has an effect.
     if (outcomes.size > 1) outcomes.delete("no effect");
     expect([...outcomes]).toEqual([rows.get(findRow(key, rows) ?? "")]);
   },

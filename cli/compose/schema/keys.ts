@@ -2,7 +2,7 @@ import { fail, type SourceLocation, warn } from "../source-location.ts";
 import type { Parser } from "./parsers.ts";
 
 /*
- * Service keys that a stack cannot honour. The docker CLI silently drops some of them. Here each key causes either a
+ * Service keys that stacks do not support. The docker CLI silently drops some of them. Here each key causes either a
  * warning with its location or an error that suggests an alternative. docs/reference/compose.md lists all keys.
  */
 

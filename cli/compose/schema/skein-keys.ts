@@ -7,10 +7,10 @@ import type { Parser } from "./parsers.ts";
 type Labels = Readonly<Record<string, string>>;
 type Entries = readonly (readonly [key: string, value: string])[];
 
-/** The keys of an HTTP route that accept a list. The label contains the items separated by commas. */
+/** The HTTP route keys that accept a list. The items are joined with commas to form the label's value. */
 export const routeListKeys: readonly string[] = ["host", "redirect-from", "allow"];
 
-/** The other keys that accept a list, with the list's format in the label. */
+/** The other keys that accept a list, each with a function that formats the list as a label value. */
 const listFormats = new Map<string, (items: readonly string[]) => string>([
   ["release.command", JSON.stringify],
   ["release.entrypoint", JSON.stringify],
@@ -60,7 +60,8 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
   if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
   if (key === "backup.volumes" && Array.isArray(value) && value.every(isScalar)) return [[key, value.join(",")]];
-  // In YAML, `canary` cannot be both a value and a mapping of further settings.
+  // Map `canary.replicas` to the label `canary`, because in YAML `canary` cannot be both a scalar and a mapping of
+  // other settings.
   if (key === "canary.replicas" && isScalar(value)) return [["canary", String(value)]];
   const formatList = listFormats.get(key);
   if (formatList !== undefined && Array.isArray(value))

@@ -50,7 +50,7 @@ interface DeployRequests {
   /** The requests sent to managers, in this order. */
   readonly plan?: StackPlan;
   readonly services: readonly ServiceSpec[];
-  /** The build sections, which decide which images are pushed. */
+  /** The build sections, which determine the images that are pushed. */
   readonly builds?: readonly unknown[];
   readonly order: readonly (readonly string[])[];
 }

@@ -28,8 +28,8 @@ interface Variant {
 export async function readArchive(file: FileHandle, imageId: string): Promise<ExportedImage> {
   const files = await indexTar(file);
   const listed = await readVariants(files, (await readJson<readonly Entry[] | null>(files, "manifest.json")) ?? []);
-  // In the classic store, the image ID is the digest of the config. In the containerd store, manifest.json lists only
-  // one of the image's platforms.
+  // Detect which image store wrote the archive. In the classic store, the image ID is the digest of the image config.
+  // In the containerd store, manifest.json lists only one of the image's platforms.
   const isClassic = listed.some(({ config }) => config.id === imageId) || !files.has("index.json");
   const variants = isClassic ? listed : await readVariants(files, await listOciEntries(files, "index.json"));
   if (variants.length === 0)
@@ -38,7 +38,7 @@ export async function readArchive(file: FileHandle, imageId: string): Promise<Ex
   return { configs: variants.map(({ config }) => config), readLayers: async () => layers };
 }
 
-/** Skips attestations, and the platforms of a multi-platform image that Docker has not downloaded. */
+/** Reads the image's platform variants. Skips attestations and any platforms that Docker has not downloaded. */
 async function readVariants(files: Files, entries: readonly Entry[]): Promise<readonly Variant[]> {
   const variants = new Map<string, Variant>();
   for (const { Config, Layers } of entries) {

@@ -21,7 +21,10 @@ interface RunOptions {
   readonly input?: string | undefined;
 }
 
-/** The user's own Docker. It is used through the `docker` command, which supports every kind of context. */
+/**
+ * The user's local Docker Engine. It is accessed through the `docker` command, because that command supports every kind
+ * of Docker context.
+ */
 export class LocalDocker {
   readonly #context: Context;
   readonly #environment: Environment;
@@ -50,7 +53,10 @@ export class LocalDocker {
     return stdout.includes('"Name":"Skein"');
   }
 
-  /** Runs docker with its output on stderr, and returns the exit code. On a terminal, docker draws its own progress. */
+  /**
+   * Runs docker with its output sent to stderr, and returns the exit code. On a terminal, docker displays its own
+   * progress.
+   */
   async runAttached(args: readonly string[], options: RunOptions): Promise<number> {
     const { terminal } = this.#context;
     const stdio: StdioOptions = terminal.isStderrInteractive ? ["pipe", 2, 2] : "pipe";
@@ -80,7 +86,7 @@ export class LocalDocker {
         else onOutput(text);
       });
     }
-    // The exit code reports the failure if docker exits before it has read its input.
+    // Ignore write errors. If docker exits before it has read its input, its exit code reports the failure.
     child.stdin?.on("error", () => undefined).end(input);
     return new Promise((resolve, reject) => {
       child.once("error", (error: NodeJS.ErrnoException) => {
@@ -93,9 +99,9 @@ export class LocalDocker {
 }
 
 /**
- * Selects the Docker that has the user's images. DOCKER_HOST or the current context often points at the cluster. A
- * remote cluster is skipped, so that a build never runs on a manager by accident. The Unix socket of skeind is not
- * skipped, because it forwards image requests to the engine on the same host.
+ * Finds the Docker Engine that has the user's images. DOCKER_HOST or the current context often points at the cluster
+ * instead. A remote cluster is skipped, so that a build never runs on a manager by accident. The local skeind socket
+ * can be used, because skeind forwards image requests to the engine on the same host.
  */
 export async function findLocalDocker(context: Context): Promise<LocalDocker> {
   const { environment, api } = context;
@@ -112,7 +118,7 @@ export async function findLocalDocker(context: Context): Promise<LocalDocker> {
     const isRemote = /^(?:tcp|https?|ssh):/.test(docker.host);
     if (!isRemote || (docker.host !== api.endpoint && !(await docker.isSkein()))) return docker;
   }
-  // Docker Desktop creates this context, and does not always listen on the default socket.
+  // Docker Desktop does not always listen on the default socket, so check for the context that it creates.
   const hasDesktop = resolveHost({ ...neutral, DOCKER_CONTEXT: desktopContext }) !== "";
   return new LocalDocker(context, { ...neutral, DOCKER_CONTEXT: hasDesktop ? desktopContext : "default" });
 }
@@ -126,7 +132,7 @@ function resolveHost(environment: Environment): string {
     const name = environment["DOCKER_CONTEXT"] || readCurrentContext(environment) || "default";
     return name === "default" ? "unix:///var/run/docker.sock" : readContextEndpoint(name, environment).host;
   } catch {
-    return ""; // docker reports the problem itself.
+    return ""; // Ignore the error here, because docker reports it when it runs.
   }
 }
 

@@ -77,7 +77,10 @@ describe("the archive of docker save", () => {
 describe("an engine on this host", () => {
   const config = createConfig([base, app]);
 
-  /** Like Docker, the engine checks for a layer only if it has the layer's compressed digest from an earlier transfer. */
+  /**
+   * Like Docker, the fake engine asks the registry whether it has a layer only if the layer's compressed digest is
+   * known from an earlier transfer.
+   */
   async function pushTo(repository: string, tag: string, sent: string[]): Promise<void> {
     const { origin, pathname } = new URL(`http://${repository}`);
     const send = (method: string, path: string, body?: Buffer) =>

@@ -5,7 +5,9 @@ import type { ExportedImage } from "./exported-image.ts";
 import { exportThroughLoopback, findLoopbackEngine, LoopbackError } from "./loopback-export.ts";
 import type { Spool } from "./spool.ts";
 
-/** Reads an image from the local Docker into temporary files, in the cheapest way that the engine supports. */
+/**
+ * Exports an image from the local Docker Engine to temporary files, using the fastest method that the engine supports.
+ */
 export async function exportImage(
   context: Context,
   { Id: imageId }: LocalImage,

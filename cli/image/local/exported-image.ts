@@ -6,13 +6,16 @@ import type { FileRange } from "./spool.ts";
 export interface ExportedImage {
   /** One config for each platform. */
   readonly configs: readonly ImageConfig[];
-  /** Returns at least the requested layers that the image has, by diff ID. A layer may or may not be compressed. */
+  /**
+   * Returns the image's layers, keyed by diff ID. The result includes every requested layer that the image has, and may
+   * include more. Layers may be compressed or uncompressed.
+   */
   readLayers(diffIds: readonly string[]): Promise<ReadonlyMap<string, FileRange>>;
 }
 
 export interface ImageConfig {
   readonly content: Buffer;
-  /** The digest of the content. */
+  /** The digest of the image config. */
   readonly id: string;
   readonly platform: Platform;
   readonly diffIds: readonly string[];

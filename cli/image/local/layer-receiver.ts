@@ -6,15 +6,15 @@ import { getDigest } from "./exported-image.ts";
 import type { FileRange, Spool } from "./spool.ts";
 
 /**
- * Docker remembers the digests of the layers that it has pushed to an address, and does not compress these layers
- * again. The port should therefore be the same for every push.
+ * Use the same port for every push if possible. Docker remembers the digests of the layers that it has pushed to an
+ * address, and does not compress those layers again.
  */
 const preferredPort = 23_770;
 const maxManifestBytes = 4 * 2 ** 20;
 
 /**
- * The write-only part of a registry, which receives a `docker push` on the loopback interface. Any local user can
- * connect, but the receiver serves no data, and the config and the layers are verified by digest after the push.
+ * A minimal, write-only registry that receives a `docker push` on the loopback interface. Any local user can connect to
+ * it. This is safe, because it serves no data, and the image config and layers are verified by digest after the push.
  */
 export class LayerReceiver {
   readonly #spool: Spool;
@@ -55,7 +55,8 @@ export class LayerReceiver {
     switch (`${request.method} ${kind}`) {
       case "HEAD blobs":
         if (!this.blobs.has(reference) && !this.isSkipped(reference)) return reply(404);
-        // A skipped blob's size is unknown. Docker only copies it into the manifest, whose sizes are not used.
+        // The size of a skipped blob is unknown, so report a placeholder. Docker only copies the size into the
+        // manifest, and the sizes in the manifest are never used.
         return reply(200, {
           "content-length": this.blobs.get(reference)?.size ?? 1,
           "docker-content-digest": reference,
@@ -92,7 +93,7 @@ export class LayerReceiver {
     }
   }
 
-  /** Reports a failure of the disk at once, because Docker would retry the upload for about a minute. */
+  /** Reports a disk error immediately, because Docker would otherwise retry the upload for about a minute. */
   #store<Result>(operation: Promise<Result>): Promise<Result> {
     operation.catch(this.onError);
     return operation;

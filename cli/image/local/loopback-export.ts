@@ -10,9 +10,9 @@ import { LayerReceiver } from "./layer-receiver.ts";
 import { type FileRange, readRange, type Spool } from "./spool.ts";
 
 /*
- * `docker save` on the classic image store copies every layer twice, even if only one small layer has changed.
- * `docker push` reads only the layers that the registry lacks. So if the engine runs on this host, it pushes the image
- * to a temporary registry in this process.
+ * With the classic image store, `docker save` copies every layer twice, even if only one small layer has changed.
+ * `docker push` reads only the layers that the registry lacks. If the engine runs on this host, the CLI therefore
+ * starts a temporary registry and makes the engine push the image to it.
  */
 
 interface EngineInfo {
@@ -28,7 +28,7 @@ interface Source {
   readonly signal: AbortSignal;
 }
 
-/** The engine could not push to this process. `docker save` still works. */
+/** The engine could not push to the CLI's temporary registry. The image can still be exported with `docker save`. */
 export class LoopbackError extends CliError {}
 
 /** Returns the engine's API if the engine has the classic image store, and shares this host's loopback interface. */
@@ -44,9 +44,9 @@ export async function findLoopbackEngine({ signal }: Context, host: string): Pro
 }
 
 /**
- * Reads the config, and the layers that the engine has never pushed or pulled. The engine identifies all other layers
- * by their compressed digest, and only the manifest relates that digest to a diff ID. If the cluster lacks one of those
- * layers, `readLayers` makes the engine push again.
+ * Exports the image config, and the layers that the engine has never pushed or pulled. The other layers are skipped,
+ * because the engine identifies them by their compressed digest, which cannot be mapped to a diff ID until the manifest
+ * arrives. If the cluster lacks a skipped layer, `readLayers` makes the engine push again.
  */
 export async function exportThroughLoopback(source: Source): Promise<ExportedImage> {
   const first = await receivePush(source, (digest) => digest !== source.imageId);
@@ -90,7 +90,7 @@ async function receivePush(source: Source, isSkipped: (digest: string) => boolea
     await engine.post(`/images/${imageId}/tag`, { query: { repo, tag } });
     const signal = AbortSignal.any([source.signal, failure.signal]);
     const headers = { "x-registry-auth": btoa("{}") };
-    // The response is a stream of progress messages, which ends with the push.
+    // The response is a stream of progress messages, which closes when the push has finished.
     await finished(
       (await engine.stream(`/images/${repo}/push`, { tag }, signal, { method: "POST", headers })).resume(),
     );
@@ -105,7 +105,7 @@ async function receivePush(source: Source, isSkipped: (digest: string) => boolea
     throw new LoopbackError(getErrorMessage(error));
   } finally {
     receiver.close();
-    // A leftover tag is harmless, and must not hide the result of the push.
+    // Ignore errors, because a leftover tag is harmless and a cleanup error must not hide the result of the push.
     await engine.delete(`/images/${repo}:${tag}`, { noprune: "1" }).catch(() => undefined);
   }
 }

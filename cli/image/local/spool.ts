@@ -14,13 +14,13 @@ export interface FileRange {
   readonly size: number;
 }
 
-/** The temporary files of one push. They have no name, so they disappear even if the process is killed. */
+/** The temporary files for one push. They are unlinked immediately, so they disappear even if the process is killed. */
 export class Spool {
   readonly #directory: string;
   readonly #files: FileHandle[] = [];
 
   constructor({ TMPDIR }: Context["environment"]) {
-    // /tmp is often in memory, and an image can be larger than the memory.
+    // Prefer /var/tmp, because /tmp is often a tmpfs and an image can be larger than the available memory.
     this.#directory = TMPDIR || (existsSync("/var/tmp") ? "/var/tmp" : tmpdir());
   }
 

@@ -20,7 +20,7 @@ export async function indexTar(file: FileHandle): Promise<ReadonlyMap<string, Fi
     if (!Number.isSafeInteger(range.size) || range.size < 0) throw new CliError("docker save wrote an invalid archive");
     extended = type === "x" ? parsePaxRecords(await readRange(range)) : new Map();
     if (type === "0" || type === "") files.set(path, range);
-    // Docker stores a layer that occurs twice in an image as a link.
+    // If a layer occurs twice in an image, Docker stores the second occurrence as a link.
     if (type === "1" || type === "2") links.set(path, join(type === "2" ? dirname(path) : ".", target));
     position = range.start + Math.ceil(range.size / blockSize) * blockSize;
   }

@@ -3,7 +3,10 @@ import { join } from "node:path";
 import { createTar } from "../../../base/tar.ts";
 import { getDigest } from "../local/exported-image.ts";
 
-/** `build` selects the prepared image for its --platform, and `inspect` and `save` return the selected image. */
+/**
+ * The fake `docker` script. `build` selects the image that was prepared for the --platform value. `inspect` and `save`
+ * then return that image.
+ */
 const script = `#!/bin/sh
 cd "$(dirname "$0")"
 echo "\${DOCKER_HOST:-context:$DOCKER_CONTEXT} $*" >>calls
@@ -21,7 +24,7 @@ export function createConfig(layers: readonly Buffer[], architecture = "amd64", 
   return Buffer.from(JSON.stringify({ os, architecture, rootfs: { type: "layers", diff_ids: layers.map(getDigest) } }));
 }
 
-/** A `docker` command with the classic image store, for an engine on another host. */
+/** A fake `docker` command that behaves like a remote engine with the classic image store. */
 export class FakeDocker {
   readonly #directory: string;
   readonly environment: Readonly<Record<string, string>>;

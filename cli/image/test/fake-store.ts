@@ -10,10 +10,10 @@ export class FakeStore {
   images: readonly ImageSummary[] = [];
   /** The contents of the uploaded layers, in order. */
   readonly uploads: string[] = [];
-  /** The statuses with which the next uploads fail. */
+  /** The HTTP status codes that the next uploads fail with, in order. */
   readonly uploadFailures: number[] = [];
   architectures: readonly string[] = ["x86_64", "x86_64"];
-  /** False for an older build, which has no image routes. */
+  /** Set to false to simulate an older version, which has no image API. */
   isSupported = true;
   readonly #server = createServer((incoming, response) => {
     this.#handle(incoming, response).catch((error: Error) => response.destroy(error));

@@ -7,7 +7,7 @@ import { type SessionOptions, skein } from "../../test/session.ts";
 import { FakeDocker } from "./fake-docker.ts";
 import { FakeStore } from "./fake-store.ts";
 
-/** Starts a cluster with an image store, and a Docker that has an image with the layers "base" and "v1". */
+/** Starts a cluster with an image store, and a fake Docker whose image has the layers "base" and "v1". */
 export async function setUpImageTest() {
   const directory = mkdtempSync(join(tmpdir(), "skein-image-"));
   const cluster = await Cluster.start();

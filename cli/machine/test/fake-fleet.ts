@@ -30,15 +30,18 @@ export function catalogOf(build: string, version = "0.1.0"): Catalog {
   return new Map([["amd64", { path: "skein.deb", version, architecture: "amd64", build, sha256: "" }]]);
 }
 
-/** Simulates servers and their cluster at the level of scripts and API requests, with a clock that only `sleep` advances. */
+/**
+ * Simulates servers and their cluster by handling scripts and API requests. The simulated clock advances only when
+ * `sleep` is called.
+ */
 export class FakeFleet {
   readonly servers: FakeServer[];
-  /** The changes, such as "install m1 new". */
+  /** The changes made so far, such as "install m1 new". */
   readonly events: string[] = [];
   readonly output: string[] = [];
-  /** Every argument of every script. */
+  /** All arguments that were passed to any script. */
   readonly arguments: string[] = [];
-  /** Paths on which connections time out, as "HOST ADDRESS". */
+  /** The network paths on which connections time out, each as "HOST ADDRESS". */
   readonly blocked = new Set<string>();
   lease: { ID: string; Version: { Index: number }; Spec: { Labels: Record<string, string> } } | undefined;
   swarmLabels: Record<string, string> | null = null;
@@ -58,7 +61,10 @@ export class FakeFleet {
     },
   };
 
-  /** Names that start with "m" are managers, and m1 is the leader. Names with "w" are workers. Other servers are bare. */
+  /**
+   * Names that start with "m" are managers, and m1 is the leader. Names that start with "w" are workers. All other
+   * servers are not in the cluster.
+   */
   constructor(names: string) {
     this.servers = names.split(" ").map((name, index) => {
       const role = name.startsWith("m") ? "manager" : name.startsWith("w") ? "worker" : undefined;
@@ -261,7 +267,7 @@ interface RequestBody {
   readonly AdvertiseAddr?: string;
 }
 
-/** Runs `command`, and interrupts it directly after its change number `count`. Returns whether it got that far. */
+/** Runs `command`, and interrupts it as soon as it has made `count` changes. Returns whether it was interrupted. */
 export async function interruptAfter(
   fleet: FakeFleet,
   count: number,

@@ -59,7 +59,7 @@ export const move = command({
   },
 });
 
-/** Shows the progress until the move has ended, and returns its last status. */
+/** Shows the progress until the move has finished, and returns its final status. */
 async function followMove(
   { api, terminal, signal }: Context,
   path: string,
@@ -71,7 +71,7 @@ async function followMove(
     for (;;) {
       const status = await api.get<ServiceMove>(path);
       if (status.State === "completed" || status.State === "failed") return status;
-      // A log file gets a line for each quarter of a pass.
+      // If the output is not a terminal, print a line only for every 25% of a copy pass.
       const line = describeProgress(status, terminal.isInteractive ? 1 : 25);
       if (!isQuiet && terminal.isInteractive) redraw([escapeLine(line).slice(0, terminal.width - 1)]);
       else if (!isQuiet && line !== lastPrinted) terminal.printLine(line);

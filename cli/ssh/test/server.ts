@@ -5,9 +5,12 @@ import { tmpdir, userInfo } from "node:os";
 import { freePort } from "../../../raft/test/free-port.ts";
 
 /**
- * A real sshd on the loopback interface, with its own keys. `environment` selects an ssh that reads only this server's
- * client configuration. Every host name leads to this server, except "down", which refuses connections. The host
- * "unknown" has no known host key, "changed" has a different host key, and "denied" has no authorized key.
+ * A real sshd on the loopback interface, with its own keys. With `environment`, ssh reads only the client configuration
+ * for this server. Every hostname connects to this server, and these hostnames fail:
+ * - "down" refuses connections.
+ * - "unknown" has no known host key.
+ * - "changed" has a different host key.
+ * - "denied" has no authorized key.
  */
 export class TestSshServer {
   readonly directory = mkdtempSync(`${tmpdir()}/skein-sshd-`);

@@ -11,8 +11,8 @@ export interface PhasesOptions {
   /** The directory for per-phase CPU profiles of all processes. Undefined disables profiling. */
   readonly profiles: string | undefined;
   /**
-   * The time limit, counted from the start of the first phase. No phase starts after the limit. A phase that is already
-   * running may exceed the limit by at most a minute.
+   * The time limit, measured from the start of the first phase. No phase starts after the limit. A phase that is
+   * already running may exceed the limit by at most a minute.
    */
   readonly secondsMax: number;
 }

@@ -85,7 +85,7 @@ async function measure(workers: number): Promise<boolean> {
   return failures === 0;
 }
 
-/** No phase starts after this many seconds, so that a run is bounded even on a busy host. */
+/** Returns the time after which no new phase starts, so that a run ends even on a busy host. */
 function getTimeLimitSeconds(workers: number): number {
   return 150 + workers / 10;
 }

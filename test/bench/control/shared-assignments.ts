@@ -4,8 +4,8 @@ import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.t
 
 /**
  * The assignment items that are the same for all workers. They are stored once per process instead of once per
- * simulated worker. As a result, a worker that has not received an item yet reports the same digests as the other
- * workers. That is acceptable, because all workers receive these items within seconds.
+ * simulated worker. As a result, a worker may report a digest that includes an item it has not received yet. That is
+ * acceptable, because all workers receive these items within seconds.
  */
 export class SharedAssignments {
   readonly #items = new Map<string, AssignmentItem>();

@@ -1,4 +1,7 @@
-/** Reference results of swarmkit (2023) for the same measurements with 100 agents. They are not measured here. */
+/**
+ * Reference results from swarmkit (2023) for the same measurements with 100 agents. This benchmark does not measure
+ * them.
+ */
 const known = {
   join: { text: "60/s", value: 60 },
   "create 32": { text: "460/s", value: 460 },

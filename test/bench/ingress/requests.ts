@@ -12,7 +12,7 @@ import { createSiteSpec, measureChange } from "./site.ts";
 
 const node = "w1";
 const host = "bench.test";
-/** The speed of a shared host drifts, so many short turns compare better than a few long ones. */
+/** The speed of a shared host varies over time, so many short runs give a fairer comparison than a few long runs. */
 const turnsPerRound = 7;
 const defaults =
   "global\n maxconn 1000\ndefaults\n mode http\n timeout connect 5s\n timeout client 1m\n timeout server 1m\n";
@@ -21,7 +21,7 @@ interface Proxy {
   readonly name: string;
   readonly port: number;
   readonly pids: readonly number[];
-  /** Requests per CPU second in each turn. */
+  /** The requests per CPU second in each run. */
   readonly rates: number[];
 }
 
@@ -55,7 +55,7 @@ export function requestsPerCpuSecond(rounds: number): Benchmark {
   };
 }
 
-/** Adds the PID of each process that it starts to `started`. */
+/** Starts the proxies, and appends the PID of each new process to `started`. */
 async function startProxies(traefik: string, started: number[]): Promise<readonly Proxy[]> {
   const { address, runDirectory, stateDirectory } = lab.host(node);
   const start = async (file: string, content: string, command: readonly string[]): Promise<number> => {
@@ -74,7 +74,8 @@ async function startProxies(traefik: string, started: number[]): Promise<readonl
   await api.requestOk("POST", "/services/create", { ...spec, TaskTemplate }).finally(() => api.close());
   const [task] = await waitForContainers("bench", 1);
   const taskPid = await engine(node, "inspect", "--format", "{{.State.Pid}}", task?.id ?? "");
-  // The images have no fast web server, so the host's HAProxy responds from within the task's network namespace.
+  // The test images have no fast web server, so the backend is the host's HAProxy, running in the task's network
+  // namespace.
   const backend = `frontend task\n bind :3000\n http-request return content-type text/plain string ${"x".repeat(1_024)}\n`;
   await measureChange(host, 200, () =>
     start("task.cfg", defaults + backend, ["nsenter", "--net", `--target=${taskPid}`, "haproxy", "-f"]),

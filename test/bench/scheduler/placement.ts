@@ -10,7 +10,7 @@ export interface PlacingRow {
   readonly tasks: number;
   /** The time to plan and apply, from pending tasks to assigned tasks in the store. */
   readonly scheduling: Times;
-  /** The time including entry encoding, which is all of a leader's work except Raft. */
+  /** The time including the encoding of Raft entries. This covers all of the leader's work except Raft itself. */
   readonly turns: Times & { readonly count: number; readonly worstMs: number; readonly megabytes: number };
   /** swarmkit's reference time in seconds for the same case on similar hardware. It is not measured here. */
   readonly known?: number;

@@ -14,7 +14,7 @@ import { sendRequest, TestCluster, type TestNode, until } from "../harness/clust
 import { startSwarm } from "../harness/rotation.ts";
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
-/** Stands for port 5432 of every container. It responds only after the client has closed its side. */
+/** Simulates port 5432 of every container. It responds only after the client has half-closed the connection. */
 const echo = createServer({ allowHalfOpen: true }, (socket) => {
   const chunks: Buffer[] = [];
   socket.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", () => undefined);

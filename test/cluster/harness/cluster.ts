@@ -36,7 +36,7 @@ export interface TestNode {
   readonly engineSocket: string;
   /** The API socket for clients. */
   readonly socket: string;
-  /** The leader addresses that this node's Raft member passed to its worker component, in order. */
+  /** The leader addresses that Raft reported to this node's worker, in order. */
   readonly announcedLeaders: readonly string[];
   readonly request: (method: string, path: string, body?: unknown, headers?: OutgoingHttpHeaders) => Promise<Reply>;
   /**
@@ -51,7 +51,7 @@ type Customize = (name: string, description: NodeDescription) => NodeDescription
 interface ClusterOptions {
   /** Receives the connections of `skein port-forward`. */
   readonly connectInContainer?: ContainerConnector;
-  /** Gives a node a real HAProxy with these options, or a fake. By default, a node's proxy does nothing. */
+  /** Returns a node's proxy: either the options for a real HAProxy, or a fake. By default, the proxy does nothing. */
   readonly proxy?: (name: string) => ProxyLoader | (Pick<ProxyOptions, "addresses"> & Partial<ProxyOptions>);
 }
 

@@ -5,7 +5,7 @@ import { type TestCluster, type TestNode, until } from "./cluster.ts";
 
 const names = ["m1", "m2", "m3", "m4", "m5"];
 
-/** The weight of each kind of event. `leader` stands for the node that is the leader when the event begins. */
+/** The weight of each kind of event. `leader` refers to the node that is the leader when the event begins. */
 const kinds: readonly (readonly [number, string])[] = [
   [5, "promote"],
   [5, "demote"],

@@ -23,7 +23,7 @@ export class TestRegistry {
   /** If set, every request for a manifest or blob gets this status. */
   failure: number | undefined;
   token = "first";
-  /** A blob is sent when the returned promise resolves. */
+  /** Called before each download. The blob is sent only after the returned promise resolves. */
   beforeDownload: (digest: string) => Promise<void> = () => Promise.resolve();
   readonly #api = createServer((request, response) => this.#serveApi(request, response));
   readonly #storage = createServer((request, response) => void this.#serveBlob(request, response));
@@ -41,7 +41,7 @@ export class TestRegistry {
   }
 
   add(content: Buffer | object): { readonly digest: string; readonly size: number } {
-    // The indentation makes a manifest's digest change if a client serializes it again.
+    // Indent the JSON, so that the manifest's digest changes if a client parses and re-serializes it.
     const bytes = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content, undefined, 3));
     const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
     this.contents.set(digest, bytes);

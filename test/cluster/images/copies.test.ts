@@ -6,7 +6,7 @@ import { useTestCluster } from "../harness/hooks.ts";
 import { joinSwarm, startSwarm } from "../harness/rotation.ts";
 import { getBlobDirectory, hasLayer, PushClient, sha256 } from "./push-client.ts";
 
-/* Pushes and repairs with real nodes that fail. */
+/* Tests image pushes and the repair of missing copies while real nodes fail. */
 
 let cluster: TestCluster;
 useTestCluster((made) => {

@@ -16,7 +16,7 @@ export const getBlobDirectory = ({ stateDir }: TestNode): string => join(stateDi
 export const hasLayer = (node: TestNode, layer: string): boolean =>
   readdirSync(getBlobDirectory(node)).includes(sha256(gzipSync(layer)).slice("sha256:".length));
 
-/** Returns the config of an image whose layers are these strings, in base64. */
+/** Returns the base64-encoded config of an image that has one layer for each string. */
 export function createConfig(layers: readonly string[], architecture = "amd64"): string {
   return btoa(JSON.stringify({ os: "linux", architecture, rootfs: { type: "layers", diff_ids: layers.map(sha256) } }));
 }

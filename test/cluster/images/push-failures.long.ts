@@ -39,7 +39,8 @@ test("keeps the old tag when the leader fails with the only copy of a layer, and
   await until("the second copy to start", async () => stalled.mock.calls.length > 0);
   await leader.stop();
   resume();
-  // The follower repeats the request itself if it learns that the old leader did not complete the request.
+  // Either status is possible, because the follower retries the request if it learns that the old leader did not
+  // complete it.
   expect([409, 503]).toContain((await interrupted).status);
 
   const retried = await until("a response from the new leader", async () => {

@@ -49,7 +49,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** The service belongs to the stack before the underscore in its name. */
+/** Builds a service spec. The part of the name before the underscore is the service's stack. */
 function toSpec(Name: string, Image: string, container: object = {}): object {
   const Labels = Name.includes("_") ? { [stackLabel]: Name.split("_")[0] } : {};
   return {

@@ -10,7 +10,7 @@ import { createApi } from "../../../manager/api/api.ts";
 import { freePort, TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 
-/* Certificates from the leader to real HAProxy instances. */
+/* Tests the delivery of certificates from the leader to real HAProxy instances. */
 
 interface Swarm {
   readonly cluster: TestCluster;

@@ -8,7 +8,7 @@ import { defaultAcmeDirectory, stagingAcmeDirectory } from "../../../model/http/
 import { TestCluster, type TestNode } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 
-/* This cluster has no routes, so no setting causes outbound traffic. */
+/* This cluster has no HTTP routes, so changing these settings causes no outbound traffic. */
 
 const cluster = new TestCluster();
 const root = createRoot(realClock.now(), realRandom);

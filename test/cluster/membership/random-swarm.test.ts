@@ -15,7 +15,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-// Seed 1 has a long loss of quorum, so only `npm run test:long` runs it.
+// Seed 1 includes a long loss of quorum, so only `npm run test:long` runs it.
 const { first, runs } = soakSize({ sample: { first: 2, runs: 1 }, full: { first: 1, runs: 4 } });
 const { SEED, RUNS = SEED === undefined ? runs : 1 } = process.env;
 const seeds = Array.from({ length: Number(RUNS) }, (_, index) => Number(SEED ?? first) + index);

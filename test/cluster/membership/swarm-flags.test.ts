@@ -29,7 +29,7 @@ type Cli = "skein" | "docker";
 type Path = "init" | "recovery" | "join as worker" | "join as manager" | "update";
 
 interface Setup {
-  /** The node that runs the command, and a manager of its swarm. They differ only when joining. */
+  /** The node that runs the command, and a manager of its swarm. They are different nodes only for `swarm join`. */
   readonly testNode: TestNode;
   readonly manager: TestNode;
   readonly port: number;

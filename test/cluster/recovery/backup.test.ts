@@ -102,7 +102,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   const addresses = ["--advertise-addr", first.address, "--listen-addr", first.address];
   const { stdout } = await run(rebuilt, "swarm", "restore", "--key-file", "key", ...addresses, "swarm.age");
   expect(stdout).toContain("already have this address and will reconnect automatically");
-  expect(stdout).not.toContain("skein node rm"); // All nodes of this test have the same hostname.
+  expect(stdout).not.toContain("skein node rm"); // No node must be suggested for removal, even though all nodes in this test have the same hostname.
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
   await rebuilt.request("POST", "/services/create", {
     Name: "web",

@@ -4,7 +4,10 @@ import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { encodeAuth, TestRegistry } from "../harness/registry.ts";
 
-/* The in-memory engines cannot reach the test registry. Unless a test adds an image to them, only the cache provides it. */
+/*
+ * The in-memory engines cannot reach the test registry. They can get an image only from the image cache, unless a test
+ * adds it to them directly.
+ */
 
 const cluster = new TestCluster((hostname, description) => ({ ...description, hostname }));
 const nodes: TestNode[] = [];
@@ -75,7 +78,7 @@ async function create(Name: string, digest: string, options: Options = {}): Prom
   return Image;
 }
 
-/** Waits until the service has this many tasks that run or were rejected, and returns their states. */
+/** Waits until `count` tasks of the service are running or rejected, and returns their states. */
 function getOutcomes(service: string, count = 1): Promise<readonly string[]> {
   return until(`the tasks of ${service}`, async () => {
     const filters = encodeURIComponent(JSON.stringify({ service: [service] }));
@@ -106,7 +109,8 @@ test("shows the service's image name in the container list and in container insp
   const Config = { Image: plan?.spec.ContainerSpec.Image, Labels: plan?.labels };
   expect(Config.Image).toMatch(/^skein\.internal\//);
   const [Id, engine] = ["c".repeat(64), new FakeEngine()];
-  // An image that was committed from such a container inherits the labels.
+  // An image that is committed from a task container inherits its labels, so also list a container that runs such an
+  // image.
   const list = [Config, { ...Config, Image: "committed" }];
   engine.replyTo = (url) =>
     url.includes("/containers/") ? { status: 200, value: url.includes(Id) ? { Id, Config } : list } : undefined;

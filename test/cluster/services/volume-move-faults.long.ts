@@ -73,7 +73,8 @@ test.each(cases)("has one writer and all data when $victim restarts $when $name"
   await world.start(victim);
 
   const { State, Error: error, StoppedAt } = await world.untilMoveEnds("db");
-  // A restart while the task runs only interrupts the copy, unless the node was marked as down.
+  // If the task was never stopped, the move can fail only because the node was marked as down. A restart alone only
+  // interrupts the copy.
   if (StoppedAt === undefined) expect(error).toBe(`node ${victim} is down`);
   await world.untilRunningOn("db", State === "completed" ? "w2" : "w1");
   expect(violations).toEqual([]);

@@ -11,7 +11,10 @@ import { MoveTarget } from "../../../worker/io/volumes/move/target.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
-/* Moves real directories with the real rsync. Each test has its own service. volume-move-faults.long.ts stops nodes. */
+/*
+ * Moves real directories with the real rsync. Each test has its own service. Node failures are tested in
+ * volume-move-faults.long.ts.
+ */
 
 describe.runIf(process.getuid?.() === 0)("volume moves", () => {
   const world = new VolumeCluster();
@@ -26,7 +29,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
   });
   afterAll(() => world.cluster.close());
 
-  /** Calls `work` after the last pass during which the task runs, and before the final pass. */
+  /** Calls `work` between the last copy pass that runs alongside the task and the final copy pass. */
   function beforeFinalPass(work: () => void): void {
     const { copy } = MoveSource.prototype;
     vi.spyOn(MoveSource.prototype, "copy").mockImplementation(function (this: MoveSource, operation, signal) {
@@ -90,7 +93,8 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     for (const name of ["left", "right"]) fs.mkdirSync(path(name));
     for (const name of ["rewritten", "left/file", "right/file", "linked", "removed"]) write(name, name.slice(0, 4));
     fs.linkSync(path("linked"), path("unlinked"));
-    // Makes the files count as unchanged for a long time, so that only their recorded versions reveal the changes.
+    // Advance the clock so that the files appear to have been unchanged for a long time. Only their recorded versions
+    // can then reveal the changes.
     const { now } = realClock;
     const { copy } = MoveSource.prototype;
     vi.spyOn(realClock, "now").mockImplementation(() => now() + 3_000);

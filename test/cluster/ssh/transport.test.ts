@@ -168,7 +168,7 @@ describe("a context with several managers", () => {
   test("applies a write once when the manager fails before it responds", async () => {
     const { run } = await createContext(await serveManager(crashAfterWrite), toUrl(m2.socket));
     const before = (await m1.request("GET", "/services")).body.length;
-    // A service without a name would be created a second time.
+    // The service has no name, so a retry without an idempotency key would create a second service.
     const { exitCode, stdout, stderr } = await run("service", "create", "--no-resolve-image", "--detach", "busybox");
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining("waiting for the managers")]);
     const services = (await m1.request("GET", "/services")).body;

@@ -28,7 +28,7 @@ const digest = (bytes: Uint8Array): string => createHash("sha256").update(bytes)
 const open = (body: unknown = "allowed"): Promise<Duplex> => channels.open(idOf(w2), { kind: "test", body }, signal);
 
 beforeAll(async () => {
-  // Registers a handler in every worker, just before its session reads the topics.
+  // Registers a test handler in every worker, just before the worker's session reads the list of channel topics.
   const getTopics = assertPresent(Object.getOwnPropertyDescriptor(Channels.prototype, "topics")?.get, "the getter");
   vi.spyOn(Channels.prototype, "topics", "get").mockImplementation(function (this: Channels) {
     this.register({ test: (...values) => handle(...values) });

@@ -25,7 +25,7 @@ import { parseJsonLines } from "../../../worker/engine/docker/json-lines.ts";
 import { replyTo } from "../../../worker/io/session/reply.ts";
 import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
 
-/* Like large-transfers.test.ts, for the interfaces that need no cluster. */
+/* Like large-transfers.test.ts, but for the interfaces that can be tested without a cluster. */
 
 const note = mixedText(500_000);
 const { signal } = new AbortController();
@@ -48,7 +48,7 @@ async function startEchoServer(where: object, bodies: string[] = []): Promise<st
   });
   await once(server.listen(where), "listening");
   onTestFinished(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`; // Not used for a Unix socket.
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`; // The return value is not used if the server listens on a Unix socket.
 }
 
 test("the engine client reads large documents and JSON lines", async () => {

@@ -94,7 +94,7 @@ async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<numbe
     current += result?.length ?? 0;
     peak = Math.max(peak, current);
     return result;
-  }) as typeof stringify; // The wrapper supports every overload.
+  }) as typeof stringify; // The cast is safe, because the wrapper supports every overload.
   const reset = (): void => {
     current = 0;
     next = setImmediate(reset);
@@ -228,7 +228,7 @@ test("the dashboard reads a live stream whose objects do not fit into one JSON l
     ...Spec,
     Labels: { note: mixedText(60_000) },
   });
-  await follower.request("GET", "/nodes"); // Returns when the follower has applied the update.
+  await follower.request("GET", "/nodes"); // This read returns only after the follower has applied the update.
   await openDashboard();
   const { readJsonLines } = await importFromDashboard("api.ts");
   const lines: LiveLine[] = [];

@@ -14,7 +14,7 @@ import {
   workerBehindLink,
 } from "../harness/slow-link.ts";
 
-/* Transfers that take longer than the timeouts of calls and tasks. */
+/* Tests transfers that take longer than the RPC and task timeouts. */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {

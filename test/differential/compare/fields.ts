@@ -70,7 +70,7 @@ function withSortedNetworks(snapshot: Snapshot, normalize: (text: string) => str
 
 /**
  * Removes a stopped container's ID and hostname from its aliases. These aliases are unpredictable, because the engine
- * adds them only if the network happens to exist on that node.
+ * adds them only if the network already exists on that node.
  */
 function withoutIdleAliases(container: Container): Container {
   if (container.State.Running) return container;

@@ -18,7 +18,7 @@ export interface StepRecord extends Readonly<Record<SideName, Observation>> {
   readonly step: ProbedStep;
 }
 
-/** Returns the unintentional differences. A cluster that has not converged counts as a difference. */
+/** Returns the unintentional differences. A cluster that has not converged is also reported as a difference. */
 export function unexpectedDifferences({ step, skein, swarm }: StepRecord): readonly Difference[] {
   const differences = findDifferences(
     toComparableFields(step, skein.output, skein.snapshot),

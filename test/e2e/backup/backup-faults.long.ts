@@ -9,8 +9,9 @@ import { buildDatabaseImage, databaseImage } from "../databases/image.ts";
 import { environment, eventually, labName, root, splitLines } from "../harness/cluster.ts";
 
 /*
- * Kills real daemons during backups and restores of a SQLite database under constant writes. The steps of each run are
- * covered exhaustively by manager/control/backup/kill-matrix.test.ts. The tests in this file build on each other.
+ * Kills real daemons during backups and restores of a SQLite database under constant writes.
+ * manager/control/backup/kill-matrix.test.ts covers a kill at every individual step. The tests in this file build on
+ * each other.
  */
 
 const lab = new Lab(`${labName.slice(0, 5)}bf`);
@@ -66,7 +67,10 @@ function waitForNodes(isReached: (nodes: readonly NodeRow[]) => boolean): Promis
 
 const areReady = (nodes: readonly NodeRow[]): boolean => nodes.every(({ Status }) => Status.State === "ready");
 
-/** Starts a run, sends SIGKILL to a skeind when the run shows the message, and starts that skeind again. */
+/**
+ * Starts a backup or restore. When its status shows `message`, sends SIGKILL to the victim's skeind and then restarts
+ * it.
+ */
 async function killDuring(command: readonly string[], message: string, victim: string): Promise<RunSummary> {
   const leader = (await waitForNodes(areReady)).find(({ ManagerStatus }) => ManagerStatus?.Leader === true);
   const host = victim === "the leader" ? (leader?.Description.Hostname ?? "") : victim;
@@ -80,7 +84,8 @@ async function killDuring(command: readonly string[], message: string, victim: s
 beforeAll(async () => {
   await lab.down();
   await lab.up({ managers: managers.length, workers: 1, agents: true, images: [await buildDatabaseImage()] });
-  // A node that restarts its skeind is then not marked as down, so every run is expected to complete.
+  // With this heartbeat period, a node is not marked as down while its skeind restarts, so every run is expected to
+  // complete.
   await skein("swarm", "update", "--dispatcher-heartbeat", "10s");
   mkdirSync(`${directory}/target`);
   await skein("backup", "target", "add", "nas", `${directory}/target`);

@@ -37,7 +37,10 @@ async function configure(labels: Readonly<Record<string, string>>): Promise<void
   await skein(`service update --detach ${flags.join(" ")} shop_db`);
 }
 
-/** Starts a backup, and returns its ID while the task is paused. restic is stopped, so that the pause lasts. */
+/**
+ * Starts a backup, and returns its ID once the task's container is paused. Suspends restic, so that the container stays
+ * paused.
+ */
 async function holdPause(container: string): Promise<string> {
   const id = await skein("backup run --detach shop_db");
   await expect
@@ -86,7 +89,7 @@ test("twenty backups in a row restore and pass the integrity checks", async () =
   }
   expect(Math.min(...pauses)).toBeGreaterThan(0);
   console.log(`pauses in ms: ${pauses.sort((left, right) => left - right).join(" ")}`);
-  // The engine reports a paused container as unhealthy, which must not replace the task.
+  // The engine reports a paused container as unhealthy, but the task must not be replaced because of that.
   expect(await shop.findContainer()).toBe(container);
   await eventually(
     "three backups of two volumes",
@@ -117,7 +120,7 @@ test("the task resumes when skeind is killed during a pause and stays down", asy
   await lab.start("w1");
   await waitForRun(id);
   expect(await shop.findContainer()).toBe(container);
-  // The killed restic has left its lock in the repository.
+  // The next backup must succeed, although the killed restic process left its lock in the repository.
   shop.requireRows(await shop.countRows());
   await skein("backup run shop_db");
   await skein("backup verify shop_db");

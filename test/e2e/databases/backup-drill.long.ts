@@ -92,7 +92,7 @@ test("restores the cluster state and a database from S3 after all nodes were des
   shop.requireRows(await shop.countRows());
   expect(await runExample("backup verify")).toContain("was verified");
 
-  // This backup is newer than the cluster state.
+  // Change the data, so that the next volume backup is newer than the backup of the cluster state.
   await shop.exec("echo after the cluster state > /lite/note");
   shop.requireRows(await shop.countRows());
   const processes = new Set<string>();

@@ -27,7 +27,7 @@ update totals set total = total + 1; commit;`;
 /** A lab of one manager and one worker, with the service shop_db, which has a PostgreSQL and a SQLite database. */
 export class DatabaseLab {
   readonly lab: Lab;
-  /** A directory that all hosts share, and that survives the lab. */
+  /** A directory that all hosts share. It is kept when the lab is recreated. */
   readonly directory = mkdtempSync(`${tmpdir()}/skein-databases-`);
   readonly keyFile = `${this.directory}/backup.key`;
   /** The host that runs the database. */
@@ -127,7 +127,7 @@ export class DatabaseLab {
     });
   }
 
-  /** Sets the number of rows that the check requires. A dump contains only PostgreSQL. */
+  /** Sets the minimum row counts that the integrity check expects. A dump contains only the PostgreSQL database. */
   requireRows({ postgres, sqlite }: { readonly postgres: number; readonly sqlite?: number }): void {
     writeFileSync(`${this.directory}/checks/postgres`, `${postgres}`);
     if (sqlite === undefined) rmSync(`${this.directory}/checks/sqlite`, { force: true });

@@ -18,7 +18,10 @@ export const databaseImage = "databases:latest";
 const programs = ["postgres", "initdb", "psql", "pg_dump", "pg_dumpall", "pg_isready", "pg_amcheck", "pgbench"];
 const modules = ["plpgsql", "amcheck", "dict_snowball"];
 
-/** The owner and mode are set only for an empty volume, so PostgreSQL fails to start if a copy has lost them. */
+/**
+ * The script sets the owner and mode only on an empty volume. PostgreSQL therefore fails to start if copying a volume
+ * did not preserve them.
+ */
 const startScript = `#!/bin/sh
 set -e
 if [ -z "$(ls -A /data)" ]; then

@@ -9,11 +9,14 @@ import { findContainer, PostgresWriter, query } from "./postgres-client.ts";
 
 /* Moves PostgreSQL and SQLite under constant writes between real engines, and kills daemons and hosts during the moves. */
 
-/** A directory that all hosts share. The SQLite task records there what it has committed. */
+/** A directory that all hosts share. The SQLite task records its committed transactions there. */
 let shared: string;
 let writer: PostgresWriter | undefined;
 
-/** The lock detects a second writer. The task also replaces a directory with a symbolic link to the host's files. */
+/**
+ * The script takes a lock to detect a second writer. It also replaces a directory with a symbolic link to the host's
+ * files.
+ */
 const sqliteScript = `
 { echo 'begin exclusive;'; sleep 1d; } | { sqlite3 -bail /shared/lock || echo "second writer" >>/shared/violations; } &
 if [ ! -s /data/db ]; then

@@ -31,7 +31,10 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-/** Deploys from m2. The socket of skeind is also the user's Docker, as it is for a user who works on a manager. */
+/**
+ * Deploys from m2. The skeind socket also serves as the local Docker, as it does for a user who is logged in to a
+ * manager.
+ */
 const deploy = (): Promise<string> =>
   skein("m2", "stack", "deploy", "--timeout=90s", "-c", join(directory, "compose.yml"), "built");
 

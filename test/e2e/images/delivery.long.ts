@@ -18,8 +18,9 @@ import {
 } from "./project.ts";
 
 /*
- * From source to running on five nodes, without a registry. The client host has its own engine, and a certificate that
- * is limited to the stack. No node has any image at the start. SKEIN_E2E_STORE=containerd selects that image store.
+ * Tests building from source and deploying to five nodes without a registry. The client host has its own engine, and a
+ * certificate that is limited to the stack. The nodes start without any images. SKEIN_E2E_STORE=containerd selects the
+ * containerd image store.
  */
 
 let directory: string;
@@ -131,13 +132,13 @@ test("denies a push to another stack", async () => {
 });
 
 test("runs the image on a node that joins after the client and the first holder are gone", async () => {
-  // No node runs this image, so only its holders have the new layer.
+  // No task uses this image, so only the nodes that store it for the cluster have the new layer.
   writeVersion(directory, "5");
   await run(onClient(lab, ["docker", "build", "--tag=late:v5", directory]));
   await run(remoteCommand("image", "push", "late:v5"));
   const holders = (await findImage("late:v5"))?.Nodes.map(({ Hostname }) => Hostname) ?? [];
   expect(holders.length).toBeGreaterThanOrEqual(2);
-  // A lab joins every new host to the cluster, so w3 must leave first.
+  // The lab automatically joins every new host to the cluster, so w3 must leave the cluster first.
   await docker("m1", "service", "rm", "shop_web");
   await lab.up({ managers: 3, workers: 3, agents: true, images: [] });
   await skein("w3", "swarm", "leave");

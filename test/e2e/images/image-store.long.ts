@@ -7,7 +7,7 @@ import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts"
 import { docker, engine, eventually, lab, splitLines } from "../harness/cluster.ts";
 import { busyboxLayer, type Layer, pushImage, randomLayer } from "./generated-image.ts";
 
-/* Tests the nodes' part of the image store with real engines. m1 and one worker hold each image. */
+/* Tests the node side of the image store with real engines. Each image is stored on m1 and on one worker. */
 
 const hosts = ["m1", "w1", "w2"] as const;
 
@@ -169,7 +169,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
   });
 
   test("reports the size of each node's store as a metric", async () => {
-    await restartAgent("m1"); // The size is measured when skeind starts, and then every minute.
+    await restartAgent("m1"); // Restart skeind, because it measures the store's size only at startup and then once a minute.
     const bytes = listBlobs("m1").reduce((sum, path) => sum + statSync(path).size, 0);
     await eventually("the metric", async () => {
       const { stdout } = await lab.exec("m1", ["busybox", "wget", "-qO-", "http://127.0.0.1:9324/metrics?usage=1"]);
@@ -194,8 +194,9 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", other);
     await docker("m1", "service", "rm", "app");
     await eventually("one container", async () => splitLines(await engine(other, "ps", "-aq")).length === 1);
-    await restartAgent(other); // The cleaner runs when skeind starts.
-    // The log is polled, because the containerd image store fails to list images while it removes an image.
+    await restartAgent(other); // Restart skeind, because it removes unused images at startup.
+    // Poll the log instead of the image list, because listing images fails while the containerd image store is removing
+    // an image.
     await eventually("the removals", async () => {
       const removals = readFileSync(lab.host(other).skeinLog, "utf8").match(/removed an unused image/g);
       return removals?.length === before - 1;
@@ -218,11 +219,12 @@ test("adds less than 50 MB to the memory of each skeind while a 2 GB image is pu
   const nodes = ["m1", "m2", "w1"];
   // A follower relays the upload, so that every kind of transfer is measured.
   const { skeinSocket } = lab.host("m2");
-  // A small image loads the code first, because that memory does not depend on the size of an image.
+  // Push a small image first to load the code, so that the measurement excludes memory that does not depend on the
+  // image size.
   await pushImage(skeinSocket, "small:v1", [busyboxLayer]);
   await docker("m1", "service", "create", "--detach", "--name", "small", "--mode", "global", "small:v1");
   expect(await awaitTasks("small", 3)).toEqual(running(3));
-  for (const host of nodes) writeFileSync(`/proc/${agentPid(host)}/clear_refs`, "5"); // Resets the peak.
+  for (const host of nodes) writeFileSync(`/proc/${agentPid(host)}/clear_refs`, "5"); // Reset the peak memory usage of each skeind.
   const before = nodes.map((host) => readMemory(host, "VmRSS"));
   const measure = (): number[] => nodes.map((host, index) => (readMemory(host, "VmHWM") - (before[index] ?? 0)) / 1e6);
   const { Nodes } = await pushImage(skeinSocket, "large:v1", [busyboxLayer, randomLayer(2_000)]);

@@ -114,7 +114,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await docker("m1", ...login, "service", "create", "--detach", ...options, image, "sh", "-c", "echo up; sleep 9999");
     await waitForContainers("app", 5);
     const downloads = selectDownloads(await takeRequests());
-    expect(downloads).toHaveLength(3); // The config and two layers.
+    expect(downloads).toHaveLength(3); // The three downloads are the image config and two layers.
     expect(new Set(downloads).size).toBe(3);
   });
 
@@ -160,7 +160,8 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(new Set(checks)).toEqual(new Set(["HEAD manifests 1"]));
     await push(2);
     await awaitVersion(2);
-    // One node downloads the config and the new layer. The leader's engine may also read the config for its platform.
+    // One node downloads the image config and the new layer. The leader's engine may also download the config to
+    // determine the image's platform.
     const downloads = selectDownloads(await takeRequests());
     expect(new Set(downloads).size).toBe(2);
     expect(downloads.length).toBeLessThanOrEqual(3);

@@ -5,7 +5,7 @@ import { ensureImage, type ImageFile } from "../../../deploy/lab/engine-images.t
 import type { Lab } from "../../../deploy/lab/lab.ts";
 import { run } from "../../../deploy/tools/command.ts";
 
-/* A compose project with a Dockerfile, and a developer's computer that builds it. */
+/* A compose project with a Dockerfile, and a simulated developer machine that builds it. */
 
 export const megabyte = 1_000_000;
 const appPort = 8_134;

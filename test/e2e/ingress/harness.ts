@@ -6,10 +6,13 @@ import { docker, eventually, lab, nodeNames, skein, splitLines } from "../harnes
 import type { HttpsLoadOptions, HttpsResult } from "./https-load.ts";
 import { findProxyProcesses, startOnClient } from "./processes.ts";
 
-/* Pebble as the CA, a web service and HTTPS clients. Everything except the service runs on the lab's client host. */
+/*
+ * Test helpers for HTTPS routes: Pebble as the ACME CA, a web service and HTTPS clients. Everything except the service
+ * runs on the lab's client host.
+ */
 
 export interface Pebble {
-  /** The root of the certificates that Pebble issues. */
+  /** The root certificate of the certificates that Pebble issues. */
   readonly ca: string;
   countOrders(): number;
   stop(): Promise<void>;

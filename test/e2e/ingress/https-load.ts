@@ -4,9 +4,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
 
 /*
- * A load generator that runs on the client host until its standard input closes. Every address gets one client with a
- * persistent connection and short requests, and clients with new connections and slow requests. Prints a JSON line
- * per request. Usage: node https-load.ts OPTIONS_JSON
+ * A load generator that runs on the client host until its standard input closes. For each address, one client sends
+ * short requests over a persistent connection, and other clients send slow requests over new connections. Prints a JSON
+ * line per request. Usage: node https-load.ts OPTIONS_JSON
  */
 
 export interface HttpsLoadOptions {
@@ -14,7 +14,7 @@ export interface HttpsLoadOptions {
   readonly host: string;
   /** The root certificate in PEM format. */
   readonly ca: string;
-  /** The proxy may repeat a GET request on another task, so only POST requests reveal every interrupted request. */
+  /** The proxy may retry a failed GET request on another task, so use POST to detect every interrupted request. */
   readonly method: "GET" | "POST";
   /** The number of clients per address that send slow requests. The default is 1. */
   readonly slowClients?: number;
@@ -28,7 +28,7 @@ export interface HttpsResult {
   readonly body?: string;
 }
 
-const { addresses, host, ca, method, slowClients = 1 } = JSON.parse(process.argv[2] ?? "") as HttpsLoadOptions; // Written by harness.ts.
+const { addresses, host, ca, method, slowClients = 1 } = JSON.parse(process.argv[2] ?? "") as HttpsLoadOptions; // The cast is safe, because harness.ts writes these options.
 const requestIntervalMs = 100;
 let isStopping = false;
 process.stdin.resume().on("end", () => {
@@ -42,7 +42,7 @@ await Promise.all(
 );
 
 async function runClient(address: string, taskSeconds: number, keepAlive: boolean): Promise<void> {
-  // A resumed TLS session would hide a new certificate.
+  // Disable TLS session resumption, which would hide a new certificate.
   const agent = new Agent({ keepAlive, ca, servername: host, maxCachedSessions: 0 });
   do {
     const started = performance.now();
@@ -59,7 +59,7 @@ function send(address: string, path: string, agent: Agent): Promise<Pick<HttpsRe
   return new Promise((resolve, reject) => {
     const options = { host: address, path, method, agent, headers: { host }, signal: AbortSignal.timeout(30_000) };
     const outgoing = request(options, (response) => {
-      const serial = (response.socket as TLSSocket).getPeerCertificate().serialNumber; // The agent only uses TLS.
+      const serial = (response.socket as TLSSocket).getPeerCertificate().serialNumber; // The cast is safe, because the agent opens only TLS connections.
       text(response).then((body) => {
         if (response.statusCode === 200 && body.endsWith("\n")) resolve({ serial, body: body.trim() });
         else reject(new Error(`HTTP ${response.statusCode} for ${path}`));

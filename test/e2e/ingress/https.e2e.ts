@@ -19,7 +19,10 @@ import {
 } from "./harness.ts";
 import { findProxyProcesses, startOnClient } from "./processes.ts";
 
-/* The life of one HTTPS site. Each test continues from the previous test's state. ingress.long.ts has more faults. */
+/*
+ * Tests the lifecycle of one HTTPS site. Each test continues from the previous test's state. ingress.long.ts covers
+ * more failure cases.
+ */
 
 const host = "shop.test";
 let pebble: Pebble;

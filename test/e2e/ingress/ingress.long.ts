@@ -28,7 +28,9 @@ import {
 } from "./harness.ts";
 import { findProxyProcesses } from "./processes.ts";
 
-/* The ingress under steady load and faults, on five nodes. The site shop.test has one task on each node. */
+/*
+ * Tests the ingress on five nodes under steady load and injected faults. The site shop.test has one task on each node.
+ */
 
 const internal = ["--label", "skein.http.tls=internal"];
 let shop: LoadOptions;
@@ -98,19 +100,19 @@ test("fails no request while skeind restarts on every node, or is killed on the 
 test.each(["a worker", "the leader"])("fails no GET request on other nodes when %s loses power", async (role) => {
   const victim = role === "a worker" ? "w2" : await leader();
   const survivor = victim === "m1" ? "m2" : "m1";
-  // With this many slow requests, some are in progress on the victim's task.
+  // Use many slow clients, so that the task on the failing node is certain to have requests in progress.
   await expectNoFailedRequest(
     { ...shop, method: "GET", nodes: except(victim), slowClients: 10 },
     async (getResults) => {
       const pids = findProxyProcesses(victim).map(({ pid }) => pid);
-      await lab.cut(victim); // Otherwise, the killed processes could still close their connections.
+      await lab.cut(victim); // Disconnect first, so that the killed processes cannot close their connections.
       await lab.kill(victim);
       expect([pids.length, pids.filter((pid) => existsSync(`/proc/${pid}`))]).toEqual([2, []]);
       await leader([survivor]);
       await eventually(`${victim} to be down`, async () => {
         return (await docker(survivor, "node", "inspect", "--format", "{{.Status.State}}", victim)) === "down";
       });
-      // The victim stays off for a while, because after a restart it would reset the connections that hang.
+      // Keep the node powered off for a while, because after a restart it would reset the hanging connections.
       const done = getResults().length;
       await eventually("500 more responses", async () => getResults().length > done + 500);
       await lab.start(victim);
@@ -158,13 +160,13 @@ test("keeps the routes on other nodes when a node is downgraded to 6b3cf54, and 
   await expectNoFailedRequest({ ...shop, nodes: except("m3") }, async () => {
     await restartWith("m3", previous);
     expect(findHostProcesses(readProcesses(), lab.host("m3")).agent?.argv.join()).toContain("skein-6b3cf54");
-    // The package's scripts do this after a downgrade.
+    // Stop the proxy, as the package's scripts do after a downgrade.
     const pid = readFileSync(`${lab.host("m3").runDirectory}/ingress/run/haproxy.pid`, "utf8").trim();
     await run(lab.wrapCommand("m3", ["sh", "-c", `kill ${pid}`]));
     await waitForNoProxy(["m3"]);
     expect(await runningContainers("shop")).toEqual(containers);
   });
-  // That build stops a task without waiting for its open requests, so this update does not run under load.
+  // Run this update without load, because build 6b3cf54 stops a task without waiting for its open requests.
   await updateSite("shop", 3);
   await waitForSite(shop.host, shop.ca, except("m3"));
   await expectNoFailedRequest({ ...shop, nodes: except("m3") }, () => restartWith("m3"));
@@ -174,7 +176,7 @@ test("keeps the routes on other nodes when a node is downgraded to 6b3cf54, and 
 test("sends no request in plaintext between nodes when the routing mesh is encrypted", async () => {
   const capture = () =>
     capturePackets("w1", async () => {
-      // The proxy uses the five tasks in turn.
+      // The proxy balances requests across the five tasks in round-robin order.
       for (let count = 0; count < 5; count += 1) await waitForSite(shop.host, shop.ca, ["w1"]);
     });
   expect(await capture()).toContain("cgi-bin/wait");

@@ -28,7 +28,7 @@ export function startOnClient(argv: readonly string[]): ClientProcess {
   };
 }
 
-/** Returns the master and the workers of the node's ingress proxy. */
+/** Returns the HAProxy master and worker processes of the node's ingress proxy. */
 export function findProxyProcesses(node: string): readonly ProcessInfo[] {
   const { all } = findHostProcesses(readProcesses(), lab.host(node));
   return all.filter(({ argv }) => argv.some((arg) => arg.endsWith("/haproxy.cfg")));

@@ -20,7 +20,7 @@ export class BackgroundCommand {
     this.exitCode = once(this.#child, "close").then(([code]) => code);
   }
 
-  /** Returns the match as soon as the output has one. */
+  /** Waits until the output matches the pattern, and returns the match. */
   waitForOutput(pattern: RegExp): Promise<RegExpExecArray> {
     return until({ what: `the output ${pattern}`, timeoutMs: 180_000 }, async () => {
       const match = pattern.exec(this.output) ?? undefined;

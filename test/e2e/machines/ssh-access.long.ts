@@ -10,7 +10,7 @@ import { attempt, run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
 
-/* Both CLIs use one context, which leads through a real sshd to a real manager. */
+/* The docker and skein CLIs share one context, which connects through a real sshd to a real manager. */
 
 const lab = new Lab(process.env["SKEIN_LAB"] ?? "sshacc");
 const server = new TestSshServer();
@@ -71,7 +71,7 @@ test("runs exec, logs and port-forward for a task on a worker that has no publis
   const get = async (port: string | undefined) =>
     (await attempt(["curl", "-sS", "--noproxy", "*", `http://127.0.0.1:${port}/`])).stdout.trim();
   expect(await get(overlay)).toBe(container.slice(0, 12));
-  // More connections than one SSH login can carry.
+  // Open more connections than a single SSH login supports.
   expect(new Set(await Promise.all(Array.from({ length: 14 }, () => get(loopback))))).toEqual(
     new Set([container.slice(0, 12)]),
   );

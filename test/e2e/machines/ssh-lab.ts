@@ -11,7 +11,7 @@ import { installPackages } from "../../../deploy/setup/packages.ts";
 import { attempt, CommandError, type Output, run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
 
-/** The sudo password of the user `alice`. It contains shell syntax, which must stay data. */
+/** The sudo password of the user `alice`. It contains shell syntax, which must never be interpreted. */
 export const sudoPassword = `pa$$ 'w"o\\rd; $(id)`;
 
 const bootScript = fileURLToPath(new URL("../harness/debian-machine.sh", import.meta.url));

@@ -8,7 +8,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* A long name leaves room for only 15 records in 512 bytes, so 16 tasks are enough to truncate the response. */
+/* With such a long name, only 15 records fit in 512 bytes, so 16 tasks are enough to get a truncated response. */
 
 const alias = [63, 63, 63, 52].map((length) => "a".repeat(length)).join(".");
 

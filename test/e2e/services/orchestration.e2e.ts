@@ -175,8 +175,8 @@ test("keeps the old task until the new task is healthy in a `start-first` update
   const go = (container: { readonly host: string; readonly id: string } | undefined): Promise<string> =>
     engine(container?.host ?? "", "exec", container?.id ?? "", "touch", "/tmp/go");
   const states = (): Promise<string[]> => taskRows("first", "{{.DesiredState}} {{.CurrentState}}");
-  // The task stays in this state until the test calls `go`. Wait for it, because the managers learn about a container
-  // shortly after it starts.
+  // Wait for the "Starting" state, because the managers learn about a container shortly after it starts. The task stays
+  // in this state until the test calls `go`.
   await eventually("the first task to start", async () => (await states())[0]?.startsWith("Running Starting"));
   await go(old);
   await eventually("the first task to run", async () => (await states())[0]?.startsWith("Running Running"));

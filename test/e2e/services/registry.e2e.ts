@@ -99,7 +99,7 @@ test("rolls out an update only if the tag points to a new image", async () => {
   await docker("m1", ...update, "--image", image, "app");
   expect((await waitForContainers("app", 5)).map(({ id }) => id).sort()).toEqual(before);
 
-  // With a disk usage limit of 1%, this node's disk counts as full, so unused images are removed.
+  // With a disk usage limit of 1%, this node's disk is considered full, so unused images are removed.
   await docker("m1", "service", "rm", "app");
   await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", "w1");
   const images = async (host: string): Promise<string> => await engine(host, "images", "--format", "{{.Repository}}");

@@ -6,8 +6,8 @@ import { startOnClient } from "../ingress/processes.ts";
 import { previousSkeind } from "../upgrade/previous-version.ts";
 
 /*
- * Release commands and canary updates with real engines, a real proxy and both CLIs. The service `db` is a web server
- * that records each request of a release command. The tests run in order, and each starts where the last has ended.
+ * Tests release commands and canary updates with real engines, a real proxy and both CLIs. The service `db` is a web
+ * server that records each request from a release command. Each test continues from the previous test's state.
  */
 
 beforeAll(() => startSmallLab(lab, 1));
@@ -155,7 +155,7 @@ test("runs the release command and the canary task on a worker of the previous v
   await lab.stopAgent("w1");
   process.env["SKEIN_LAB_SKEIND"] = await previousSkeind();
   await lab.start("w1").finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
-  // The release command works only if the empty label removes this entrypoint.
+  // The release command succeeds only if the empty `skein.release.entrypoint` label clears the service's entrypoint.
   const labels = [
     "--label",
     "skein.release.command=true",

@@ -10,7 +10,9 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Moves a volume between real engines while its task writes to it. volume-move.long.ts has databases and faults. */
+/*
+ * Moves a volume between real engines while its task writes to it. volume-move.long.ts covers databases and failures.
+ */
 
 beforeAll(async () => {
   await waitUntilHealthy();

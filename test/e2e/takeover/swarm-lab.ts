@@ -6,7 +6,10 @@ import { SshLab } from "../machines/ssh-lab.ts";
 
 export const password = "takeover-secret 'x' $(id)";
 
-/** Appends the container's ID to a file in the volume until two seconds after SIGTERM, so that overlapping writers show. */
+/**
+ * Repeatedly appends the container's ID to a file in the volume, and continues for two seconds after SIGTERM. If two
+ * containers write at the same time, their IDs are interleaved in the file.
+ */
 const heartbeat = `trap 'left=4' TERM; left=-1; id=$$(hostname); while [ $$left != 0 ]; do echo $$id >>/data/writers; sleep 0.5; [ $$left -lt 0 ] || left=$$((left-1)); done`;
 const client = `trap exit TERM; n=0; id=$$(hostname); while :; do n=$$((n+1)); v=$$id-$$n; timeout 2 redis-cli -h db rpush log $$v | grep -qE '^[0-9]+$$' && echo $$v >>/data/acknowledged; sleep 0.5; done`;
 
@@ -90,7 +93,7 @@ export class SwarmLab extends SshLab {
       `printf '\\000\\377\\n' | docker secret create unused - && echo hello | docker config create page - &&
        docker network create --driver overlay shared && docker node update --label-add zone=edge m2`,
     );
-    // An outdated copy of the database's volume, as Swarm leaves it when it moves a task.
+    // Create an outdated copy of the database's volume, like the copy that Swarm leaves behind when it moves a task.
     await this.sh("m2", "docker run --rm --network none --volume data_db:/data busybox touch /data/outdated");
     const create = "docker service create --detach --no-resolve-image --constraint node.hostname==m1";
     await this.sh(
@@ -112,7 +115,7 @@ export class SwarmLab extends SshLab {
       { what: "the tasks to run", timeoutMs: 120_000, everyMs: 1_000 },
       async () => (await this.listTasks()).length === 6,
     );
-    // Without the constraint, only the takeover keeps the database on its node.
+    // Remove the constraint, so that the database stays on its node only if the takeover keeps it there.
     await this.sh("m1", "docker service update --detach --no-resolve-image --constraint-rm node.hostname==w1 data_db");
   }
 

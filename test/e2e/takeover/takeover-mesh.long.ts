@@ -111,7 +111,7 @@ beforeAll(async () => {
     ListenAddr: `0.0.0.0:${ports.cluster}`,
     DataPathPort: ports.dataPath,
   });
-  // In these steps, scripts only remove an image and archive Swarm's state.
+  // A stub host is enough, because the scripts in these steps only remove an image and archive Swarm's state.
   const host: Host = { address: { host: "vm" }, name: "vm", run: async () => "", disconnect: () => undefined };
   const manager = { id, hostname: "vm", address: guestAddress, isManager: true, host, engine: swarm };
   takeover = {

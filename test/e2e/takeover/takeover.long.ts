@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { until } from "../../../deploy/tools/until.ts";
 import { password, SwarmLab } from "./swarm-lab.ts";
 
-/* The tests share one Swarm, which is taken over, taken back, and taken over again. */
+/* The tests share one Docker Swarm. Its services move to Skein, back to Swarm, and then to Skein again. */
 
 const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeov");
 /** "SERVICE[.SLOT] HOST" of every task, as Swarm first placed them. */
