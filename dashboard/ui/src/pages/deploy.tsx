@@ -38,9 +38,11 @@ export function DeployPage(): ReactNode {
   return (
     <>
       <title>{`${title} · Skein`}</title>
-      <h1 ref={heading} tabIndex={-1}>
-        {title}
-      </h1>
+      <div className="page-header title">
+        <h1 ref={heading} tabIndex={-1}>
+          {title}
+        </h1>
+      </div>
       {step === "edit" && <DraftForm draft={draft} hasError={error !== ""} />}
       {step === "plan" && <Plan changes={state.changes} />}
       {step === "plan" &&
