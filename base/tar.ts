@@ -36,7 +36,7 @@ function createHeader(entry: TarEntry, size: number): Buffer {
   const target = entry.kind === "link" ? entry.target : "";
   assert(
     Buffer.byteLength(path) < maxPathLength && Buffer.byteLength(target) < maxPathLength,
-    `${path} fits in a tar header`,
+    `${path} must fit in a tar header`,
   );
   block.write(path, 0);
   block.write(toOctal(getMode(entry), 7), 100);

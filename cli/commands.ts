@@ -124,7 +124,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         async () => (await import("./service/commands/rebalance.ts")).rebalance,
       ),
       recover: entry(
-        "Start a service from a backup after its node was lost",
+        "Recover a service from a backup after its node has failed",
         async () => (await import("./backup/restore.ts")).recover,
       ),
       history: entry(
@@ -232,7 +232,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "List recent backup, restore and verification runs",
         async () => (await import("./backup/list.ts")).runs,
       ),
-      cancel: entry("Cancel one or more runs", async () => (await import("./backup/run.ts")).cancel),
+      cancel: entry("Cancel one or more backup runs", async () => (await import("./backup/run.ts")).cancel),
       password: entry(
         "Print the restic password of a repository",
         async () => (await import("./backup/password.ts")).password,

@@ -17,7 +17,10 @@ export const dashboard = command({
     "browser. Press Ctrl-C to stop the dashboard.",
   examples: [
     ["skein dashboard", "Open the dashboard in a browser"],
-    ["skein --context shop dashboard --no-open", "Print the dashboard link for the cluster of a Docker context"],
+    [
+      "skein --context shop dashboard --no-open",
+      "Print the dashboard link for another cluster, using a Docker context",
+    ],
   ],
   flags: { "no-open": boolFlag("Print the link without opening a browser") },
   arguments: { min: 0, max: 0 },

@@ -44,7 +44,7 @@ function formatReport({ Checks, Findings, Omitted, Nodes, Groups }: DoctorReport
 }
 
 const untestedReasons: Partial<Record<DoctorCheck, string>> = {
-  "encryption-port": "no two nodes use encryption",
+  "encryption-port": "fewer than two nodes use encryption",
   egress: "specify a target with --egress HOST:PORT",
 };
 

@@ -34,7 +34,11 @@ export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Lo
   const pluginSocket = getPluginSocketPath(pluginDir);
   let socketVersion = getFileVersion(pluginSocket);
   const resolver = await startStandbyResolver(paths.network, await loadAssignments());
-  log.info(resolver === undefined ? "no task uses this node's DNS resolver" : "standby DNS resolver started");
+  log.info(
+    resolver === undefined
+      ? "standby DNS resolver is not needed: no task on this node uses it"
+      : "standby DNS resolver started",
+  );
   if (process.env["NOTIFY_SOCKET"] !== undefined) execFileSync("systemd-notify", ["--ready"]);
   if (resolver === undefined) return;
 

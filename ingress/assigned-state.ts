@@ -81,7 +81,7 @@ function findMissingFile(
   );
   if (missingSecretName !== undefined) return `secret ${missingSecretName} is not available on this node`;
   const lacksCertificate = tls.kind !== "off" && certificates.some(({ fileId }) => read(fileId) === undefined);
-  return lacksCertificate ? "the certificate is not available on this node until it reaches a leader" : undefined;
+  return lacksCertificate ? "the certificate is not available until this node connects to the leader" : undefined;
 }
 
 interface RouteContext {

@@ -311,7 +311,7 @@ function getStopGraceMs(context: TaskContext): number {
 type StatusUpdate = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped">;
 
 /** The error reported for a task whose container cannot be stopped. */
-export const unkillableError = "failed to stop the container: it is still running long after it was killed";
+export const unkillableError = "failed to stop the container: it is still running long after SIGKILL was sent";
 
 /** The status that is reported when the task is allowed to start. */
 const starting: StatusUpdate = { state: "starting", message: "starting" };

@@ -193,7 +193,7 @@ function isRedirect({ statusCode = 0, headers }: IncomingMessage): boolean {
 function resolveUrl(reference: string, base: URL): URL {
   const url = reference === "" ? null : URL.parse(reference, base.href);
   if (url !== null && (url.protocol === "https:" || url.protocol === base.protocol)) return url;
-  throw new Error(`${base.host} referred to a URL that is invalid or does not use HTTPS`);
+  throw new Error(`${base.host} returned an invalid or non-HTTPS URL`);
 }
 
 function requireSuccess(response: IncomingMessage, url: URL): IncomingMessage {

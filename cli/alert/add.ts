@@ -6,7 +6,7 @@ export const add = command({
   usage: "alert add [OPTIONS] URL",
   summary: "Add an alert webhook",
   about:
-    "Send alerts to a webhook when a problem starts and when it is resolved. Alerts cover down nodes, services that are " +
+    "Send alerts to a webhook when a problem starts and when it is resolved. Alerts cover nodes that are down, services that are " +
     "not running, paused updates and failed jobs. Problems that last less than 30 seconds are not reported. A test " +
     "message is sent first. The Slack, Discord and ntfy formats are detected from the URL.",
   examples: [

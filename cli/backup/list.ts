@@ -13,8 +13,8 @@ export const list = command({
   usage: listUsage,
   summary: "List backups",
   about:
-    "List the complete backups of a service or of the cluster state, newest first. The list is read from the target. " +
-    "Without arguments, show the last good backup and the problems of every service that has backups.",
+    "List the complete backups of a service or of the cluster state, newest first. The list is read from the backup target. " +
+    "Without arguments, show the last good backup and any problems for each service that is backed up.",
   examples: [
     ["skein backup ls", "Check that all backups are recent"],
     ["skein backup ls shop_db", "List the backups of a service"],
@@ -22,7 +22,7 @@ export const list = command({
   next: "skein backup restore --backup ID SERVICE",
   flags: {
     cluster: boolFlag("List the backups of the cluster state (requires --target)"),
-    target: stringFlag("Target to read (default: the target in the service's labels)"),
+    target: stringFlag("Backup target to read from (default: the target in the service's labels)"),
     format: formatFlag,
     quiet: boolFlag("Only display IDs", "q"),
   },
@@ -47,7 +47,7 @@ export const list = command({
 export const runs = command({
   usage: "backup runs [OPTIONS] [SERVICE]",
   summary: "List recent backup, restore and verification runs",
-  about: "List the unfinished and the recent runs, newest first, with their progress or error.",
+  about: "List active and recent backup, restore and verification runs, newest first, with their progress or error.",
   examples: [
     ["skein backup runs", "List the runs of all services"],
     ["skein backup runs --format '{{.State}} {{.Message}}' shop_db", "Show why a backup failed"],

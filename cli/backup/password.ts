@@ -10,14 +10,14 @@ export const password = command({
   usage,
   summary: "Print the restic password of a repository",
   about:
-    "Derive the password of a restic repository from the key of its target. REPOSITORY is the path below the target's URL: " +
-    "stacks/STACK, services/SERVICE for a service without a stack, or cluster. The command needs no running cluster.",
+    "Derive the password of a restic repository from the encryption key of its backup target. REPOSITORY is the path below the target's URL: " +
+    "stacks/STACK, services/SERVICE for a service without a stack, or cluster. This command does not need a running cluster.",
   examples: [
     ["skein backup password --key-file backup.key stacks/shop", "Print the password for the backups of a stack"],
     ["skein backup password --key-file backup.key cluster", "Print the password for the backups of the cluster state"],
   ],
   next: "set RESTIC_PASSWORD, and run 'restic --repo URL/REPOSITORY snapshots --tag complete'",
-  flags: { "key-file": stringFlag("File with the key of the target (AGE-SECRET-KEY-…) (required)") },
+  flags: { "key-file": stringFlag("File containing the backup target's encryption key (AGE-SECRET-KEY-…) (required)") },
   arguments: { min: 1, max: 1 },
   run: async ({ terminal, directory }, { "key-file": keyFile }, [repository = ""]) => {
     if (keyFile === undefined) throw usageError("skein: the flag --key-file is required", usage, 1);

@@ -12,7 +12,7 @@ import { runFlags, waitForRuns } from "./wait.ts";
 
 const restoreFlags = {
   ...backupFlags,
-  "dry-run": boolFlag("Show the backup and its age, and change nothing"),
+  "dry-run": boolFlag("Show the selected backup and its age without restoring it"),
   yes: boolFlag("Do not prompt for confirmation on a terminal", "y"),
   ...runFlags,
 };
@@ -25,7 +25,10 @@ export const restore = command({
     "start it again. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them.",
   examples: [
     ["skein backup restore shop_db", "Restore the newest backup"],
-    ["skein backup restore --backup k3v9 shop_db", "Restore a backup that 'skein backup ls shop_db' lists"],
+    [
+      "skein backup restore --backup k3v9 shop_db",
+      "Restore a specific backup, using an ID from 'skein backup ls shop_db'",
+    ],
   ],
   next: "check the data, and then remove the previous volumes with 'docker volume rm' on their node",
   flags: restoreFlags,
@@ -38,19 +41,19 @@ const recoverUsage = "service recover --from-backup [OPTIONS] SERVICE";
 
 export const recover = command({
   usage: recoverUsage,
-  summary: "Start a service from a backup after its node was lost",
+  summary: "Recover a service from a backup after its node has failed",
   about:
     "Restore a backup on another node, and start the service there. Changes that were made after the backup are lost, so the " +
     "command first shows the age of the backup. The node that has the data must be down or removed. Make sure that it is " +
-    "really off, because a node that is only disconnected still runs the old task.",
+    "powered off, because a node that is merely disconnected keeps running the old task.",
   examples: [
-    ["skein service recover --from-backup --dry-run shop_db", "Show how old the data would be"],
+    ["skein service recover --from-backup --dry-run shop_db", "Show the age of the backup without restoring it"],
     ["skein service recover --from-backup --node w2 shop_db", "Start the service on w2 from the newest backup"],
   ],
   next: "skein service ps SERVICE",
   flags: {
     "from-backup": boolFlag("Restore the data from a backup (required)"),
-    node: stringFlag("Node that receives the data (default: the eligible node with the fewest tasks)"),
+    node: stringFlag("Node to restore the data to (default: the eligible node with the fewest tasks)"),
     ...restoreFlags,
   },
   arguments: { min: 1, max: 1 },
@@ -95,10 +98,12 @@ function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNull
   const age = formatApproximateDuration(AgeSeconds * 1_000).toLowerCase();
   const lines = [
     `Backup ${Backup.ID} was made at ${Backup.CreatedAt}, so its data is ${age} old.`,
-    `The restore replaces ${Volumes.join(", ")} on ${Hostname}. The service will not have the changes that were made since then.`,
+    `The restore replaces ${Volumes.join(", ")} on ${Hostname}. Changes made after the backup will be missing from the restored data.`,
     ...(Abandons.length === 0
       ? []
-      : [`The data on ${Abandons.join(", ")} is abandoned, and is not used again if the node returns.`]),
+      : [
+          `The data on ${Abandons.join(", ")} will be abandoned, and will not be used even if the node comes back online.`,
+        ]),
   ];
   return `${lines.join("\n")}\n`;
 }

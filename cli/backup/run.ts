@@ -8,8 +8,8 @@ import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
 /** The flags that select a stored backup. */
 export const backupFlags = {
   backup: stringFlag("ID of the backup, or a unique prefix (default: the newest backup)"),
-  slot: uintFlag("Number of the replica, if the service has several"),
-  target: stringFlag("Target that has the backup (default: the target in the service's labels)"),
+  slot: uintFlag("Replica number, if the service has more than one replica"),
+  target: stringFlag("Backup target to read from (default: the target in the service's labels)"),
 };
 
 const runUsage = "backup run [OPTIONS] [SERVICE]";
@@ -18,7 +18,7 @@ export const run = command({
   usage: runUsage,
   summary: "Back up a service or the cluster state now",
   about:
-    "Back up the volumes of a service as its skein.backup labels specify, and wait until the backup is complete. " +
+    "Back up a service's volumes according to its skein.backup labels, and wait until the backup is complete. " +
     "With --cluster and --target, back up the cluster state instead.",
   examples: [
     ["skein backup run shop_db", "Back up every replica of a service"],
@@ -28,7 +28,7 @@ export const run = command({
   flags: {
     slot: uintFlag("Back up only this replica"),
     cluster: boolFlag("Back up the cluster state"),
-    target: stringFlag("Target for the cluster state"),
+    target: stringFlag("Backup target to use with --cluster"),
     ...runFlags,
   },
   arguments: { min: 0, max: 1 },
@@ -55,7 +55,7 @@ export const verify = command({
   summary: "Test a backup by restoring it into scratch volumes",
   about:
     "Restore a backup into scratch volumes. If the service has the label skein.backup.verify-command, start a copy of the " +
-    "service without a network on these volumes, and run the command in it. The service and its data are not affected.",
+    "service with these volumes and no network access, and run the command in it. The service and its data are not affected.",
   examples: [
     ["skein backup verify shop_db", "Verify the newest backup"],
     ["skein backup verify --backup k3v9 shop_db", "Verify an older backup"],
@@ -69,9 +69,8 @@ export const verify = command({
 
 export const cancel = command({
   usage: "backup cancel RUN [RUN...]",
-  summary: "Cancel one or more runs",
-  about:
-    "Cancel backup, restore or verification runs. A paused or stopped task resumes with the data that it had before.",
+  summary: "Cancel one or more backup runs",
+  about: "Cancel backup, restore or verification runs. A paused or stopped task resumes with its original data.",
   examples: [
     ["skein backup cancel k3v9x1m2p7q4w8r5t6y0z1a2b", "Cancel a run"],
     ["skein backup cancel $(skein backup run --detach shop_db)", "Start a backup and cancel it"],

@@ -22,9 +22,9 @@ const settingFlags = {
   "access-key-id": stringFlag("S3 access key ID"),
   "secret-key-file": stringFlag("File with the S3 secret access key"),
   region: stringFlag("S3 region"),
-  "ca-cert": stringFlag("File with the certificate of the private CA of the S3 server"),
-  "ssh-key": stringFlag("File with the SSH private key for SFTP, without a passphrase"),
-  "known-hosts": stringFlag("File with the host key of the SFTP server, in the known_hosts format"),
+  "ca-cert": stringFlag("CA certificate file, if the S3 server uses a private CA"),
+  "ssh-key": stringFlag("SSH private key file for SFTP (must not have a passphrase)"),
+  "known-hosts": stringFlag("File in known_hosts format that contains the SFTP server's host key"),
   "cluster-schedule": stringFlag('Also back up the cluster state, on this cron schedule in UTC (such as "@daily")'),
   "cluster-keep": stringFlag('Retention policy for the cluster state (such as "7d/4w/6m") (default: keep all)'),
   "skip-check": boolFlag("Do not check that the target is reachable"),
@@ -34,7 +34,7 @@ export const add = command({
   usage: "backup target add [OPTIONS] NAME URL",
   summary: "Add a backup target",
   about:
-    "Add a place to store backups. URL is s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH, or " +
+    "Add a storage location for backups. URL is s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH, or " +
     "a directory that is mounted on every node. The S3 keys default to $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY. " +
     "Without --key-file, a new encryption key is generated and printed once.",
   examples: [
@@ -94,7 +94,7 @@ export const update = command({
   usage: updateUsage,
   summary: "Update a backup target",
   about:
-    "Change the URL, the credentials or the cluster state schedule of a target. The encryption key cannot be changed.",
+    "Change the URL, the credentials or the cluster state backup schedule of a target. The encryption key cannot be changed.",
   examples: [
     [
       "skein backup target update --cluster-schedule @daily --cluster-keep 7d/4w offsite",
@@ -159,7 +159,7 @@ export const remove = command({
   usage: "backup target rm NAME [NAME...]",
   summary: "Remove one or more backup targets",
   about:
-    "Remove targets that no service uses. Their backups are not deleted, but the cluster no longer has their keys.",
+    "Remove unused backup targets. Existing backups are not deleted, but their encryption keys are removed from the cluster.",
   examples: [
     ["skein backup target rm offsite", "Remove a target"],
     ["skein backup target rm $(skein backup target ls -q)", "Remove all targets"],

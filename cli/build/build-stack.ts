@@ -79,7 +79,8 @@ function shouldBuild(
 ): boolean {
   if (skipsBuild) {
     const isStored = !(stored instanceof ApiError) && stored.some(({ Tags }) => Tags.includes(name));
-    if (!isNamed && !isStored) addError(locate(), `the cluster has no image ${name}: deploy once without --no-build`);
+    if (!isNamed && !isStored)
+      addError(locate(), `the cluster has no image ${name}: deploy without --no-build to build and push it`);
     return false;
   }
   const missingPath = findMissingSource(section);
@@ -91,7 +92,8 @@ function shouldBuild(
         : undefined;
   if (obstacle === undefined) return true;
   const { cause, fix } = obstacle;
-  if (isNamed) terminal.warn(`warning: ${formatLocation(locate())} ${name} is deployed without a build: ${cause}\n`);
+  if (isNamed)
+    terminal.warn(`warning: ${formatLocation(locate())} ${name} will be deployed without being rebuilt: ${cause}\n`);
   else addError(locate(), `cannot build ${name}, because ${cause}: ${fix}`);
   return false;
 }

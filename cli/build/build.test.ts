@@ -114,7 +114,9 @@ describe("stack deploy", () => {
     store.isSupported = obstacle !== "an older cluster";
     const flags = obstacle === "--no-build" ? [obstacle] : [];
     const stderr =
-      flags.length > 0 ? "" : expect.stringMatching(/^warning: compose.yml:1:\d+ app:1 is deployed without a build/);
+      flags.length > 0
+        ? ""
+        : expect.stringMatching(/^warning: compose.yml:1:\d+ app:1 will be deployed without being rebuilt/);
     expect(await deploy(...flags)).toMatchObject({ exitCode: 0, stderr });
     expect({ image: getImage("web"), calls: docker.takeCalls() }).toEqual({ image: "app:1", calls: [] });
 

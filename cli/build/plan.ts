@@ -62,7 +62,11 @@ export function mergeBuilds(builds: readonly ImageBuild[]): readonly ImageBuild[
 
 /** Records an error for each build setting that Skein does not support. */
 export function checkBuild({ name, section, locate }: ImageBuild, compose: Compose): void {
-  if (name.includes("@")) addError(locate(), "a built image cannot have a digest: remove the digest from image");
+  if (name.includes("@"))
+    addError(
+      locate(),
+      "the image name must not include a digest if the service has a build section: remove the digest",
+    );
   if (section.dockerfile !== undefined && section.dockerfile_inline !== undefined)
     addError(locate("dockerfile_inline"), "cannot be combined with dockerfile: specify only one of them");
   if (!["", "default"].includes(section.isolation ?? ""))
@@ -73,7 +77,10 @@ export function checkBuild({ name, section, locate }: ImageBuild, compose: Compo
   }
   for (const [key, context] of Object.entries(section.additional_contexts ?? {})) {
     if (!context.startsWith("service:")) continue;
-    addError(locate("additional_contexts", key), "a service is not supported as a context: use a multi-stage build");
+    addError(
+      locate("additional_contexts", key),
+      "using another service as a build context is not supported: use a multi-stage build",
+    );
   }
   for (const [index, use] of (section.secrets ?? []).entries()) {
     const problem = findSecretProblem(use.source ?? "", compose);
@@ -88,7 +95,7 @@ function findSecretProblem(key: string, { secrets = {} }: Compose): string | und
   if (secret === undefined) return `undefined secret "${key}": declare it in the top-level secrets section`;
   if (secret.file !== undefined) return existsSync(secret.file) ? undefined : `${secret.file}: no such file`;
   if (secret.environment === undefined)
-    return `secret "${key}" requires file or environment, because a build cannot read the cluster's secrets`;
+    return `secret "${key}" must set file or environment, because a build cannot read the cluster's secrets`;
   return secret.value === undefined ? `environment variable ${secret.environment} is not set` : undefined;
 }
 

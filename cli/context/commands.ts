@@ -99,7 +99,7 @@ export const use = command({
     "Set the current context of both skein and the docker CLI. On a node of a swarm, skein ignores the current context: use " +
     "--context or DOCKER_CONTEXT there.",
   examples: [
-    ["skein context use shop", "Send all commands to the cluster of this context"],
+    ["skein context use shop", "Send all later commands to the shop cluster"],
     ["skein context use default", "Return to the local daemon"],
   ],
   flags: {},

@@ -10,13 +10,13 @@ export const push = command({
   usage: "image push [OPTIONS] IMAGE",
   summary: "Copy a local image into the cluster",
   about:
-    "Copy an image from your own Docker into the cluster, so that services can use it under the same name without a registry. " +
-    "Only the layers that the cluster lacks are sent. The command returns when two nodes have the image. " +
+    "Copy an image from your local Docker Engine into the cluster, so that services can use it under the same name without a registry. " +
+    "Only the layers that the cluster lacks are sent. The command exits once the image is stored on two nodes. " +
     "If DOCKER_HOST or the Docker context points at a remote cluster, the image is read from the local Docker. Set SKEIN_BUILD_HOST " +
     "to the address or context name of another Docker Engine to read the image from that engine.",
   examples: [
     ["skein image push app:v2", "Push an image"],
-    ["skein image push --stack shop app:v2", "Push an image that only the stack shop can use"],
+    ["skein image push --stack shop app:v2", "Push an image that only the shop stack can use"],
   ],
   next: "skein service create --name NAME IMAGE",
   flags: { stack: stringFlag("Stack that owns the image") },

@@ -11,7 +11,7 @@ export const remove = command({
     "only its tag is removed, so that a rollback keeps working.",
   examples: [
     ["skein image rm app:v1", "Remove an image"],
-    ["skein image rm --stack shop app:v1", "Remove an image of the stack shop"],
+    ["skein image rm --stack shop app:v1", "Remove an image that belongs to the shop stack"],
   ],
   next: "skein image ls",
   flags: {

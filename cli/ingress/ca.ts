@@ -4,8 +4,8 @@ export const ca = command({
   usage: "ingress ca",
   summary: "Print the certificate of the internal CA",
   about:
-    'Print the certificate of the CA that issues the certificates of routes with "tls: internal". Clients must trust ' +
-    "this certificate. The CA is created with the first such route, and is separate from the CA of the nodes.",
+    'Print the certificate of the internal CA, which issues certificates for routes with "tls: internal". Clients must trust ' +
+    "this certificate. The CA is created when the first such route is deployed, and is separate from the swarm's root CA.",
   examples: [
     ["skein ingress ca", "Print the certificate in PEM format"],
     ["skein ingress ca > skein-ca.crt", "Save the certificate for 'curl --cacert' or a trust store"],

@@ -9,7 +9,7 @@ export const update = command({
   about:
     "Update the cluster-wide settings of the HTTPS ingress. Settings that you do not specify are unchanged, and an " +
     "empty value resets a setting. Changing the ACME directory replaces all automatic certificates. Skein accepts " +
-    "the terms of service of the directory's CA on your behalf. Wildcard certificates require a DNS provider.",
+    "the CA's terms of service on your behalf. Wildcard certificates require a DNS provider.",
   examples: [
     ["skein ingress update --acme-directory staging", "Use the staging environment of Let's Encrypt"],
     [
@@ -27,7 +27,9 @@ export const update = command({
     },
     "acme-eab-key-id": stringFlag("Key ID for external account binding"),
     "acme-eab-secret": stringFlag("Secret that contains the HMAC key for external account binding"),
-    "acme-challenge": stringFlag('Challenge for hosts other than wildcards ("http-01", "dns-01") (default "http-01")'),
+    "acme-challenge": stringFlag(
+      'ACME challenge type for non-wildcard hosts ("http-01", "dns-01") (default "http-01")',
+    ),
     "dns-provider": stringFlag('Provider for dns-01 challenges ("rfc2136", "cloudflare")'),
     "dns-secret": stringFlag("Secret that contains the TSIG key (base64) or the Cloudflare API token"),
     "dns-server": stringFlag("Primary nameserver for rfc2136 (HOST[:PORT])"),
@@ -35,7 +37,9 @@ export const update = command({
     "dns-tsig-algorithm": stringFlag(
       'TSIG algorithm ("hmac-sha256", "hmac-sha384", "hmac-sha512") (default "hmac-sha256")',
     ),
-    "dns-resolver": stringFlag("Resolver for the checks before a validation (IP[:PORT]) (default: the leader's)"),
+    "dns-resolver": stringFlag(
+      "DNS resolver for checking records before ACME validation (IP[:PORT]) (default: the leader's resolver)",
+    ),
     "trusted-proxy-add": stringListFlag("Accept X-Forwarded-* headers from an address or subnet"),
     "trusted-proxy-rm": stringListFlag("Remove a trusted proxy"),
   },

@@ -17,7 +17,7 @@ export function checkInstallation({ host, facts }: Machine, catalog: Catalog): r
   const neededMb = engineVersion === "" ? requiredMbWithEngine : requiredMb;
   return withHostName(host.name, [
     architecture === "" &&
-      "apt is missing, and `skein machine` supports only Debian and its derivatives. Install the RPM or the npm package manually",
+      "apt was not found: `skein machine` supports only Debian and its derivatives. Install the RPM or the npm package manually",
     architecture !== "" && !isSupported && `the CPU architecture is ${architecture}, but nodes need amd64 or arm64`,
     isSupported && facts.build === "" && !catalog.has(architecture) && describeMissingPackage(architecture),
     !facts.hasSystemd && "systemd is not running. Install Skein manually, and start skeind with the host's init system",
@@ -50,7 +50,7 @@ export function checkNewNode({ host, facts }: Machine, ports: readonly string[])
       (port) => `port ${port} is in use. Run \`ss -tulpn\` on the host to find the process, and stop it`,
     ),
     Math.abs(facts.clockAheadMs) > maxClockSkewMs &&
-      `the clock is ${skewSeconds} seconds ${facts.clockAheadMs > 0 ? "ahead of" : "behind"} this computer's clock. Synchronize the wrong clock, for example with \`timedatectl set-ntp true\``,
+      `the clock is ${skewSeconds} seconds ${facts.clockAheadMs > 0 ? "ahead of" : "behind"} this computer's clock. Synchronize whichever clock is wrong, for example with \`timedatectl set-ntp true\``,
   ]);
 }
 

@@ -107,7 +107,7 @@ describe("packages", () => {
   test("rejects two builds for one architecture, a foreign package, and a damaged file", () => {
     const [first, second] = [buildPackage("skein_a.deb", "amd64", "a"), buildPackage("skein_b.deb", "amd64", "b")];
     expect(() => find()).toThrow("found two packages for amd64");
-    expect(() => find(buildPackage("other.deb", "amd64", "", "other"))).toThrow("not a package of Skein");
+    expect(() => find(buildPackage("other.deb", "amd64", "", "other"))).toThrow("not a Skein package");
     truncateSync(first, readFileSync(first).length - 10);
     expect(() => find(first)).toThrow("truncated");
     writeFileSync(second, "text");

@@ -105,7 +105,7 @@ async function join(
   for (const note of plan.notes) session.log(note);
   for (const { facts } of sudoers)
     session.log(
-      `${facts.hostname}: the user ${facts.user} will be in the group docker, to use the cluster without sudo`,
+      `${facts.hostname}: the user ${facts.user} will be added to the docker group, so that sudo is not needed to use the cluster`,
     );
   if (values["dry-run"] === true) return 0;
 
@@ -129,7 +129,10 @@ async function join(
   );
   for (const line of formatFindings(findings)) session.log(line);
   if (findings.some(({ Severity }) => Severity === "error"))
-    throw new CliError("The nodes have joined, but have the errors above. Fix them, and then run `skein doctor`.", 2);
+    throw new CliError(
+      "The nodes have joined, but the checks found the errors above. Fix them, and then run `skein doctor`.",
+      2,
+    );
   session.log("The cluster is ready.");
   return 0;
 }

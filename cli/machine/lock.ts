@@ -34,7 +34,9 @@ export async function withLock<Result>(
   const renew = async (): Promise<void> => {
     const lease = await readLease(api);
     if (lease?.Spec.Labels["token"] !== holder.token)
-      throw new CliError("another `skein machine` command has taken over the cluster's lock, so this command stops");
+      throw new CliError(
+        "another `skein machine` command has taken over the cluster's lock, so this command was aborted",
+      );
     renewals += 1;
     await writeLease(api, lease, { ...holder, renewals: `${renewals}` });
   };
@@ -79,7 +81,9 @@ async function acquire(session: Session, api: NodeApi, holder: Holder): Promise<
       if (hasExited || (first !== undefined && session.now() - first.seenAt >= expiryMs))
         return await writeLease(api, lease, holder);
       if (first === undefined)
-        session.log(`The cluster is locked by ${owner}. Checking for up to a minute whether it still runs`);
+        session.log(
+          `The cluster is locked by ${owner}. Waiting up to a minute to see whether that command is still running`,
+        );
       first ??= { version: lease.Version.Index, seenAt: session.now() };
     } catch (error) {
       const isRace = isVersionConflict(error) || (error instanceof ApiError && error.status === 409);

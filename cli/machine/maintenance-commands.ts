@@ -26,11 +26,11 @@ export const upgrade = command({
   summary: "Upgrade Skein on all nodes, one node at a time",
   about:
     "Back up the cluster state, and install the package on the followers, the leader and then the workers. Containers keep running. The " +
-    "command stops at the first node that does not become ready. It logs in to the address in each node's label skein.ssh, unless you " +
+    "command stops at the first node that does not become ready. It connects to the SSH address in each node's skein.ssh label, unless you " +
     "specify the node's address. If the command is interrupted, run it again.",
   examples: [
     ["skein machine upgrade --package dist", "Upgrade all nodes with the packages in dist"],
-    ["skein machine upgrade --rollback", "Return to the build from before the last upgrade"],
+    ["skein machine upgrade --rollback", "Roll back the last upgrade"],
   ],
   next: "skein node ls",
   flags: {
@@ -64,8 +64,8 @@ export const reboot = command({
   usage: "machine reboot [OPTIONS] [NODE...]",
   summary: "Drain and reboot nodes, one node at a time",
   about:
-    "Drain a node, reboot its host over SSH, and restore its availability when it is ready. The next node follows when the services " +
-    "run as many tasks as before. A manager is rebooted only while the other managers have a quorum.",
+    "Drain a node, reboot its host over SSH, and restore its availability when it is ready. The next node is rebooted once all services " +
+    "are back to their previous number of running tasks. A manager is rebooted only while the other managers have a quorum.",
   examples: [
     ["skein machine reboot w1", "Reboot one node"],
     ["skein machine reboot --all", "Reboot all nodes, for example after a kernel update"],
@@ -96,7 +96,7 @@ export const remove = command({
   ],
   next: "skein node ls",
   flags: {
-    force: boolFlag("Remove the node even if its host is unreachable, or if its data or tasks cannot move", "f"),
+    force: boolFlag("Remove the node even if its host is unreachable, or if its data or tasks cannot be moved", "f"),
     ...maintenanceFlags,
   },
   arguments: { min: 1 },

@@ -42,7 +42,7 @@ export async function connectNode({ createHost }: Maintenance, node: Node): Prom
     const { nodeId, hostname } = machine.facts;
     const hasLeft = nodeId === "" && hostname === name && node.Spec.Availability === "drain";
     if (nodeId === node.ID || hasLeft) return toMember(machine, node);
-    return `${name}: the SSH address ${address} leads to the host ${hostname}, which is not this node. ${fix}`;
+    return `${name}: the SSH address ${address} belongs to a different host (${hostname}). ${fix}`;
   } catch (error) {
     return `${name}: ${getCliMessage(error)}`;
   }

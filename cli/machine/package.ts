@@ -21,7 +21,7 @@ export interface Package {
 export type Catalog = ReadonlyMap<string, Package>;
 
 export const packageFlag = stringListFlag(
-  "Debian package of Skein, or a directory of packages (default $SKEIN_PACKAGE, the current directory or ./dist)",
+  "Skein's Debian package, or a directory of packages (default $SKEIN_PACKAGE, the current directory or ./dist)",
   { placeholder: "path" },
 );
 
@@ -82,7 +82,7 @@ function readPackage(path: string): Package {
     const files = readControlFiles(content);
     const control = files.get("control")?.toString() ?? "";
     const field = (name: string): string => new RegExp(`^${name}: (\\S+)$`, "m").exec(control)?.[1] ?? "";
-    if (field("Package") !== "skein") throw new Error("it is not a package of Skein");
+    if (field("Package") !== "skein") throw new Error("it is not a Skein package");
     const identity = Buffer.concat(buildFiles.flatMap((name) => files.get(name) ?? []));
     return {
       path,

@@ -3,7 +3,7 @@ import { boolFlag } from "../flag.ts";
 import { getNodeName, isManager, isReachable } from "./cluster.ts";
 
 export const allowQuorumLossFlag = boolFlag(
-  "With only one or two managers, accept that the cluster cannot be changed while a manager restarts",
+  "Proceed even though a cluster with one or two managers loses quorum while a manager restarts",
 );
 
 /**

@@ -50,7 +50,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   session.log(`Reboot order: ${members.map(({ name }) => name).join(", ")}`);
   for (const { node, name } of members) {
     for (const service of await findImmovableServices(request.api, node))
-      session.log(`Warning: while ${name} reboots, no other node can run its tasks of ${service}`);
+      session.log(`Warning: while ${name} reboots, no other node can run its tasks for service ${service}`);
   }
   if (request.isDryRun) return;
 

@@ -104,8 +104,10 @@ async function findLosses(api: NodeApi, node: Node): Promise<readonly string[]> 
   );
   return withHostName(getNodeName(node), [
     volumes.length > 0 &&
-      `services use the data of its volumes ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
-    ...(await findImmovableServices(api, node)).map((service) => `no other node can run its tasks of ${service}`),
+      `services still use its volumes ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
+    ...(await findImmovableServices(api, node)).map(
+      (service) => `no other node can run its tasks for service ${service}`,
+    ),
   ]);
 }
 

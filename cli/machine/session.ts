@@ -4,7 +4,7 @@ import { CliError } from "../error.ts";
 import { boolFlag } from "../flag.ts";
 import { alignColumns } from "../text/table.ts";
 
-export const dryRunFlag = boolFlag("Run the checks and print the plan, but change nothing");
+export const dryRunFlag = boolFlag("Run the checks and print the plan without making changes");
 
 /** The output and the clock of a `skein machine` command. */
 export interface Session extends Pick<Context, "now" | "signal"> {

@@ -11,7 +11,7 @@ export const list = command({
   summary: "List HTTP routes",
   about:
     "List the URL of every route with its service, its ready and desired backends, its certificate's expiry date and its status. " +
-    "Failures of certificates and proxies follow the table, on standard error.",
+    "Certificate and proxy errors are printed to standard error after the table.",
   examples: [
     ["skein route ls", "List all routes"],
     ["skein route ls --filter stack=shop --format '{{.URL}} {{.Status}}'", "Show the status of a stack's routes"],

@@ -21,7 +21,7 @@ export const logs = command({
     "size, duration and backend. Each node keeps its newest requests in memory, and query strings are not logged.",
   examples: [
     ["skein route logs -f --tail 20 web", "Show the last 20 requests and follow new requests"],
-    ["skein route logs --since 5m --format '{{.Status}} {{.URL}}' web", "Show the requests of the last five minutes"],
+    ["skein route logs --since 5m --format '{{.Status}} {{.URL}}' web", "Show requests from the last five minutes"],
   ],
   next: "run 'skein service logs SERVICE' to view the application's logs",
   flags: {

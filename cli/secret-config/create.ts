@@ -11,7 +11,7 @@ export function defineCreateCommand(kind: "secret" | "config") {
     usage: `${kind} create [OPTIONS] ${kind.toUpperCase()} [file|-]`,
     summary: `Create a ${kind} from a file or stdin`,
     about:
-      `Create a ${kind} from a file, or from stdin if the file is "-". It is sent only to nodes that run a task that uses it. ` +
+      `Create a ${kind} from a file, or from stdin if the file is "-". It is sent only to the nodes whose tasks use it. ` +
       `The content is immutable: to change it, create a new ${kind} and update the services.`,
     examples: [
       [`skein ${kind} create app-${kind} ./file`, "Read the content from a file"],

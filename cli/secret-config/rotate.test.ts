@@ -99,7 +99,7 @@ test("creates no further version when it is repeated with the same content", asy
 });
 
 test.each([
-  ["a file", { file: "source" }, "put the new content into the source", { file: "new" }],
+  ["a file", { file: "source" }, "update the compose file's source", { file: "new" }],
   [
     "an external secret",
     { external: true, name: "shop_key" },

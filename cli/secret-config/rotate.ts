@@ -12,8 +12,8 @@ export function defineRotateCommand(kind: SecretConfigKind): Command {
     usage: `${kind} rotate [OPTIONS] ${kind.toUpperCase()} [file|-]`,
     summary: `Replace the content of a ${kind} in all services`,
     about:
-      `Store new content as the next version of a ${kind} (NAME.2, NAME.3 and so on), and update all services that use ` +
-      "an older version with a rolling update. The file keeps its path in the containers. Older versions are kept for rollbacks.",
+      `Store new content as the next version of a ${kind} (NAME.2, NAME.3 and so on), and start a rolling update of all services that use ` +
+      "an older version. The file keeps its path in the containers. Older versions are kept for rollbacks.",
     examples: [
       [`skein ${kind} rotate app-${kind} ./file`, "Read the new content from a file"],
       [`skein ${kind} rotate --resume app-${kind}`, "Finish an interrupted rotation"],

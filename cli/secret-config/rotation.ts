@@ -104,7 +104,7 @@ export function listRotationWarnings(plan: RotationPlan, newName: string): reado
     ...(owner === undefined
       ? []
       : [
-          `The next deploy of stack ${owner} undoes this rotation, unless you also put the new content into the source that the compose file specifies for this ${kind}.`,
+          `The next deploy of stack ${owner} undoes this rotation, unless you also update the compose file's source for this ${kind}.`,
         ]),
     ...[...stacks]
       .filter((stack) => stack !== owner)

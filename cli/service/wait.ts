@@ -192,7 +192,7 @@ function reportConverged({ terminal }: Context, views: readonly Convergence[], i
   const held = views.filter(({ status }) => status.kind === "held").map(({ name }) => escapeLine(name));
   for (const name of held) {
     terminal.print(
-      `The update of ${name} is held with its canary tasks, and the old tasks keep running.\n` +
+      `The update of ${name} is paused at the canary stage, and the old tasks keep running.\n` +
         `  To continue, run: skein service promote ${name}\n  To abort, run:    skein service rollback ${name}\n`,
     );
   }

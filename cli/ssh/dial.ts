@@ -113,7 +113,7 @@ function toDialError(ssh: SshConnection, socket: string, exitCode: number, stder
   if (stderr.includes("skein: unknown command"))
     return new DaemonError(
       ssh,
-      "its version of Skein needs the docker CLI for SSH access. Install the docker CLI",
+      "the Skein version on this host needs the docker CLI for SSH access. Install the docker CLI",
       false,
     );
   return new DaemonError(

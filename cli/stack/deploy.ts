@@ -35,7 +35,7 @@ export const deploy = command({
     "By default, it reads compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
     "the current directory. STACK defaults to the file's top-level name. Environment variables come from the shell and from the .env file next to the Compose " +
     "file. Deploying an unchanged file restarts only failed jobs. If the content of a secret or config has changed, the services that " +
-    "use it are updated. Services with a build section are built with your own Docker, pushed into the cluster and deployed by digest.",
+    "use it are updated. Services with a build section are built with your local Docker Engine, pushed into the cluster and deployed by digest.",
   examples: [
     ["skein stack deploy -c compose.yml shop", "Deploy a stack and wait for it to converge"],
     [
@@ -61,7 +61,9 @@ export const deploy = command({
     }
     await requireManager(context.api, stack);
     if (values["dry-run"] === true && (await isViewer(context.api)))
-      throw new CliError("--dry-run requires the deploy role, because the view role cannot read the values to compare");
+      throw new CliError(
+        "--dry-run requires the deploy role, because the view role cannot read all the values that it compares",
+      );
     const builds = await buildImages(context, loaded, {
       stack,
       isDryRun: values["dry-run"] === true,

@@ -107,7 +107,7 @@ test("service create prints the route's URL on standard error", async () => {
 test.each([
   ["port: 3000", "port: 0", /:7:\d+ services.web.x-skein.http.port: .*is not a port number/],
   ["port: 3000", "prot: 3000", /:7:\d+ .*http.prot: unknown key/],
-  ["port: 3000", "sticky: true", /:5:\d+ .*x-skein.http: requires port/],
+  ["port: 3000", "sticky: true", /:5:\d+ .*x-skein.http: port is required/],
   ["port: 3000", "port: [1, 2]", /:7:\d+ .*must be a single value/],
   ["tls: internal", "tls: secret:site", /:8:\d+ .*undefined secret "site"/],
   ["tls: internal", "redirect-from: shop.test", /:8:\d+ .*must be a different host/],

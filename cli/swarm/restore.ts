@@ -86,16 +86,16 @@ function formatRestoreReport(result: RestoreResult): string {
   const managers = otherNodes.filter((node) => node.WasManager);
   const reconnect = `    skein swarm reconnect ${Address}`;
   const paragraphs = [
-    `Restored the backup of ${BackupCreatedAt} (services: ${Services}). This node (${NodeID}) is now the only manager.`,
+    `Restored the backup from ${BackupCreatedAt} (services: ${Services}). This node (${NodeID}) is now the only manager.`,
     otherNodes.length > 0 &&
       (result.IsKnownAddress
         ? `The other nodes (${formatNodeNames(otherNodes)}) already have this address and will reconnect automatically. If a node stays down, run this command on it:\n\n${reconnect}`
         : `The manager address has changed. Run this command on each of the other nodes (${formatNodeNames(otherNodes)}); their containers keep running:\n\n${reconnect}`),
     managers.length > 0 &&
-      `The previous managers (${formatNodeNames(managers)}) are now workers. Do not start a quorum of them together: they would continue as a separate ` +
-        'cluster. Use "skein node promote" to have three managers again.',
+      `The previous managers (${formatNodeNames(managers)}) are now workers. Do not run a majority of them at the same time, or they will form a separate ` +
+        'cluster. Use "skein node promote" to get back to three managers.',
     replaced.length > 0 &&
-      `This node has inherited the labels of the previous node with its hostname. Remove the previous entry once it is down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
+      `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     SuspendedJobs.length > 0 &&
       `Scheduled jobs are suspended (${escapeLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
     result.SuspendedOrders === true &&
@@ -103,9 +103,9 @@ function formatRestoreReport(result: RestoreResult): string {
     result.SuspendedBackups === true &&
       'Scheduled backups and pruning are suspended. Restore lost volumes with "skein service recover". Then, unless this is a drill, run:\n\n    skein swarm resume',
     result.SuspendedFollow === true &&
-      "Updates by the label skein.follow are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
+      "Automatic image updates (skein.follow) are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
-    "Join tokens and access grants are as they were at the time of the backup. Repeat any later rotation or revocation.",
+    "Join tokens and access grants were restored from the backup. If you rotated a token or revoked a grant after the backup, do so again.",
   ];
   return `${paragraphs.filter((paragraph) => paragraph !== false).join("\n\n")}\n`;
 }

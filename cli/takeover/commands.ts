@@ -24,11 +24,11 @@ import { connectMembers, identify, type Member, runSteps, type Step, type Takeov
 
 const hostArguments = "[OPTIONS] [USER@]MANAGER [[USER@]HOST...]";
 const loginFlags = { "password-stdin": passwordStdinFlag };
-const timeoutFlags = { timeout: durationFlag("How long to wait for tasks to stop, and to start (default 5m)") };
+const timeoutFlags = { timeout: durationFlag("Maximum time to wait for tasks to stop or start (default 5m)") };
 const planFlags = {
   ...loginFlags,
   package: packageFlag,
-  "discard-anonymous-volumes": boolFlag("Accept that tasks start with empty anonymous volumes"),
+  "discard-anonymous-volumes": boolFlag("Proceed even though the data in anonymous volumes will be lost"),
 };
 
 export const plan = command({
@@ -36,9 +36,9 @@ export const plan = command({
   summary: "Check whether a Docker Swarm can move to Skein",
   about:
     "Read a running Docker Swarm over SSH, and list what would move, what Skein does not support, and the expected downtime. Nothing is changed. " +
-    "The other nodes are reached with the manager's user at their Swarm addresses, unless you list their SSH addresses. The exit code is 1 if there are problems.",
+    "Unless you list the SSH addresses of the other nodes, the command logs in to their Swarm addresses with the same user name as on the manager. The exit code is 1 if there are problems.",
   examples: [
-    ["skein takeover plan root@203.0.113.1", "Check the Swarm of this manager"],
+    ["skein takeover plan root@203.0.113.1", "Check a Swarm through one of its managers"],
     ["skein takeover plan admin@m1 admin@w1 admin@w2", "Specify the SSH address of every node"],
   ],
   flags: planFlags,
@@ -62,7 +62,7 @@ export const start = command({
     "Install Skein on the nodes of a Docker Swarm, and copy the nodes, networks, secrets, configs and services. Then stop all services in Swarm, and start them in Skein " +
     "on the nodes that have their data. The Swarm is kept until `skein takeover finish`. If the command is interrupted, run it again with the same manager.",
   examples: [
-    ["skein takeover start root@203.0.113.1", "Move the Swarm of this manager"],
+    ["skein takeover start root@203.0.113.1", "Move a Swarm to Skein through one of its managers"],
     ["skein takeover start --with-registry-auth admin@m1", "Also store your registry credentials for private images"],
   ],
   flags: {
@@ -80,7 +80,7 @@ export const start = command({
       const preparation = phase === "swarm" ? await getPreparationSteps(context, takeover, values) : [];
       const getHint = (): string =>
         takeover.state.phase === "swarm"
-          ? "Swarm still runs the services. Fix the problem, and run the command again."
+          ? "The services are still running in Swarm. Fix the problem, and run the command again."
           : describePhase(takeover.state.phase);
       await withHint(getHint, () => runSteps(takeover, [...preparation, ...getStartSteps(takeover)]));
     });
@@ -116,7 +116,9 @@ export const back = command({
         () => runSteps(takeover, getBackSteps(takeover)),
       );
     });
-    context.terminal.printLine("Swarm runs the services. Skein stays installed, and its services are stopped.");
+    context.terminal.printLine(
+      "The services are running in Swarm. Skein stays installed, and its services are stopped.",
+    );
     return 0;
   },
 });
@@ -164,11 +166,11 @@ function describePhase(phase: State["phase"]): string {
     "Run `skein takeover start` to move the services to Skein, or `skein takeover back` to return them to Swarm.";
   return {
     swarm:
-      "Swarm runs the services, or the takeover was started with another manager. Specify the manager that `skein takeover start` used.",
+      "Either the services are running in Swarm, or the takeover was started with another manager. Specify the manager that `skein takeover start` used.",
     starting: `The switch to Skein is incomplete, and services may be down. ${choice}`,
     returning: `The return to Swarm is incomplete, and services may be down. ${choice}`,
     skein:
-      "Skein runs the services. Run `skein takeover finish` to remove Swarm, or `skein takeover back` to return to Swarm.",
+      "The services are running in Skein. Run `skein takeover finish` to remove Swarm, or `skein takeover back` to return to Swarm.",
     finishing: "Swarm is being removed. Run `skein takeover finish` to complete the removal.",
     finished: "The takeover is finished, and Swarm has been removed.",
   }[phase];
@@ -295,7 +297,7 @@ async function getPreparationSteps(
       run: () => importObjects(takeover, snapshot, plan, create),
     },
     {
-      title: "Checking the network and locating the data",
+      title: "Checking the network and locating volume data",
       run: async () => {
         await checkNetwork(takeover);
         await recordSwarm(takeover, plan, values["discard-anonymous-volumes"] === true);

@@ -101,7 +101,7 @@ function checkNodes({ nodes, tasks, cluster }: Snapshot): readonly string[] {
         state !== undefined && `the node is ${state}. Repair it, or remove it with \`docker node rm\``,
         node.Spec.Availability !== "active" &&
           hasTasks &&
-          `its tasks could not start again, because its availability is ${node.Spec.Availability}. Make the node active, or drain it and wait`,
+          `its tasks would not be able to restart, because its availability is ${node.Spec.Availability}. Make the node active, or drain it and wait`,
       ]);
     }),
   ];
@@ -120,8 +120,7 @@ function checkNetworks(snapshot: Snapshot): readonly string[] {
 function checkSecret({ Spec }: SecretOrConfig): readonly string[] {
   return withName(`secret ${Spec.Name}`, [
     Spec.Driver !== undefined && "secret drivers are not supported. Replace it with an ordinary secret",
-    Spec.Templating !== undefined &&
-      "Swarm does not reveal the template of a secret. Replace it with an ordinary secret",
+    Spec.Templating !== undefined && "templated secrets cannot be read from Swarm. Replace it with an ordinary secret",
   ]);
 }
 
@@ -158,7 +157,7 @@ export function describePlacementProblem(record: ServiceRecord): string | undefi
   const [found, replicas] = [Object.keys(record.slots).length, record.spec.Mode.Replicated?.Replicas];
   return found === replicas
     ? "volumes with {{.Task.Slot}} need consecutive slot numbers, and either one node for all replicas or a separate node for each replica"
-    : `${found} of ${replicas} replicas are running, so the nodes with their data are unknown. Repair the service, or scale it to 0`;
+    : `${found} of ${replicas} replicas are running, so Skein cannot determine which nodes store the data. Repair the service, or scale it to 0`;
 }
 
 function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): readonly string[] {

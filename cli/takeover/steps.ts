@@ -44,7 +44,7 @@ export async function recordSwarm(
       .sort()
       .join();
   if (describe(plan) !== describe(imported) || snapshot.nodes.length !== takeover.members.length)
-    throw new CliError("the Swarm was changed during the preparation. Suspend all deployments");
+    throw new CliError("the Swarm was modified while the takeover was being prepared. Suspend all deployments");
   if (plan.problems.length > 0) throw new CliError(plan.problems.join("\n"));
   await abandonUnusedCopies(takeover, plan);
   await takeover.save({ phase: "starting", services: plan.services });

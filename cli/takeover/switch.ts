@@ -153,7 +153,7 @@ export async function startServices(takeover: Takeover, side: Side): Promise<voi
  */
 export function getNextStage(record: ServiceRecord, current: ServiceSpec, tasks: readonly Task[]): Stage | undefined {
   const stages = getStages(record);
-  if (stages === undefined) throw new CliError(`the nodes with the data of ${record.spec.Name} are unknown`);
+  if (stages === undefined) throw new CliError(`failed to determine which nodes store the data of ${record.spec.Name}`);
   const mark = current.Labels?.[switchLabel];
   if (mark !== "starting") return mark === "stopped" ? stages[0] : undefined;
   const replicas = current.Mode.Replicated?.Replicas ?? 0;
@@ -172,7 +172,7 @@ function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readon
   }
   const isMissing =
     hasNodeData(spec) && Object.values(slots).some((id) => !started.some(({ NodeID }) => NodeID === id));
-  return isMissing ? "a node with its data has no task" : undefined;
+  return isMissing ? "no task is running on one of the nodes that store its data" : undefined;
 }
 
 /** Restores the original service specs. Neither orchestrator restarts a task when a constraint is removed. */

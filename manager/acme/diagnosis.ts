@@ -61,7 +61,7 @@ export function diagnoseProbes(
   if (probe.outcome === "unreachable" && mayBeNodeAddress(address, nodeAddresses)) {
     const fix = nodeAddresses.includes(address)
       ? "open port 80 in the firewall"
-      : "open or forward port 80, or correct the record if that address does not lead to an ingress node";
+      : "open or forward port 80, or correct the record if that address does not belong to an ingress node";
     return { code: "port-closed", message: `port 80 of ${host} (${address}) is not reachable: ${fix}` };
   }
   const cause =
@@ -143,7 +143,7 @@ const fixesByType: ReadonlyMap<string, string> = new Map([
 /** Explains an error response from the CA. */
 export function diagnoseProblem(host: string, { type, detail }: Problem): Diagnosis {
   if (type === "rateLimited") {
-    const message = `the CA's rate limit for ${host} is reached (${detail}); Skein retries when the limit allows it`;
+    const message = `the CA's rate limit for ${host} has been reached (${detail}); Skein retries when the limit allows it`;
     return { code: "rate-limited", message };
   }
   const fix = fixesByType.get(type);

@@ -165,7 +165,7 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
     if (copy?.reservedBy !== undefined) return true;
     return copy?.content === "data" && holdsData(copy) && getAvailability(view, copy) === "available";
   });
-  return conflictingVolume && `it has other data in volume ${conflictingVolume.name}`;
+  return conflictingVolume && `it already has different data in volume ${conflictingVolume.name}`;
 }
 
 /** Throws if a task of another replica or service uses the volumes, because they cannot be replaced in that case. */
@@ -187,7 +187,7 @@ function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, j
 export function checkDestination(view: View, input: Omit<RestoreInput, "backup">, job: RestoreJob): readonly Volume[] {
   const { kind, nodeId } = input;
   if (isMoveActive(input.service.move))
-    throw fail(`service ${input.service.spec.Name} is being moved: wait for the move to end, or cancel it`);
+    throw fail(`service ${input.service.spec.Name} is being moved: wait for the move to finish, or cancel it`);
   const lostCopies = kind === "recover" ? findLostCopies(view, input) : [];
   const dataNodeId = kind === "recover" ? undefined : findRestoreNode(view, input);
   if (dataNodeId !== undefined && dataNodeId !== nodeId)

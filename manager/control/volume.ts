@@ -145,7 +145,7 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
   else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true });
   if (!holdsData(copy) || copy.content === "empty") return [];
   return [
-    `the data of volume ${name} on ${hostname} is abandoned and no longer affects task placement; no files were deleted`,
+    `the data of volume ${name} on ${hostname} has been abandoned and no longer affects task placement; no files were deleted`,
   ];
 }
 
@@ -167,7 +167,7 @@ export function rejectRemovalWithData(
   if (neededCopies.length === 0) return;
   const names = neededCopies.slice(0, 10).map(({ name }) => name);
   const cause = `it stores the data of volume ${names.join(", ")}${neededCopies.length > names.length ? " and more" : ""}`;
-  const fix = `with --force, tasks that need the data wait until the host joins again or "skein volume forget" abandons the data`;
+  const fix = `with --force, tasks that need the data stay pending until the host rejoins or you run "skein volume forget"`;
   throw precondition(`node ${getHostname(node) || id} can't be removed without --force: ${cause}; ${fix}`);
 }
 
@@ -182,7 +182,7 @@ export function getVolumeWarnings(draft: Draft, service: Service): readonly stri
     const [copy] = locator.foreignCopies(1);
     if (copy === undefined) return [];
     return [
-      `${subject} starts with an empty volume ${copy.name}: its constraints exclude ${copy.hostname}, which has data`,
+      `${subject} will start with an empty volume ${copy.name}: its constraints exclude ${copy.hostname}, where the existing data is stored`,
     ];
   }
   const node = requireRow(draft, "node", location.nodeId);

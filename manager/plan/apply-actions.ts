@@ -192,7 +192,7 @@ function withDefaults(draft: Draft, spec: TaskSpec): TaskSpec {
 function setDesiredState(draft: Draft, id: TaskId, desired: DesiredState, now: Instant): void {
   const task = draft.task(id);
   if (task === undefined) return;
-  assert(isLaterState(task.desiredState, desired), "desired states only move forward");
+  assert(isLaterState(task.desiredState, desired), "a task's desired state must never move backwards");
   draft.put("task", withDesiredState(task, desired, now));
 }
 

@@ -117,5 +117,7 @@ function explainPendingDrain(service: Service, node: Node, running: readonly Tas
     return [`${subject} until the volumes have been moved${failure}`];
   }
   if (startsReplacementFirst(spec)) return [`${subject} until replacement tasks are running`];
-  return [`${subject} until the running replicas exceed ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""}`];
+  return [
+    `${subject} until the number of running replicas exceeds ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""}`,
+  ];
 }

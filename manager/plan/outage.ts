@@ -123,5 +123,5 @@ function explainNoReplacement(spec: ServiceSpec, cause: OutageCause): string {
   const { onLost } = getServiceSettings(spec);
   return cause === "drain" || onLost.kind === "replace"
     ? "no replacement task would be started"
-    : `waits for the node (label skein.on-lost=${onLost.kind})`;
+    : `the task waits for the node to return (label skein.on-lost=${onLost.kind})`;
 }

@@ -122,7 +122,7 @@ export function decodeShared(bytes: Uint8Array): SharedTaskFields {
 export function decodeChange({ table, id, row, shared }: WireChange, parts: readonly SharedTaskFields[]): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
   const ownFields = JSON.parse(decoder.decode(row)) as object; // The cast is safe because Skein encoded these bytes.
-  const part = shared ? assertPresent(parts[shared - 1], "the shared part that a row refers to") : undefined;
+  const part = shared ? assertPresent(parts[shared - 1], "the shared data that a stored object refers to") : undefined;
   // The cast is safe because Skein encoded these bytes.
   return { table, id, row: part === undefined ? ownFields : Object.assign(ownFields, part) } as Change;
 }

@@ -69,7 +69,7 @@ test("restores a snapshot that arrives byte by byte", () => {
 test("rejects a truncated snapshot", () => {
   expect(() => restored(bytes.subarray(0, -1), [bytes.length])).toThrow("ends in the middle of an object");
   const beforeSpecs = bytes.lastIndexOf(0x1a, bytes.indexOf('{"spec":{"ContainerSpec"') - 2);
-  expect(() => restored(bytes.subarray(0, beforeSpecs), [bytes.length])).toThrow("the shared part");
+  expect(() => restored(bytes.subarray(0, beforeSpecs), [bytes.length])).toThrow("the shared data");
 });
 
 function verify(written: Uint8Array): void {

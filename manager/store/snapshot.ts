@@ -40,7 +40,7 @@ export function restoreSnapshot(): SnapshotSink & { finish(index: number): State
       decoder.finish();
       assert(
         rows.every((change) => (change.row?.meta.version ?? 0) <= index),
-        "a snapshot contains no row newer than its index",
+        "a snapshot must not contain objects that are newer than its Raft index",
       );
       return restoreState(rows, index);
     },

@@ -41,7 +41,10 @@ export function apply(
   state: State,
   entry: { readonly index: number; readonly nowMs: Instant; readonly changes: readonly Change[] },
 ): readonly AppliedChange[] {
-  assert(state instanceof CommittedState, "apply requires the committed state, not a draft");
+  assert(
+    state instanceof CommittedState,
+    "entries must be applied to the committed state, not to an uncommitted draft",
+  );
   assert(entry.index > state.index, `entries are applied in order: ${entry.index} must be greater than ${state.index}`);
   const { index, nowMs: at } = entry;
   const stamp = createStamper(index, at);

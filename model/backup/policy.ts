@@ -167,11 +167,11 @@ function parseCommands(labels: Labels): Commands {
   const mode = modes.find((candidate) => candidate === requested);
   if (mode === undefined) throw invalid(`label ${backupLabel.mode}: "${requested}" is not one of ${modes.join(", ")}`);
   if (mode === "command" && command === undefined)
-    throw invalid(`label ${backupLabel.mode}: the mode command requires the label ${backupLabel.command}`);
+    throw invalid(`label ${backupLabel.mode}: the value "command" requires the label ${backupLabel.command}`);
   if (mode !== "command" && command !== undefined)
     throw invalid(`label ${backupLabel.command} cannot be combined with ${backupLabel.mode}=${mode}`);
   if (backupLabel.maxDowntime in labels && mode !== "pause" && mode !== "stop")
-    throw invalid(`label ${backupLabel.maxDowntime} applies only to the modes pause and stop`);
+    throw invalid(`label ${backupLabel.maxDowntime} applies only to the pause and stop modes`);
   if (command !== undefined && verifyCommand !== undefined && restoreCommand === undefined)
     throw invalid(`label ${backupLabel.verifyCommand} requires ${backupLabel.restoreCommand}, which loads the dump`);
   return {

@@ -54,7 +54,7 @@ function findPasswordFileProblem(content: string): string | undefined {
 function findUserLineProblem(line: string): string | undefined {
   const [, hash] = /^[\w.@+-]{1,64}:(\S{1,255})$/.exec(line) ?? [];
   if (hash === undefined) return "is not USER:HASH, where USER consists of letters, digits and . _ @ + -";
-  if (hash.startsWith("$apr1$")) return "has an apr1 hash, the default of htpasswd, which crypt(3) does not support";
+  if (hash.startsWith("$apr1$")) return "has an apr1 hash (htpasswd's default), which crypt(3) does not support";
   if (!hashFormats.some((format) => format.test(hash)))
     return "does not have a bcrypt, yescrypt, SHA-256, SHA-512 or MD5 hash in the format of crypt(3)";
   // Detect slow hashes, because the proxy hashes the password on every request and cannot serve other requests while it

@@ -91,12 +91,12 @@ describe("rejects settings that can never be satisfied", () => {
     [
       "all replicas combined with fencing",
       { label: "100%", onLost: "fence" },
-      "label skein.min-available: 100% keeps all replicas running, but label skein.on-lost=fence never runs two",
+      "label skein.min-available: 100% requires all replicas to keep running, but label skein.on-lost=fence does not allow",
     ],
     [
       "all replicas combined with volume data and stop-first",
       { label: "5", TaskTemplate: stateful },
-      "label skein.min-available: 5 keeps all replicas running, but slots with volume data",
+      "label skein.min-available: 5 requires all replicas to keep running, but a replica with volume data",
     ],
   ])("%s", (_, part, text) => {
     expect(() => validateMinAvailable(makeSpec(part))).toThrow(text);

@@ -42,13 +42,15 @@ export function validateMinAvailable(spec: ServiceSpec): void {
   }
   const { isAllNeeded, onLost, keepsVolumes } = getServiceSettings(spec);
   if (!isAllNeeded) return;
-  const prefix = `${label}: ${text} keeps all replicas running`;
+  const prefix = `${label}: ${text} requires all replicas to keep running`;
   if (onLost.kind === "fence") {
-    throw invalid(`${prefix}, but label skein.on-lost=fence never runs two tasks of a slot at once; use a lower value`);
+    throw invalid(
+      `${prefix}, but label skein.on-lost=fence does not allow a new task to start before the old task stops; use a lower value`,
+    );
   }
   if (keepsVolumes && spec.UpdateConfig?.Order !== "start-first") {
     const reason =
-      "slots with volume data (label skein.volume-affinity) stop the old task before starting the new task";
+      "a replica with volume data (label skein.volume-affinity) must stop its old task before starting a new task";
     throw invalid(`${prefix}, but ${reason}; use a lower value, or set UpdateConfig.Order to start-first`);
   }
 }

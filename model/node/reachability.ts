@@ -37,10 +37,11 @@ export function getUnreachableReason(node: Node): string | undefined {
   if (reach === undefined || reach === "managers") return undefined;
   const { dataPathAddress, status } = node;
   const isBehindNat = getNatSourceAddresses(node).length > 0;
-  if (reach === "probing") return isBehindNat ? "it is behind NAT, and is still probing the data plane" : undefined;
+  if (reach === "probing")
+    return isBehindNat ? "it is behind NAT, and its connectivity check has not finished yet" : undefined;
   if (reach === "workers" && !isBehindNat) return undefined;
   const fix = connectsThroughNat(node)
-    ? `it connects from ${status.address}, so join it with that --advertise-addr (1:1 NAT), or encrypt the swarm`
+    ? `it connects from ${status.address}, so rejoin it with that address as --advertise-addr (1:1 NAT), or enable encryption for the swarm`
     : "check the address and open the data plane's UDP port (`skein doctor` has details)";
   return `overlay traffic cannot reach it at ${dataPathAddress}: ${fix}`;
 }

@@ -23,7 +23,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   const orders = [spec.UpdateConfig?.Order, spec.RollbackConfig?.Order];
   if (parseOnLost(spec.Labels).kind === "fence" && orders.includes("start-first")) {
     throw invalid(
-      "label skein.on-lost: fence never runs two tasks of a slot at once, so it conflicts with UpdateConfig.Order start-first",
+      "label skein.on-lost: fence does not allow a new task to start before the old task stops, so it conflicts with UpdateConfig.Order start-first",
     );
   }
   const isJob = spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;

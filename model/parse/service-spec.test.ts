@@ -39,7 +39,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
   [
     "fencing combined with start-first updates",
     service({ Labels: { "skein.on-lost": "fence" }, UpdateConfig: { Order: "start-first" } }),
-    "label skein.on-lost: fence never runs two tasks of a slot",
+    "label skein.on-lost: fence does not allow a new task to start before the old task stops",
   ],
   ["no image", service({ TaskTemplate: {} }), "ContainerSpec: image reference must be provided"],
   [

@@ -20,7 +20,7 @@ test.each([
   [{ layers: [{ ...blob, digest: "sha256:../x" }] }, "lacks a SHA-256 digest"],
   [{ layers: [{ ...blob, size: -1 }] }, "lacks a SHA-256 digest"],
   [{ layers: [{ ...blob, mediaType: "a/b\r\nc: d" }] }, "lacks a SHA-256 digest"],
-  [{ layers: [{ ...blob, urls: ["https://example.com"] }] }, "outside of its registry"],
+  [{ layers: [{ ...blob, urls: ["https://example.com"] }] }, "foreign layers"],
 ])("rejects a manifest with %j", (fields, message) => {
   const document = toDocument({ config: blob, layers: [], ...fields });
   expect(() => describeImage(digestOf(1), [document], platform)).toThrow(message);

@@ -41,7 +41,7 @@ export function selectManifests(root: ManifestDocument, platforms: readonly Imag
   const entries = listEntries(fields).filter(({ platform }) => platforms.some((one) => isSamePlatform(one, platform)));
   const digests = [...new Set(entries.map(({ digest }) => digest))];
   if (digests.length > 0 && digests.length <= imageLimits.platformsMax) return digests;
-  throw invalid(`the image has ${digests.length} manifests for the platforms of the nodes`);
+  throw invalid(`the image has ${digests.length} manifests that match the nodes' platforms`);
 }
 
 /**
@@ -62,7 +62,7 @@ export function describeImage(
     documents.filter((document) => document.digest === child).map((document) => ({ document, platform })),
   );
   if (included.length === 0 || included.length > imageLimits.platformsMax)
-    throw invalid(`the image has ${included.length} manifests for the platforms of the nodes`);
+    throw invalid(`the image has ${included.length} manifests that match the nodes' platforms`);
   const blobs = [{ digest, size: root.size, mediaType }, ...included.flatMap(({ document }) => listBlobs(document))];
   return { mediaType, blobs: toDistinct(blobs), platforms: included.map(({ platform }) => platform) };
 }
@@ -77,7 +77,8 @@ function listBlobs(document: ManifestDocument): readonly BlobDescriptor[] {
 
 function toBlob(descriptor: unknown): BlobDescriptor {
   const { digest, size, mediaType, urls } = toObject(descriptor);
-  if (Array.isArray(urls) && urls.length > 0) throw invalid("the image has layers outside of its registry");
+  if (Array.isArray(urls) && urls.length > 0)
+    throw invalid("the image has foreign layers, which are not stored in its registry");
   const hasSize = typeof size === "number" && Number.isSafeInteger(size) && size >= 0;
   // Validate the media type strictly, because it is later sent in an HTTP header.
   const hasType = typeof mediaType === "string" && /^[\w.+-]{1,32}\/[\w.+-]{1,96}$/.test(mediaType);

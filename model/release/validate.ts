@@ -21,7 +21,7 @@ function validateReleaseCommand(spec: ServiceSpec, { waitFor }: ReleaseCommand):
   const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(isSharedAndWritable);
   if (mount !== undefined && getServiceSettings(spec).onLost.kind === "fence") {
     throw invalid(
-      `${label}: the command could write to ${mount.Target} while an old task runs, which label skein.on-lost=fence forbids; ` +
+      `${label}: the command could write to ${mount.Target} while an old task is running, which is not allowed with skein.on-lost=fence; ` +
         "run the command when the container starts instead",
     );
   }
@@ -40,7 +40,7 @@ function validateCanary(spec: ServiceSpec, { previewRoute, receivesTraffic }: Ca
     throw invalid(`${label}: only supported for replicated services; remove the label`);
   const prefix = `${label}: a canary task runs alongside the old task`;
   if (onLost.kind === "fence")
-    throw invalid(`${prefix}, which label skein.on-lost=fence forbids; remove one of the labels`);
+    throw invalid(`${prefix}, which is not allowed with skein.on-lost=fence; remove one of the labels`);
   if (keepsVolumes) {
     throw invalid(
       `${prefix}, so both tasks would use the same local volume; remove the label, ` +
@@ -56,7 +56,7 @@ function validateCanary(spec: ServiceSpec, { previewRoute, receivesTraffic }: Ca
   const hasRequests = receivesTraffic ? routes.length > 0 : previewRoute !== undefined;
   if (spec.Labels[canaryLabels.maxErrorRate] !== undefined && !hasRequests) {
     throw invalid(
-      `label ${canaryLabels.maxErrorRate}: no HTTP route leads to the canary tasks, so there are no responses to check; ` +
+      `label ${canaryLabels.maxErrorRate}: no HTTP route sends requests to the canary tasks, so there are no responses to check; ` +
         "add a route, or remove the label",
     );
   }

@@ -36,7 +36,7 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
     const location = locateKey(name === "" ? "http" : `http.${name}`, locate);
     if (labels[getRouteLabel(name, "host")] === undefined) addError(location, "requires host: the route's host name");
     if (labels[getRouteLabel(name, "port")] === undefined)
-      addError(location, "requires port: the port that the container listens on");
+      addError(location, "port is required: set it to the port that the container listens on");
   }
 }
 

@@ -191,7 +191,7 @@ function checkMode({ deploy }: Service, reportError: ReportError): void {
   if (mode.endsWith("-job") && deploy?.update_config !== undefined) {
     reportError(
       ["deploy", "update_config"],
-      "not supported for jobs, which run again instead of being updated: remove this key",
+      "not supported for jobs, because an update reruns a job instead of rolling out new tasks: remove this key",
     );
   }
 }

@@ -155,7 +155,8 @@ const pullPolicy: Parser<string | undefined> = (value, location) => {
   if (!/^(?:|never|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
     fail(location, `must be always or missing, not "${policy}"`);
   }
-  const explanation = 'nodes resolve an image tag once per service version, or on every start with "always"';
+  const explanation =
+    'each node resolves an image tag once per version of the service, or on every task start if the policy is "always"';
   // The cast is safe, because `warn` returns nothing.
   return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined;
 };

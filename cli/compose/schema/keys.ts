@@ -18,7 +18,7 @@ const ignoredKeyReasons: Readonly<Record<string, string>> = {
   expose: "services on the same network can reach each other on all ports",
   external_links: "use networks",
   mac_address: "not supported by services",
-  pull_refresh_after: "nodes resolve an image tag once per service version",
+  pull_refresh_after: "each node resolves an image tag only once per version of the service",
   userns_mode: "not supported by services",
 };
 
@@ -34,7 +34,7 @@ const unsupportedKeyHints: Readonly<Record<string, string>> = {
   cpu_shares: "use deploy.resources.reservations.cpus",
   cpuset: "use deploy.resources",
   credential_spec: "this requires Windows nodes; remove this key",
-  device_cgroup_rules: "list the devices under devices",
+  device_cgroup_rules: "use the devices key instead",
   models: "run the model as a separate service",
   post_start: "do this in the image's entrypoint script",
   pre_start: "do this in the image's entrypoint script",

@@ -15,7 +15,7 @@ const longPort = record({
     if (typeof value === "string" && /^\d+-\d+$/.test(value)) {
       fail(
         location,
-        `publishing on any free port in a range is not supported by services; specify one port, or publish the whole range as "${value}:80"`,
+        `services cannot pick a free port from a range; specify one port, or publish the whole range as "${value}:80"`,
       );
     }
     return value === "" || Number(value) === 0 ? undefined : portNumber(value, location);

@@ -15,7 +15,7 @@ export const explain = command({
     "Show whether each node can run another task of the service, how many tasks the node already has, and every reason " +
     "why the node is not eligible. Pending tasks are scheduled automatically as soon as a node becomes eligible. " +
     "For a service with HTTP routes, also show their status, and why a certificate or proxy has failed. " +
-    "If a release command or canary tasks hold an update, also show the reason.",
+    "If an update is waiting for a release command or for canary tasks, also show why.",
   examples: [
     ["skein service explain web", "Find out why a task of web is pending"],
     ["skein service explain --format '{{.Hostname}} {{.Reasons}}' web", "Show only hostnames and reasons"],

@@ -21,9 +21,9 @@ export const move = command({
     "is kept for seven days, and no task mounts it. Without --to, the command follows the current move, or shows the result of the last move.",
   examples: [
     ["skein service move db --to w2", "Move a database and its data to w2"],
-    ["skein service move db", "Show the progress of a move that a drain has started"],
+    ["skein service move db", "Show the progress of a move that was started by draining a node"],
   ],
-  next: "run 'skein volume ls' to list the new and the old copy",
+  next: "run 'skein volume ls' to list the old and new copies of the volumes",
   flags: {
     cancel: boolFlag("Cancel the move in progress"),
     detach: boolFlag("Exit immediately instead of waiting for the move to complete", "d"),
@@ -51,7 +51,7 @@ export const move = command({
     if (result.State !== "completed") return 0;
     const stoppedMs = Date.parse(result.EndedAt ?? "") - Date.parse(result.StoppedAt ?? "");
     terminal.printLine(
-      `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and the final copy took ${formatSeconds(stoppedMs)}.`,
+      `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and copying the last changes took ${formatSeconds(stoppedMs)}.`,
     );
     if (to === undefined) return 0;
     const target = { id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt };
@@ -87,12 +87,12 @@ async function followMove(
 }
 
 function describeProgress({ State, To, Progress }: ServiceMove, percentStep: number): string {
-  if (Progress === undefined) return `Checking the volumes and ${To}`;
+  if (Progress === undefined) return `Checking the volumes and the target node ${To}`;
   const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
   const estimate =
     ExpectedCopyMs === undefined ? "" : `; expected downtime: ${formatSeconds(ExpectedCopyMs)} plus a restart`;
   if (State === "switching") return `Stopping the task and copying the last changes${estimate}`;
-  if (Pass === 0) return `Preparing ${To} for ${formatBytes(Size)} and pulling the image`;
+  if (Pass === 0) return `Preparing ${To} to receive ${formatBytes(Size)} and pulling the image`;
   const fraction = PassSize === 0 ? 1 : Math.min(1, PassDone / PassSize);
   const percent = Math.floor((100 * fraction) / percentStep) * percentStep;
   const subject = Pass === 1 ? formatBytes(Size) : `changes in ${formatBytes(PassSize)} of files`;

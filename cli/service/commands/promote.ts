@@ -13,12 +13,12 @@ export const promote = command({
     "the remaining old tasks. The command waits until the new tasks are running and stable.",
   examples: [
     ["skein service promote web", "Roll out the new version after checking its canary tasks"],
-    ["skein service promote --force web", "Continue although the release command or a canary task has failed"],
+    ["skein service promote --force web", "Continue even if the release command or a canary task has failed"],
   ],
   next: "run 'skein service rollback NAME' to abort the update instead",
   flags: {
     ...waitFlags,
-    force: boolFlag("Skip a release command that has not succeeded, or canary tasks that are not healthy"),
+    force: boolFlag("Promote even if the release command has not succeeded or the canary tasks are not healthy"),
   },
   arguments: { min: 1 },
   run: async (context, values, names) => {

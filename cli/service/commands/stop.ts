@@ -13,7 +13,7 @@ export const stop = command({
     "shows 0/3, and the service gets the label skein.stopped=true. Logs remain available until the service is started again.",
   examples: [
     ["skein service stop web", "Stop a service and wait for its tasks to exit"],
-    ["docker service update --label-add skein.stopped=true web", "Do the same with the docker CLI"],
+    ["docker service update --label-add skein.stopped=true web", "Stop a service with the docker CLI"],
   ],
   next: "run 'skein service start NAME' to start the service again",
   flags: waitFlags,
@@ -27,7 +27,7 @@ export const start = command({
   about: "Start one or more stopped services with their previous replica count, and wait until the tasks are running.",
   examples: [
     ["skein service start web", "Start a service and wait for its tasks"],
-    ["docker service update --label-rm skein.stopped web", "Do the same with the docker CLI"],
+    ["docker service update --label-rm skein.stopped web", "Start a service with the docker CLI"],
   ],
   next: "run 'skein service ps NAME' to see where the tasks are running",
   flags: waitFlags,

@@ -16,7 +16,7 @@ export async function checkHttpChallenge(context: JobContext, host: string): Pro
   const { proxies, account, ingress, tuning, random, view, signal } = context;
   const { thumbprint } = account;
   if (!(await proxies.wait(thumbprint))) {
-    const message = `no ingress node serves port 80 for the validation of ${host}: run "skein service explain" to check the proxies`;
+    const message = `cannot validate ${host}, because no ingress node is listening on port 80: run "skein service explain" to check the proxies`;
     throw new SetbackError({ kind: "no-proxy", code: "port-closed", message });
   }
   let addresses: readonly string[];

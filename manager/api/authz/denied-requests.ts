@@ -44,7 +44,7 @@ function selectEntry(lines: ReadonlyMap<string, unknown>, line: DenialEntry): De
   if (lines.has(getKey(line)) || lines.size < maxDistinctRequestsPerCaller) return line;
   const entryForReason = { asked: "other requests", reason: line.reason };
   if (lines.has(getKey(entryForReason)) || lines.size < maxEntriesPerCaller) return entryForReason;
-  return { asked: "other requests", reason: "too many different denials to list their reasons" };
+  return { asked: "other requests", reason: "reasons omitted: too many different requests were denied" };
 }
 
 interface Request {

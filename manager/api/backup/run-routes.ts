@@ -116,7 +116,7 @@ function selectSlot(view: View, service: Service, requested: number | undefined)
   const { spec } = service;
   if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
     throw fail(
-      `service ${spec.Name} must be a replicated service with named local volumes, and with volume affinity enabled`,
+      `service ${spec.Name} must be a replicated service that has named local volumes and volume affinity enabled`,
     );
   return selectRestoreSlot(view, service, requested);
 }
@@ -167,7 +167,7 @@ function selectDestination(
 function describeRisks(manager: ManagerBackend, { service, slot }: Replica, backup: StoredBackup): readonly string[] {
   const { Image } = service.spec.TaskTemplate.ContainerSpec;
   const risks = [
-    isInFuture(backup.time, manager.now()) && "the backup's time is in the future, so its age is unknown",
+    isInFuture(backup.time, manager.now()) && "the backup's timestamp is in the future, so its age is unknown",
     backup.clusterId !== manager.view().cluster()?.id && "the backup was made by another cluster",
     backup.slot !== slot && `the backup is from replica ${backup.slot}`,
     backup.mode === "live" && "the backup was made while the task was running, so its files may be inconsistent",

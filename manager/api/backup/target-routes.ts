@@ -87,6 +87,6 @@ async function checkTarget(manager: ManagerBackend, target: TargetSettings, sign
 function getWarnings(manager: ManagerBackend, { url }: TargetSettings): readonly string[] {
   if (getTargetKind(url) !== "directory" || [...manager.view().nodes()].length === 1) return [];
   return [
-    `each node writes to its own ${url}: mount shared storage there, or the backups will be lost if the node fails`,
+    `each node writes to its local directory ${url}: mount shared storage there, or the backups will be lost if the node fails`,
   ];
 }

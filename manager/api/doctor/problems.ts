@@ -20,7 +20,7 @@ const describeReceiveFailure: FailureDescriber = (port, failure, to) =>
   failure === probeFailures.filtered
     ? { cause: `UDP ${port} arrives, but ${to} drops it`, fix: `open the port in ${to}'s firewall` }
     : {
-        cause: `UDP ${port} does not arrive from the sender's address`,
+        cause: `UDP ${port} packets are lost, or arrive from a different source address`,
         fix: `open the port at ${to}'s hosting provider and in any firewall in between, and check that there is no NAT between the nodes`,
       };
 

@@ -134,7 +134,7 @@ const fields: readonly Field[] = [
     isSet: (_, endpoints) => endpoints.some(({ endpoint }) => (endpoint["GwPriority"] ?? 0) !== 0),
   },
   {
-    name: "a MAC address on a second network",
+    name: "a MAC address on any network but the first",
     minor: perEndpointSettingsApiMinor,
     isSet: (_, endpoints) => endpoints.slice(1).some(({ endpoint }) => asString(endpoint["MacAddress"]) !== ""),
   },

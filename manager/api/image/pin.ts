@@ -130,6 +130,6 @@ export function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: 
   if (privilege === undefined) return;
   const name = normalizeTag(reference);
   const pinnedReference = `${name.slice(0, name.lastIndexOf(":"))}@${image.id}`;
-  const reason = `service ${spec.Name} uses ${privilege}, but a user without that permission pushed image ${name}: push the image as a privileged user, or confirm it by using ${pinnedReference}`;
+  const reason = `service ${spec.Name} uses ${privilege}, but a user without that permission pushed image ${name}: push the image as a privileged user, or approve this image by specifying ${pinnedReference}`;
   throw new SkeinError("FORBIDDEN", { reason });
 }

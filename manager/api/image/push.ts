@@ -187,6 +187,6 @@ function describeStall(view: View, { targets, holders, failures = [] }: StoredIm
   const hasFailed = (id: NodeId): boolean => failures.some(({ nodeId }) => nodeId === id);
   if (targets.some((id) => isStoreAvailable(view.node(id)) && !holders.includes(id) && !hasFailed(id)))
     return undefined;
-  if (failures.length === 0) return "the nodes that have its layers are unavailable; push the image again";
+  if (failures.length === 0) return "the nodes that store the image's layers are unavailable; push the image again";
   return failures.map(({ nodeId, error }) => `node ${getNodeName(view, nodeId)}: ${error}`).join("; ");
 }

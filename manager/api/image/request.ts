@@ -82,7 +82,7 @@ export function parsePush(call: Call): Push {
   const configsByPlatform = [...Map.groupBy(configs, ({ platform }) => formatPlatform(platform))];
   const [duplicate] = configsByPlatform.find(([, group]) => group.length > 1) ?? [];
   if (duplicate !== undefined)
-    throw badRequest(`Configs has platform ${duplicate} twice: send one config per platform`);
+    throw badRequest(`Configs lists platform ${duplicate} twice: send one config per platform`);
   const sorted = configsByPlatform.sort(([left], [right]) => (left < right ? -1 : 1)).flatMap(([, group]) => group);
   return { name: normalizeTag(Name), configs: sorted };
 }

@@ -47,7 +47,7 @@ export async function uploadLayer(context: LocalContext, call: Call): Promise<Ap
   const receipt = await uploadBlob(context.node, { node, request: { computeDiffId: true }, source, signal });
   const { digest, size, compression = "none" } = receipt;
   if (receipt.diffId !== diffId) {
-    const reason = `the layer is corrupt or incomplete: its diff ID is ${receipt.diffId}, but diffId is ${diffId}`;
+    const reason = `the layer is corrupt or incomplete: the uploaded data has the diff ID ${receipt.diffId}, but the request specifies ${diffId}`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
   const saved: SavedLayer = {

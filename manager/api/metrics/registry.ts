@@ -38,7 +38,7 @@ export class Metrics {
     secrets: this.#gauge("swarm_manager_secrets_total", "Number of secrets"),
     configs: this.#gauge("swarm_manager_configs_total", "Number of configs"),
     reachable: this.#gauge("skein_manager_reachable", "Whether a manager counts towards quorum", ["node"]),
-    diskFull: this.#gauge("skein_node_disk_full", "1 for each directory that is out of disk space or inodes", [
+    diskFull: this.#gauge("skein_node_disk_full", "Set to 1 for each directory that is out of disk space or inodes", [
       "node",
       "directory",
     ]),
@@ -49,11 +49,14 @@ export class Metrics {
     desired: this.#gauge("skein_service_tasks_desired", "Desired number of tasks per service, excluding jobs", [
       "service",
     ]),
-    update: this.#gauge("skein_service_update_state", "1 for the state of the service's last update", [
+    update: this.#gauge("skein_service_update_state", "State of the service's last update, in the state label", [
       "service",
       "state",
     ]),
-    run: this.#gauge("skein_job_last_run", "1 for the outcome of a scheduled job's last run", ["service", "outcome"]),
+    run: this.#gauge("skein_job_last_run", "Outcome of a scheduled job's last run, in the outcome label", [
+      "service",
+      "outcome",
+    ]),
   } as const;
 
   constructor(node: NodeBackend, version: string) {

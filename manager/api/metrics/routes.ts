@@ -15,7 +15,11 @@ const trafficFamilies: readonly MetricFamily<RouteStatistics>[] = [
   ["requests_total", "Total HTTP requests", ({ requests }) => requests],
   ["responses_4xx_total", "Total responses with a 4xx status", ({ responses4xx }) => responses4xx],
   ["responses_5xx_total", "Total responses with a 5xx status", ({ responses5xx }) => responses5xx],
-  ["latency_seconds", "Average time to the response headers over the last 1,024 requests", (at) => at.latencyMs / 1e3],
+  [
+    "latency_seconds",
+    "Average time until the response headers arrive, over the last 1,024 requests",
+    (at) => at.latencyMs / 1e3,
+  ],
 ];
 const expiryFamily: MetricFamily<CertificateState> = [
   "expiry_timestamp_seconds",
@@ -29,7 +33,7 @@ const failureFamily: MetricFamily<CertificateState> = [
 ];
 const proxyFamily: MetricFamily<{ readonly isUp: boolean }> = [
   "up",
-  "Whether the HTTP proxy runs on an ingress node",
+  "Whether the HTTP proxy is running on this ingress node",
   ({ isUp }) => Number(isUp),
 ];
 

@@ -76,7 +76,7 @@ function rejectRejoinedNode(
 ): void {
   const previous = [...findSupersededNodes(view.nodes())].filter((entry) => getHostname(entry) === key);
   if (previous.length === 0 || key === node.id) return;
-  const hint = `to remove the previous entry of ${key}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
+  const hint = `to remove the old node with the hostname ${key}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
   if (!force && node.status.state !== "down")
     throw new SkeinError("PRECONDITION", { reason: `node ${node.id} is not down and can't be removed; ${hint}` });
   throw new SkeinError("BAD_REQUEST", {

@@ -55,7 +55,7 @@ test("resolves a hostname to the live node in updates and filters", async () => 
 test("`node rm` rejects the hostname and suggests the old node entry's ID", async () => {
   const { text } = await endpoint.send("DELETE", "/nodes/w1", undefined, {});
   expect(text).toContain(
-    "node new is not down and can't be removed; to remove the previous entry of w1, use its id: old",
+    "node new is not down and can't be removed; to remove the old node with the hostname w1, use its id: old",
   );
   expect(endpoint.manager.commands).toEqual([]);
 });

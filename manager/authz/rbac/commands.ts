@@ -304,7 +304,7 @@ function rejectIngressSecrets(caller: Caller, names: readonly string[], all: Vie
   const reserved = getIngressSecretNames(all.ingress()?.settings ?? {}).map((name) => name.toLowerCase());
   const name = names.find((candidate) => reserved.includes(candidate.toLowerCase()));
   if (name !== undefined)
-    throw permissionError(caller, `the admin role, which secret ${name} of the ingress settings requires`);
+    throw permissionError(caller, `the admin role, which is required because the ingress settings use secret ${name}`);
 }
 
 /** Returns everything that determines the service's containers, including its labels if templates may read them. */

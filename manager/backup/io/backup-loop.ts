@@ -46,7 +46,8 @@ export class BackupLoop {
       wakeAt = advanceBackups(draft, { now: now(), mint: () => asId("trial"), leaderId });
       if (!draft.empty) await submit({ kind: "advanceBackups", leaderId }, signal);
     } catch (error) {
-      if (!signal.aborted) log("failed to advance backups; retrying", { error: getErrorMessage(error) });
+      if (!signal.aborted)
+        log("failed to update the state of backup runs; retrying", { error: getErrorMessage(error) });
       wakeAt = now() + commitRetryMs;
     }
     if (signal.aborted) return;

@@ -60,7 +60,7 @@ class StepPoller {
   constructor(port: BackupPort, run: BackupRun) {
     this.#port = port;
     this.#run = run;
-    this.#nodeId = assertPresent(run.nodeId, "the node of a running backup run");
+    this.#nodeId = assertPresent(run.nodeId, "the node assigned to an active backup run");
   }
 
   /** Returns the command that records the node's reply, or undefined if there is nothing to record. */

@@ -50,7 +50,7 @@ function tryStart(draft: Draft, run: BackupRun, context: AdvanceContext): Instan
   const error = findFatalError(draft, run);
   if (error !== undefined) return end(draft, run, now, error);
   const blockingRun = findBlockingRun(draft, run);
-  if (blockingRun !== undefined) return wait(draft, run, `${blockingRun.kind} ${blockingRun.id} has not ended yet`);
+  if (blockingRun !== undefined) return wait(draft, run, `${blockingRun.kind} ${blockingRun.id} has not finished yet`);
   const node = selectNode(draft, run, leaderId);
   if (typeof node === "string" && isNodeBusy(draft, run, node))
     return wait(draft, run, "the node is busy with other backups");
@@ -78,7 +78,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   // Fail the run if the clock was set back, because its deadlines would now be too far in the future.
   if (now < (run.heldAt ?? startedAt)) return end(draft, run, now, "the leader's clock was set back during the run");
   if (now >= startedAt + timeoutMs)
-    return end(draft, run, now, `the run did not end within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
+    return end(draft, run, now, `the run did not finish within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
   if (run.heldAt === undefined || replica === undefined) return startedAt + timeoutMs;
   const resumeAt = run.heldAt + getDowntimeLimit(replica, run);
   if (now >= resumeAt || !isHeld(replica, run)) return end(draft, run, now, getDowntimeError(replica, run));

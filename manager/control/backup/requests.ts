@@ -89,8 +89,10 @@ export function cancelRun(draft: Draft, id: string, { now }: Context): CommandRe
   if (run === undefined) throw new SkeinError("NOT_FOUND", { kind: "backup run", name: id });
   if (!isUnfinished(run)) throw precondition(`${run.kind} ${id} has already ended`);
   if (run.step === "install") {
-    const fix = `if that node is lost, run "skein service recover ${run.service?.name} --from-backup"`;
-    throw precondition(`${run.kind} ${id} cannot be cancelled while ${run.hostname} replaces the data; ${fix}`);
+    const fix = `if that node has failed permanently, run "skein service recover ${run.service?.name} --from-backup"`;
+    throw precondition(
+      `${run.kind} ${id} cannot be cancelled while ${run.hostname} is replacing the volume data; ${fix}`,
+    );
   }
   finishRun(draft, run, { now, error: cancelledError });
   return done;

@@ -85,5 +85,5 @@ function rejectSharedUrl(draft: Draft, id: string, url: string): void {
 function rejectUnfinishedRuns(draft: Draft, id: string): void {
   const run = listUnfinished(draft).find(({ target }) => target === id);
   if (run !== undefined)
-    throw precondition(`backup target ${id} is in use by ${run.kind} ${run.id}: wait for it to end, or cancel it`);
+    throw precondition(`backup target ${id} is in use by ${run.kind} ${run.id}: wait for it to finish, or cancel it`);
 }

@@ -136,7 +136,7 @@ function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
   for (const network of networks) {
     const block = blocks.find((block) => overlaps(parseSubnet(block), parseSubnet(network)));
     if (block === undefined) continue;
-    const hint = "a swarm initialized on this host would avoid that network";
+    const hint = "to get a range that does not overlap, initialize the swarm on this host";
     throw precondition(`this host's network ${network} overlaps with the swarm's routing mesh range ${block}: ${hint}`);
   }
 }

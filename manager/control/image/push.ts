@@ -20,7 +20,7 @@ export function saveLayer(
   const others = [...draft.layerUploads()].filter((upload) => upload.stack === stack && upload.id !== id);
   if (others.length >= imageLimits.uploadsPerStackMax) {
     throw precondition(
-      `the stack has ${others.length} layers from unfinished pushes, which is the maximum: finish these pushes, or wait until the layers expire`,
+      `the stack has ${others.length} layers from unfinished pushes, which is the maximum: complete those pushes, or wait until the layers expire`,
     );
   }
   draft.put("layerUpload", { id, meta: newMeta(now), stack, layer, nodeId });

@@ -52,7 +52,7 @@ export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "descrip
   }
   if (role === "manager" && node.description.encryption === undefined) {
     throw precondition(
-      `encrypted networks require every manager to distribute keys, but node ${name} cannot: ${problem}`,
+      `encrypted networks require encryption support on every manager, but node ${name} lacks it: ${problem}`,
     );
   }
 }

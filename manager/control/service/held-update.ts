@@ -137,7 +137,7 @@ function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
   const { ForceUpdate } = spec.TaskTemplate;
   if (!hasSameTasks(spec, { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate } })) return;
   throw precondition(
-    `service ${spec.Name} cannot be restarted while its update is held: finish the update or roll it back first. ` +
+    `service ${spec.Name} cannot be restarted while its update is waiting for a release command or canary: finish the update or roll it back first. ` +
       `For details, run: skein service explain ${spec.Name}`,
   );
 }
@@ -178,7 +178,7 @@ export function failUnfinishedReleases(draft: Draft): void {
     const hasSucceeded =
       hold.releaseTaskId !== undefined && draft.task(hold.releaseTaskId)?.status.state === "complete";
     if (isCanaryPhase(hold) || hold.phase === "release_failed" || hasSucceeded) continue;
-    const message = `the release command may have run already: the cluster was restored from a backup${formatRetryHint(spec)}`;
+    const message = `the release command may already have run, because the cluster was restored from a backup${formatRetryHint(spec)}`;
     draft.put(
       "service",
       withUpdateStatus(service, { ...updateStatus, message, hold: { ...hold, phase: "release_failed" } }),
@@ -191,7 +191,7 @@ export function promoteService(draft: Draft, command: Command & { kind: "promote
   const service = requireRow(draft, "service", command.id);
   if (command.attempt !== undefined && !isAttempt(service, command.attempt, ["canary_observing"])) return done;
   const { Name } = service.spec;
-  if (!isHeld(service)) throw precondition(`service ${Name} has no held update to promote`);
+  if (!isHeld(service)) throw precondition(`service ${Name} has no update that is waiting for promotion`);
   const { hold, message } = service.updateStatus;
   if (hold.phase === "release_running")
     throw precondition(`service ${Name} cannot be promoted while its release command is running: wait for the result`);

@@ -82,7 +82,7 @@ export function advanceMove(
   const move = service?.move;
   if (service === undefined || !isMoveActive(move) || move.id !== moveId) {
     if (step.kind === "fail") return done;
-    throw precondition("the move has ended");
+    throw precondition("the move is no longer in progress");
   }
   if (step.kind === "fail") {
     failMove(draft, service, move, { error: step.error, now });

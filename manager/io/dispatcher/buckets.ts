@@ -43,7 +43,7 @@ class BucketIndex {
       for (const [name, bucket] of this.#buckets) if (bucket.drop(key)) this.#buckets.delete(name);
       return;
     }
-    const name = assertPresent(getSharedBucket(item), "the bucket of a shared item");
+    const name = assertPresent(getSharedBucket(item), "the bucket of a shared assignment");
     const entry = this.#buckets.get(name) ?? new SharedBucket(name, this.#part);
     entry.put(key);
     this.#buckets.set(name, entry);
@@ -67,7 +67,7 @@ class SharedBucket implements AssignmentBucket {
 
   get digest(): string {
     this.#digest ??= digestStrings(
-      [...this.#keys].map((key) => assertPresent(this.#part.get(key), "an item in the bucket").text),
+      [...this.#keys].map((key) => assertPresent(this.#part.get(key), "an assignment in the bucket").text),
     );
     return this.#digest;
   }

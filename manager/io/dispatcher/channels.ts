@@ -150,7 +150,8 @@ export function parseChannelHeader(value: object | undefined): ChannelHeader {
   const { accept, to, kind, body, asManager }: Record<string, unknown> = { ...value };
   if (typeof accept === "string") return { accept };
   const isName = (text: unknown): text is string => typeof text === "string" && /^[\w./-]{1,64}$/.test(text);
-  if (!isName(to) || !isName(kind)) throw protocolError("the header needs a target node and a kind");
+  if (!isName(to) || !isName(kind))
+    throw protocolError("the channel header must specify a target node and a channel kind");
   return { to: asId(to), kind, body, asManager: asManager === true };
 }
 

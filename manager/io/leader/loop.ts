@@ -376,7 +376,7 @@ function createInternalInput(observation: Observation): QueuedInput {
 }
 
 function respond(queued: QueuedInput, outcome: Outcome | undefined): void {
-  assert(outcome !== undefined, "every processed input has an outcome");
+  assert(outcome !== undefined, "every processed input must have an outcome");
   if (outcome.kind === "done") queued.resolve(outcome.result);
   else queued.reject(outcome.error);
 }

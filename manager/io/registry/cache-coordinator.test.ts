@@ -126,7 +126,7 @@ test("downloads the image again when its only copy is on a node that is down", a
 
 test("does not cache an image when a node sends different manifests or omits blobs", async () => {
   await expect(send("w1", { step: "finish", manifests: encode(amd) })).rejects.toThrow("does not have the digest");
-  await expect(send("w1", { step: "other" })).rejects.toThrow("a known step");
+  await expect(send("w1", { step: "other" })).rejects.toThrow("a valid step field");
   expect(await send("w1", { step: "finish", manifests: encode(index, amd) })).toEqual({ action: "useEngine" });
   expect([...leader.state.images()]).toEqual([]);
 });

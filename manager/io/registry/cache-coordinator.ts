@@ -218,7 +218,7 @@ function parseRequest(json: Uint8Array): CacheRequest {
   if (step === "release") return { taskId, step, hasFailed: fields["hasFailed"] === true };
   if (step === "plan") return { taskId, step, manifests };
   if (step === "finish") return { taskId, step, manifests, downloaded: asArray(fields["downloaded"]).map(asString) };
-  const reason = `an image cache request must be a JSON object of at most ${cacheRequestBytesMax} bytes with a known step`;
+  const reason = `an image cache request must be a JSON object of at most ${cacheRequestBytesMax} bytes with a valid step field`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }
 

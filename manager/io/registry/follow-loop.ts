@@ -93,7 +93,7 @@ async function followService(port: FollowPort, id: ServiceId, intervalMs: number
     // Keep the recorded failure if the network error persists. Such errors contain varying ports and addresses, so
     // updating the reason would cause a write for every check.
     if (service.follow?.failure !== undefined && !isRejection(reason) && failures > toleratedFailures + 1) continue;
-    port.log("failed to follow image tag", { service: service.spec.Name, error: reason });
+    port.log("failed to check an image tag for updates", { service: service.spec.Name, error: reason });
     // Ignore a failed write, because the next failed check writes the failure again.
     await submitCheck(port, service, { kind: "failed", reason }, signal).catch(() => undefined);
   }

@@ -95,7 +95,7 @@ export class MoveRunner {
       acceptsMoves(this.#port, id) && this.#port.view().node(id)?.status.state === "ready";
     await this.#waitUntil(() => isReady(from) && isReady(to), {
       ms: connectTimeoutMs,
-      error: "the source or the target is not connected to the leader, or runs an older version",
+      error: "the source or target node is not connected to the leader, or runs an older version",
     });
     this.#requireEligibleTarget();
     const source = parseSourceReport(await this.#run(from, { kind: "inspect" }));
@@ -136,7 +136,7 @@ export class MoveRunner {
   }
 
   get #service(): Service {
-    return assertPresent(this.#port.view().service(this.#serviceId), "the service of a move");
+    return assertPresent(this.#port.view().service(this.#serviceId), "the service that is being moved");
   }
 
   #checkConditions(): void {
@@ -145,7 +145,7 @@ export class MoveRunner {
     const move = service?.move;
     const isCurrent = service !== undefined && isMoveActive(move) && move.id === this.#move.id;
     try {
-      const problem = isCurrent ? findMoveProblem(view, service, move) : "the move has ended";
+      const problem = isCurrent ? findMoveProblem(view, service, move) : "the move is no longer in progress";
       if (problem !== undefined) this.#stop.abort(new Error(problem));
     } catch (error) {
       this.#stop.abort(error); // Abort instead of throwing, because this method runs while a Raft entry is being applied.
@@ -156,7 +156,7 @@ export class MoveRunner {
 
   /** Throws unless the scheduler would place the task on the target now. */
   #requireEligibleTarget(): void {
-    const node = assertPresent(this.#port.view().node(this.#move.to), "the target of a move");
+    const node = assertPresent(this.#port.view().node(this.#move.to), "the target node of a volume move");
     const reasons = createPlacementCheck(this.#port.view(), this.#service)(node);
     if (reasons.length > 0) throw new Error(`the task cannot run on ${getHostname(node)}: ${reasons.join("; ")}`);
   }
@@ -199,7 +199,7 @@ export class MoveRunner {
     const [view, service] = [this.#port.view(), this.#service];
     const spec = getTaskSpec(service);
     const registryAuth = service.registryAuth && getAuthForImage(service.registryAuth, spec.ContainerSpec.Image);
-    return withStoredImage(view, assertPresent(view.node(this.#move.to), "the target of a move"), {
+    return withStoredImage(view, assertPresent(view.node(this.#move.to), "the target node of a volume move"), {
       ...getNextTask(service, this.#move.slot),
       kind: "task",
       spec,

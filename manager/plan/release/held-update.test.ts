@@ -85,7 +85,7 @@ test("does not start a pending release command after a cluster restore until a u
   const script = start(["nodes w1", "create web constraint=node.role==worker skein.release.command=migrate"]);
   restoreBackup(script);
   script.run("work");
-  expect(getWeb(script).updateStatus?.message).toContain("may have run already");
+  expect(getWeb(script).updateStatus?.message).toContain("may already have run");
   expect([...script.world.state.tasks()].map(({ desiredState }) => desiredState)).not.toContain("complete");
   for (const line of ["retry web", "work"]) script.run(line);
   expect(getWeb(script).updateStatus?.hold?.phase).toBe("release_running");

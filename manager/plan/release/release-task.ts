@@ -113,7 +113,7 @@ function awaitResult(task: Task, { service, view }: HeldContext): ReconcileResul
   const node = getNode(task, view);
   if (node?.status.state !== "down") return setPhase(service, "release_running", "running the release command");
   const cause = `the result of the release command is unknown, because node ${getHostname(node)} is down`;
-  const outlook = "the update continues if the node returns and the command has succeeded";
+  const outlook = "the update will continue if the node reconnects and reports that the command succeeded";
   return setPhase(service, "release_unknown", `${cause}; ${outlook}${formatRetryHint(service.spec)}`);
 }
 

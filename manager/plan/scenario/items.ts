@@ -13,7 +13,7 @@ export function computeItems(state: State, node: NodeId): Assignments {
 export function flattenAssignments(assignments: DesiredAssignments | undefined): Assignments {
   const items = new Map<string, AssignmentItem>();
   for (const part of assignments?.shared ?? []) {
-    for (const key of part.keys()) items.set(key, assertPresent(part.get(key), "the item for a listed key").item);
+    for (const key of part.keys()) items.set(key, assertPresent(part.get(key), "the assignment for a listed key").item);
   }
   for (const [key, item] of assignments?.own ?? []) items.set(key, item);
   return items;

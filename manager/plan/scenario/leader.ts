@@ -168,7 +168,7 @@ export class TestLeader {
     const bytes = encodeEntry(this.now, changes);
     this.largestEntry = Math.max(this.largestEntry, bytes.length);
     const entry = decodeEntry(bytes);
-    assert(entry.nowMs === this.now, "the entry has the cycle's timestamp");
+    assert(entry.nowMs === this.now, "the log entry must have the planning cycle's timestamp");
     this.#options.compare?.(changes, entry.changes);
     // Like a real leader, apply the original objects rather than the decoded copies.
     const applied = apply(this.state, { index: this.state.index + 1, nowMs: this.now, changes });

@@ -99,7 +99,7 @@ export class ScenarioRunner {
     history: (limit = "5") => this.#history(Number(limit)),
     work: (...nodes) => this.#work(nodes),
     report: (...pairs) => this.#report(pairs),
-    unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot end this container"),
+    unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot kill this container"),
     leader: () => this.#show(this.world.changeLeader()),
     wait: (ms = "0") => this.#wait(Number(ms)),
     away: (ms = "0") => this.#away(Number(ms)),

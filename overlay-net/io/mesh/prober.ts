@@ -128,7 +128,10 @@ export class Prober {
     if (failed.length + recovered.length === 0) return;
     this.#unresponsive = silent;
     for (const nodeIndex of failed)
-      this.#logNode(nodeIndex, "is not responding on the routing mesh; sending requests to tasks on other nodes");
+      this.#logNode(
+        nodeIndex,
+        "is not responding on the routing mesh; routing requests to tasks on other nodes instead",
+      );
     for (const nodeIndex of recovered) this.#logNode(nodeIndex, "is responding on the routing mesh again");
     this.#options.onChange();
   }

@@ -263,7 +263,7 @@ export class SnapshotManager {
     const { snapshots, settings, members, peers, disk, stopping } = this.#port;
     this.#deferredReadyBatches = [];
     const claimedFile = this.#port.snapshots.receiver.claim(mark.index);
-    assert(claimedFile !== undefined, "a snapshot that the core accepts must have been received");
+    assert(claimedFile !== undefined, "a snapshot must be fully received before the Raft core accepts it");
     this.#queue(async () => {
       const file = await snapshots.publish(claimedFile);
       await settings.stateMachine.restore(snapshots.read(file), mark.index);

@@ -112,7 +112,7 @@ export class SnapshotWriter {
   async add(chunk: Uint8Array): Promise<void> {
     assert(
       chunk.byteLength <= snapshotChunkBytes && this.#bytes % snapshotChunkBytes === 0,
-      "only the last chunk may be short",
+      "only the last chunk may be smaller than the chunk size",
     );
     this.#hash.update(chunk);
     await this.#writeFrame(frameKind.snapshotChunk, chunk);

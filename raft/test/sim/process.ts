@@ -297,7 +297,7 @@ export class Process {
     checkInvariant(
       received?.mark.index === mark.index,
       this.id,
-      () => "a snapshot that the core accepts must have been received",
+      () => "a snapshot must be fully received before the Raft core accepts it",
     );
     this.#deferredSaves = [];
     this.#machine.after(this.disk.drawSyncMs(this.#context.random), () => {

@@ -224,7 +224,10 @@ describe("stacks", () => {
     const Mounts = [{ Type: "bind", Source: "/", Target: "/host" }];
     for (const image of ["agent:1", `agent:1@${digest}`]) {
       const { status, body } = await create(admin, "shop_agent", image, { Mounts });
-      expect([status, body.message]).toEqual([403, expect.stringContaining(`confirm it by using agent@${digest}`)]);
+      expect([status, body.message]).toEqual([
+        403,
+        expect.stringContaining(`approve this image by specifying agent@${digest}`),
+      ]);
     }
     expect((await create(admin, "shop_agent", `agent@${digest}`, { Mounts })).status).toBe(201);
     await new PushClient(follower.socket, "shop").push("agent:1", ["agent"]);

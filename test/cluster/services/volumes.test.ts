@@ -39,7 +39,7 @@ test("waits for the user's choice when two nodes have data for a volume", async 
   const created = await manager.request("POST", "/services/create", db);
   expect(created.body.Warnings).toEqual([expect.stringContaining("has data on several nodes")]);
   const decided = await manager.request("POST", `/skein/v1/volumes/data/use?node=${workerId}`);
-  expect(decided.body.Warnings).toEqual([expect.stringContaining("is abandoned")]);
+  expect(decided.body.Warnings).toEqual([expect.stringContaining("has been abandoned")]);
   const task = await until("the task to run", async () => {
     const [first] = (await manager.request("GET", "/tasks")).body;
     return first?.Status.State === "running" && first;

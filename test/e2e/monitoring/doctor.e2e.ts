@@ -80,7 +80,7 @@ test("reports each blocked port, the blocked direction, and the firewall that bl
     `control-port w1 → m2: no TCP connection to ${getAddress("m2")}:2377 (no answer)`,
     "data-port m1 → w1: UDP 4789 arrives, but w1 drops it",
     "data-port m2 → m1: failed to send to UDP 4789 (EPERM)",
-    "data-port w1 → m2: UDP 4789 does not arrive from the sender's address",
+    "data-port w1 → m2: UDP 4789 packets are lost, or arrive from a different source address",
   ]);
 });
 

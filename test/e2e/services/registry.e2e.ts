@@ -220,7 +220,9 @@ test("retries a rate-limited pull, reports its progress, and waits for a slow re
   await push(image, 11);
   await setFaults("isRateLimited=1");
   await docker("m1", "service", "create", "--detach", "--name", "slow", ...onWorker, image, "sleep", "100000");
-  await eventually("the backoff", async () => /^preparing: .*registry rate limit, retrying/.test(await status()));
+  await eventually("the backoff", async () =>
+    /^preparing: .*registry rate limit reached, retrying/.test(await status()),
+  );
   await setFaults("isRateLimited=0&blobDelayMs=6000");
   await eventually("the progress", async () => /^preparing: pulling image: /.test(await status()));
   expect(await versions("slow", 1)).toEqual(["VERSION=11"]);

@@ -44,12 +44,12 @@ export async function installVolumes(
       await store.save();
     } catch (error) {
       store.installs.set(id, record);
-      onWait(`failed to switch the volumes: ${getErrorMessage(error)}`);
+      onWait(`failed to switch the volumes to the restored data: ${getErrorMessage(error)}`);
       await wait(retryMs, signal);
       continue;
     }
     await removeCreatedVolumes(engine, record.createdVolumes);
-    throw new Error(`failed to switch the volumes, which still have their data: ${getErrorMessage(failure)}`);
+    throw new Error(`failed to switch to the restored data; the volumes are unchanged: ${getErrorMessage(failure)}`);
   }
 }
 
@@ -57,7 +57,7 @@ export async function installVolumes(
 export async function applySwaps({ swaps }: InstallRecord): Promise<void> {
   for (const { current, currentInode, staged, stagedInode, previous } of swaps) {
     if ((await readInode(current)) !== stagedInode) {
-      if ((await readInode(staged)) !== stagedInode) throw new Error(`${staged} no longer has the restored data`);
+      if ((await readInode(staged)) !== stagedInode) throw new Error(`${staged} no longer contains the restored data`);
       if (previous !== undefined && (await readInode(current)) === currentInode) await renameDurably(current, previous);
       await renameDurably(staged, current);
     }

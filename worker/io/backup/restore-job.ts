@@ -61,7 +61,7 @@ export async function restoreBackup(
   };
   if (dump?.command === undefined && checkCommand === undefined) await loadDump(undefined);
   else {
-    if (scratchTask === undefined) throw new Error("the job has a command, but no task to run it in");
+    if (scratchTask === undefined) throw new Error("there is no task in which to run the restore job's command");
     const scratch = { runId, task: scratchTask, volumes: job.volumes, keepsData: dump?.command !== undefined };
     await withScratchContainer(scratch, context, async (containerId) => {
       await loadDump(containerId);

@@ -175,7 +175,7 @@ describe("install", () => {
 
   test("rolls back all volumes to their old data when one volume cannot be swapped", async () => {
     for (const name of ["logs", "logs-staging", "logs.before"]) await createVolume(name, name);
-    expect((await node.run(install("data", "logs"))).error).toContain("still have their data");
+    expect((await node.run(install("data", "logs"))).error).toContain("the volumes are unchanged");
     await node.restart();
     expect(["data", "logs", "logs.before"].map(read)).toEqual(["old", "logs", "logs.before"]);
     expect(await node.engine.volume("data.before")).toBeUndefined();

@@ -111,7 +111,7 @@ export class Executor {
       // If the task should no longer run, abort its current action. An image pull is canceled immediately. A container
       // start is abandoned only if it has been pending for a long time, and the engine may still complete it.
       if (record.context.isUnassigned || isShuttingDown(record.context.item))
-        record.abortController.abort(new Error("the task is no longer desired"));
+        record.abortController.abort(new Error("the task should no longer be running"));
       return;
     }
     record.cancelTimer();

@@ -134,7 +134,8 @@ export class NodeImageStore {
   ): Promise<void> {
     const { digest, repository, onDownload } = request;
     const image = this.#images.get(digest);
-    if (image === undefined) throw new SourcesUnavailableError("the leader has not sent the image's location yet");
+    if (image === undefined)
+      throw new SourcesUnavailableError("the leader has not yet reported which nodes store the image");
     const cancel = new AbortController();
     const signal = AbortSignal.any([request.signal, cancel.signal, this.#options.signal]);
     const grant: Grant = {

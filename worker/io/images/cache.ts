@@ -96,7 +96,7 @@ export class ImageCache {
       }
     } catch (error) {
       if (signal.aborted || isEngineError(error, "away")) throw error;
-      log("info", "failed to get an image through the image cache; the engine pulls it", {
+      log("info", "failed to get an image from the image cache; pulling it directly from the registry", {
         image,
         reason: getErrorMessage(error),
       });

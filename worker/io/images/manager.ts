@@ -172,7 +172,7 @@ export class ImageManager {
     if (this.#puller.backoffFor(task) === undefined) return false;
     for (let backoff = this.#puller.backoffFor(task); backoff; backoff = this.#puller.backoffFor(task)) {
       onStatus({
-        warning: `registry rate limit, retrying the pull after ${formatWaitTime(backoff.delayMs)}: ${backoff.reason}`,
+        warning: `registry rate limit reached, retrying the pull after ${formatWaitTime(backoff.delayMs)}: ${backoff.reason}`,
       });
       await wait(Math.ceil(backoff.until - performance.now()), signal);
     }

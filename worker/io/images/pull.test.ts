@@ -109,7 +109,9 @@ describe("when the image is not on the node", () => {
     for (const pull of engine.pulls) pull.fail(rateLimit);
     await pass();
     other.stop();
-    expect(task.statuses.at(-1)?.warning).toBe(`registry rate limit, retrying the pull after 20s: ${rateLimit}`);
+    expect(task.statuses.at(-1)?.warning).toBe(
+      `registry rate limit reached, retrying the pull after 20s: ${rateLimit}`,
+    );
     await pass(20_000);
     engine.pulls[3]?.finish();
     await pass();

@@ -179,7 +179,7 @@ export class ProxyController {
     if (health.error !== undefined) log("error", "failed to update the ingress proxy", { reason: health.error });
     for (const rejection of health.rejections ?? []) {
       if (before.rejections?.some((known) => isDeepStrictEqual(known, rejection)) === true) continue;
-      log("warn", `the ingress proxy does not serve a ${rejection.kind}`, {
+      log("warn", `the ingress proxy rejected a ${rejection.kind} and will not serve it`, {
         id: rejection.id,
         reason: rejection.reason,
       });

@@ -395,7 +395,7 @@ export class Session {
       description = await this.#options.describe();
     } catch (error) {
       description = this.#lastDescription?.description;
-      this.#options.log("debug", "failed to describe the node", { reason: getErrorMessage(error) });
+      this.#options.log("debug", "failed to collect information about this node", { reason: getErrorMessage(error) });
     }
     // Also updates the time after a failure, so that the next attempt waits for the full interval.
     if (description !== undefined) this.#lastDescription = { description, at: performance.now() };

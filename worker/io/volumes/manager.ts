@@ -73,7 +73,7 @@ export class VolumeManager {
   async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
       throw preconditionError(
-        `the Docker data directory on node ${hostname} is not the one that holds the task's volume data`,
+        `the Docker data directory on node ${hostname} is not the directory that contains the task's volume data`,
       );
     }
     // If a host lost its state and rejoined the swarm, containers from its previous node ID may still be running.
@@ -85,7 +85,7 @@ export class VolumeManager {
     for (const name of getNodeVolumeSources(plan.spec)) {
       const user = (await this.#engine.volume(name))?.users.find(isFromPreviousNodeId);
       if (user === undefined) continue;
-      const cause = `volume ${name} on node ${hostname} is still used by a task from the host's previous node ID`;
+      const cause = `volume ${name} on node ${hostname} is still used by a task that was started before the host rejoined the swarm`;
       throw preconditionError(`${cause}: run "docker stop ${user.name}" on that node`);
     }
   }

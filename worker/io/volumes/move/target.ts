@@ -53,7 +53,7 @@ export class MoveTarget {
   ): Promise<null> {
     if (source.remappedRoot !== (await describeRemappedRoot(this.#engine)))
       throw createPreconditionError(
-        "Docker's userns-remap setting differs from the source, so the files would have the wrong owner",
+        "Docker's userns-remap setting differs from the source node's, so the files would have the wrong owner",
       );
     for (const name of names) await this.#requireReplaceable(name, replaceable, signal);
     // Pull the image before checking the free space, because the image is stored on the same disk.
