@@ -39,7 +39,7 @@ export function Dialog({ title, description, size = "normal", onClose, children 
 }
 
 /** Radix returns focus only to its own trigger component, but our dialogs are also opened from menus and shortcuts. */
-export function useFocusRestoration(): (event: Event) => void {
+function useFocusRestoration(): (event: Event) => void {
   const [opener] = useState(() => document.activeElement);
   return (event) => {
     event.preventDefault();
