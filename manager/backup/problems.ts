@@ -16,14 +16,14 @@ import type { Service } from "../../model/service/service.ts";
 
 interface Subject {
   readonly about: Problem["about"];
-  /** The name of the subject in titles. */
+  /** The name of the service or cluster state backup, as shown in problem titles. */
   readonly name: string;
   readonly policy: Pick<BackupPolicy, "schedule" | "maxAgeMs">;
-  /** The arguments that select the subject in `skein backup run`. */
+  /** The arguments to pass to `skein backup run` in order to run this backup. */
   readonly selector: string;
 }
 
-/** Reports failed runs, and a last good backup that is too old. */
+/** Reports a problem if a backup run has failed, or if the last successful backup is too old. */
 export function findServiceBackupProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec, meta } = service;
   if (spec.Labels[backupLabel.to] === undefined) return [];
@@ -60,7 +60,7 @@ function describeInvalidPolicy({ spec }: Service): string {
 
 function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Subject, now: Instant) {
   const slots = Object.entries(row?.slots ?? {});
-  // A separate problem reports that schedules are suspended.
+  // Suspended schedules are reported as a separate problem.
   const isSuspended = view.cluster()?.schedulesSuspendedAt !== undefined;
   return slots.flatMap(([slot, status]) => {
     const ofSlot = { ...subject, name: slots.length > 1 ? `${subject.name}.${slot}` : subject.name };
@@ -86,7 +86,8 @@ function checkFailures(id: string, { failures = {} }: SlotStatus, { about, name,
 function checkAge(id: string, status: SlotStatus, subject: Subject, now: Instant): Problem[] {
   const { about, name, policy, selector } = subject;
   const { since, lastGoodAt } = status;
-  // The age of a backup from the future is unknown, and trusting its time would silence this alert.
+  // If the last backup has a timestamp in the future, its age is unknown. Trusting that timestamp would suppress this
+  // alert.
   const isMisdated = lastGoodAt !== undefined && isInFuture(lastGoodAt, now);
   const staleAt = getStaleTime(policy, lastGoodAt ?? since);
   if (staleAt === undefined || (now < staleAt && !isMisdated)) return [];

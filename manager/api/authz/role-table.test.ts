@@ -94,7 +94,7 @@ beforeAll(async () => {
   const service = sample.service("s1", sample.spec("web"));
   endpoint.manager.put("task", sample.task("t1", service));
   endpoint.node.rows = endpoint.manager.view();
-  // The fake engine reports every object as belonging to the container of a swarm task.
+  // Make the fake engine label every object as the container of a swarm task.
   const Config = { Labels: { "com.docker.swarm.task.id": "t1" } };
   endpoint.engine.replyTo = () => ({ status: 200, value: { Id: "c1", ContainerID: "c1", Config } });
 });
@@ -159,7 +159,8 @@ async function getMissingRole(role: AccessRole, route: string): Promise<string |
     reply.destroy();
     return undefined;
   }
-  // The response to HEAD has no body from which to read the error. Apart from that, it is the same as for GET.
+  // A HEAD response has no body that could contain the error message, so read the message from the equivalent GET
+  // request.
   const parts: unknown[] = [];
   for await (const part of method === "HEAD" ? await endpoint.open("GET", requested) : reply) parts.push(part);
   return /requires the \w+ role/.exec(parts.join(""))?.[0];

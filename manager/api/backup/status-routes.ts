@@ -29,7 +29,7 @@ export function backupStatusRoutes(): readonly ClusterRoute[] {
     readRoute("/skein/v1/backups/runs", listRuns),
     readRoute("/skein/v1/backups/runs/:id", inspectRun),
     { method: "POST", path: "/skein/v1/backups/runs/:id/cancel", handle: cancelRun },
-    // Reading a repository can take longer than the request timeout.
+    // `streams` disables the request timeout, because reading a repository can take longer.
     { method: "GET", path: "/skein/v1/backups/snapshots", streams: true, handle: listSnapshots },
   ];
 }
@@ -53,7 +53,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
     });
   });
   const ofCluster = [...view.backupTargets()].flatMap((target) => {
-    // A caller that is limited to stacks cannot see this schedule.
+    // The schedule is undefined if the caller is limited to certain stacks, because such callers cannot see it.
     const schedule = view.backupSchedule(getScheduleId(undefined, target.id));
     if (target.clusterState === undefined || schedule === undefined) return [];
     return buildResponse<BackupStatus>({

@@ -42,7 +42,7 @@ export function listRouteCertificates(
   });
 }
 
-/** Returns each certificate of a service's routes once. */
+/** Lists the certificates that a service's routes use, without duplicates. */
 export function listServiceCertificates(view: View, routes: readonly HttpRoute[]): readonly CertificateState[] {
   const all = routes.flatMap((route) => listRouteCertificates(view, routes, route));
   return [...new Map(all.map((state) => [`${state.source}/${state.name}`, state])).values()];
@@ -62,7 +62,7 @@ function parseSecretCertificate({ spec }: Secret): SecretCertificate | undefined
     const { validFromDate, validToDate } = new X509Certificate(chain);
     return { validity: { notBefore: validFromDate.getTime(), notAfter: validToDate.getTime() }, chain };
   } catch {
-    return undefined; // The caller reports a secret without a readable certificate.
+    return undefined; // The secret contains no readable certificate. The caller reports that problem.
   }
 }
 

@@ -27,7 +27,7 @@ describe("events", () => {
     return { lines: jsonLines(reply), engine: await opened };
   }
 
-  test("from the engine and the swarm are merged into one stream", async () => {
+  test("merges engine events and swarm events into one stream", async () => {
     const { lines, engine } = await watch();
     engine.write('{"Type":"container","Action":"start"}\n{"Type":"con');
     expect((await lines.next()).value).toEqual({ Type: "container", Action: "start" });
@@ -46,7 +46,7 @@ describe("events", () => {
     expect((await lines.next()).done).toBe(true);
   });
 
-  test("are filtered by the request's filters", async () => {
+  test("applies the request's filters to events", async () => {
     const filters = { type: ["service"], event: { remove: true } };
     const { lines, engine } = await watch(`?filters=${encodeURIComponent(JSON.stringify(filters))}`);
     endpoint.manager.emitChange({ change: { table: "service", id: web.id, row: web }, at: sample.at });
@@ -74,7 +74,7 @@ describe("events", () => {
   })) satisfies readonly object[] as readonly SwarmEvent[]; // The cast is needed because the compiler widens these literals to string.
   const seconds = (at: number): string => `${(at / 1_000).toFixed(3)}000000`;
 
-  test("replay missed events before new events", async () => {
+  test("replays missed events before new events", async () => {
     endpoint.manager.events = events;
     const { lines, engine } = await watch(`?since=${seconds(sample.at - 1_000)}`);
     expect([(await lines.next()).value, (await lines.next()).value]).toEqual(events.slice(1));
@@ -83,7 +83,7 @@ describe("events", () => {
     engine.end();
   });
 
-  test("are merged in chronological order when `until` is in the past", async () => {
+  test("merges events in chronological order when `until` is in the past", async () => {
     endpoint.manager.events = events;
     const own = { Type: "container", Action: "die", timeNano: (sample.at - 1_500) * 1_000_000 };
     endpoint.engine.onEvents = (response) => {
@@ -97,7 +97,7 @@ describe("events", () => {
     expect((await endpoint.get("/events?until=yesterday")).status).toBe(400);
   });
 
-  test("resume from the last event after a leader change", async () => {
+  test("resumes from the last event after a leader change", async () => {
     const requested: string[] = [];
     const again = new Promise<void>((resolve) => {
       const forward = async ({ path }: ForwardedRequest) => {
@@ -119,7 +119,7 @@ describe("events", () => {
     engine.end();
   });
 
-  test("stop being watched when the client disconnects", async () => {
+  test("stops watching events when the client disconnects", async () => {
     const reply = await endpoint.open("GET", "/events");
     expect(endpoint.manager.watchers).toBe(1);
     reply.destroy();
@@ -146,7 +146,7 @@ describe("logs", () => {
     ];
   });
 
-  test("are framed with a stream number and a length", async () => {
+  test("frames each log line with a stream number and a length", async () => {
     const reply = await endpoint.open("GET", "/v1.42/services/web/logs?stdout=1&stderr=1&tail=5&since=1767323045.5");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.multiplexed-stream");
     expect(getFrames(await getBytes(reply))).toEqual([
@@ -166,7 +166,7 @@ describe("logs", () => {
     ]);
   });
 
-  test("put the timestamp before the details and the text", async () => {
+  test("puts the timestamp before the details and the text", async () => {
     const reply = await endpoint.open("GET", "/tasks/taskone/logs?stdout=true&timestamps=1&details=1");
     const [first] = getFrames(await getBytes(reply));
     const details = "com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s1,com.docker.swarm.task.id=t1";
@@ -176,19 +176,19 @@ describe("logs", () => {
     ]);
   });
 
-  test("end at `until`, unless that time is zero", async () => {
+  test("ends the log at `until`, unless that time is zero", async () => {
     for (const until of ["1767323045.5", "0"])
       await getBytes(await endpoint.open("GET", `/services/web/logs?stdout=1&until=${until}`));
     expect(endpoint.manager.logRequests.map(({ until }) => until)).toEqual(["1767323045.5", undefined]);
   });
 
-  test("use the older content type before API 1.42", async () => {
+  test("uses the older content type before API 1.42", async () => {
     const reply = await endpoint.open("GET", "/v1.41/services/web/logs?stdout=1");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.raw-stream");
     expect(getFrames(await getBytes(reply))[0]).toEqual([1, "out\n"]);
   });
 
-  test("from a TTY are not framed", async () => {
+  test("does not frame logs from a TTY", async () => {
     const spec = sample.spec("tty", {
       TaskTemplate: { ...web.spec.TaskTemplate, ContainerSpec: { Image: "a", TTY: true } },
     });
@@ -204,11 +204,11 @@ describe("logs", () => {
     ["stdout=1&since=yesterday", 'invalid value for "since": yesterday'],
     ["stdout=1&until=noon", 'invalid value for "until": noon'],
     ["stdout=1&until=5&follow=1", '"until" cannot be combined with "follow": remove one of the two options'],
-  ])("reject the query %j", async (query, message) => {
+  ])("rejects the query %j", async (query, message) => {
     expect(await endpoint.get(`/services/web/logs?${query}`)).toMatchObject({ status: 400, value: { message } });
   });
 
-  test("send the response headers before the first line when following", async () => {
+  test("sends the response headers before the first line when following logs", async () => {
     endpoint.manager.logRecords = [];
     const reply = await endpoint.open("GET", "/services/web/logs?stdout=1&follow=1");
     expect(reply.statusCode).toBe(200);

@@ -68,7 +68,7 @@ const getShopRoutes = () => list({ stack: ["shop"] });
 const listProblems = (now = sample.at) => findProblems(endpoint.manager.view(), now);
 
 describe("the route list", () => {
-  test("shows a viewer the routes and certificates of their stack, without keys", async () => {
+  test("shows a read-only user the routes and certificates of their stack, without private keys", async () => {
     putCertificate(60);
     putService("shop", {
       "skein.http.api.host": "a.test,b.test",
@@ -122,20 +122,23 @@ describe("certificate problems", () => {
     [29, true, "degraded", "warning", "Failed to renew the certificate for shop.test, which expires on 2026-01-31"],
     [14, false, "degraded", "warning", "The certificate for shop.test expires on 2026-01-16"],
     [-1, false, "failed", "error", "The certificate for shop.test expired on 2026-01-01"],
-  ])("reports %s days left with failure=%s as %s", async (daysLeft, hasFailed, Status, level, title) => {
-    putCertificate(daysLeft, hasFailed ? { failure } : {});
-    expect(listProblems()).toMatchObject([{ level, title, command: "skein service explain shop_web" }]);
-    endpoint.caller = viewer;
-    const Problems = [`${title}: ${hasFailed ? failure.message : "its renewal is overdue"}`];
-    expect((await get("services/shop/explain")).value).toMatchObject({ Routes: [{ Status, Problems }] });
-  });
+  ])(
+    "reports a certificate's status (%s days left, renewal failed: %s, status %s)",
+    async (daysLeft, hasFailed, Status, level, title) => {
+      putCertificate(daysLeft, hasFailed ? { failure } : {});
+      expect(listProblems()).toMatchObject([{ level, title, command: "skein service explain shop_web" }]);
+      endpoint.caller = viewer;
+      const Problems = [`${title}: ${hasFailed ? failure.message : "its renewal is overdue"}`];
+      expect((await get("services/shop/explain")).value).toMatchObject({ Routes: [{ Status, Problems }] });
+    },
+  );
 
   test("reports nothing while an order is pending or a renewal is not overdue", () => {
     putCertificate(16);
     expect(listProblems()).toEqual([]);
   });
 
-  test("tracks a failed order without waiting for the next full scan", () => {
+  test("reports a failed certificate order without waiting for the next full scan", () => {
     const [tracker, view] = [new ProblemTracker(), endpoint.manager.view()];
     expect(tracker.read(view, view, sample.at)).toEqual([]);
     const row = putCertificate(undefined, { failure });
@@ -156,7 +159,9 @@ describe("certificate problems", () => {
       { title: expect.stringContaining("secret own expires") },
     ]);
     endpoint.caller = viewer;
-    expect(await getShopRoutes()).toMatchObject([{ Certificates: [{ NotAfter: new Date(ownExpiry).toISOString(), Issuer: "shop.test" }] }]);
+    expect(await getShopRoutes()).toMatchObject([
+      { Certificates: [{ NotAfter: new Date(ownExpiry).toISOString(), Issuer: "shop.test" }] },
+    ]);
     expect(atob(new VisibleView(viewer, endpoint.manager.view()).secret(asId("s"))?.spec.Data ?? "")).toBe(
       ownCertificate,
     );
@@ -181,7 +186,7 @@ describe("proxy problems", () => {
     ]);
   });
 
-  test("hides the rejections of other stacks", () => {
+  test("hides proxy errors about other stacks' routes", () => {
     putNode("n1", { rejections: [{ kind: "certificate", id: "bank.test", reason: "bad key" }] });
     expect(listProblems()).toMatchObject([{ about: { name: "bank_web" }, cause: "bad key" }]);
     expect(findProblems(new VisibleView(viewer, endpoint.manager.view()), sample.at)).toEqual([]);
@@ -253,7 +258,7 @@ describe("the access log", () => {
     ...more,
   });
 
-  test("merges the entries of all nodes in order of completion", async () => {
+  test("merges the access log entries of all nodes in order of request completion", async () => {
     putReply("n1", () => [entry("old", 1), entry("slow", 2, { durationMs: 50 }), entry("x", 60, { routeId: "bank/" })]);
     putReply("n2", () => [entry("a\u001b[2Jb", 10)]);
     const { value } = await get("services/shop_web/access-log?tail=2");
