@@ -37,7 +37,7 @@ export function backupStatusRoutes(): readonly ClusterRoute[] {
 async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
   const [view, now] = [rows.view(), rows.now()];
   const services = listVisibleServices(view).sort((left, right) => left.spec.Name.localeCompare(right.spec.Name));
-  const ofServices = services.flatMap((service) => {
+  const serviceStatuses = services.flatMap((service) => {
     const { Name, Labels } = service.spec;
     const [target, policy] = [Labels[backupLabel.to], getBackupPolicy(service.spec)];
     if (target === undefined) return [];
@@ -52,7 +52,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       ...describeSchedule(view, view.backupSchedule(service.id), findServiceBackupProblems(view, service, now)),
     });
   });
-  const ofCluster = [...view.backupTargets()].flatMap((target) => {
+  const clusterStatuses = [...view.backupTargets()].flatMap((target) => {
     // The schedule is undefined if the caller is limited to certain stacks, because such callers cannot see it.
     const schedule = view.backupSchedule(getScheduleId(undefined, target.id));
     if (target.clusterState === undefined || schedule === undefined) return [];
@@ -67,7 +67,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       ...describeSchedule(view, schedule, findClusterBackupProblems(view, target, now)),
     });
   });
-  return json(200, [...ofServices, ...ofCluster]);
+  return json(200, [...serviceStatuses, ...clusterStatuses]);
 }
 
 /** The condition for each prefix of a problem ID, most serious first. */

@@ -18,11 +18,11 @@ const proxyProblemsMax = 5;
 
 /** Describes the routes of these services. */
 export function summarizeRoutes(view: View, services: readonly Service[], now: Instant): readonly RouteSummary[] {
-  const routed = services.filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
-  if (routed.length === 0) return [];
+  const routedServices = services.filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
+  if (routedServices.length === 0) return [];
   const reports = new ProxyReports(view);
   const proxyProblems = checkProxies(reports, now).slice(0, proxyProblemsMax);
-  return routed.flatMap((service) => {
+  return routedServices.flatMap((service) => {
     const { routes } = getServiceSettings(service.spec);
     const backends = countBackends(view, service);
     return routes.map((route): RouteSummary => {
@@ -57,9 +57,9 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
 
 function countBackends(view: View, service: Service): Pick<RouteSummary, "ReadyBackends" | "DesiredBackends"> {
   const tasks = [...view.tasksOfService(service.id)];
-  const ready = tasks.filter((task) => task.status.state === "running" && isDesiredAlive(task) && !task.away);
+  const readyTasks = tasks.filter((task) => task.status.state === "running" && isDesiredAlive(task) && !task.away);
   const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
-  return { ReadyBackends: ready.length, DesiredBackends: desired };
+  return { ReadyBackends: readyTasks.length, DesiredBackends: desired };
 }
 
 function getStatus(

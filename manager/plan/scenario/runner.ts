@@ -40,8 +40,9 @@ export class ScenarioRunner {
   readonly #commands: Readonly<Record<string, (...args: string[]) => readonly string[]>> = {
     nodes: (...names) => names.flatMap((name) => this.#join(name)),
     create: (name = "", ...args) =>
-      this.#command({ kind: "createService", spec: serviceSpec(name, this.#withIds(args)) }),
-    update: (name = "", ...args) => this.#update(name, (before) => serviceSpec(name, this.#withIds(args), before)),
+      this.#command({ kind: "createService", spec: serviceSpec(name, this.#withSecretIds(args)) }),
+    update: (name = "", ...args) =>
+      this.#update(name, (before) => serviceSpec(name, this.#withSecretIds(args), before)),
     scale: (name = "", count = "1") => this.#update(name, (before) => serviceSpec(name, [`replicas=${count}`], before)),
     autoscale: (name = "", from = "1", to = "1") =>
       this.#command({
@@ -52,7 +53,7 @@ export class ScenarioRunner {
         reason: "busy",
       }),
     stale: (name = "", ...args) => this.#update(name, (before) => serviceSpec(name, args, before), { behind: 1 }),
-    twice: (name = "", ...args) => this.#twice(name, args),
+    twice: (name = "", ...args) => this.#updateTwice(name, args),
     rebalance: (name = "") => this.#command({ kind: "rebalanceService", id: this.#service(name).id }),
     moves: (name = "") => this.print.moves(previewMoves(this.world.state, this.#service(name), this.world.now)),
     rollbackto: (name = "", to = "1") =>
@@ -77,7 +78,7 @@ export class ScenarioRunner {
     netrm: (name = "") => this.#command({ kind: "removeNetwork", id: this.#network(name).id }),
     secret: (name = "") => this.#command({ kind: "createSecret", spec: { Name: name, Labels: {}, Data: "eA==" } }),
     secretrm: (name = "") => this.#command({ kind: "removeSecret", id: this.#secret(name) }),
-    availability: (name = "", to = "active") => this.#node(name, { Availability: availabilityFrom(to) }),
+    availability: (name = "", to = "active") => this.#node(name, { Availability: parseAvailability(to) }),
     label: (name = "", ...args) => this.#node(name, { Labels: Object.fromEntries(args.map((arg) => arg.split("="))) }),
     leave: (name = "") => this.#command({ kind: "setManager", nodeId: asId(name) }),
     role: (name = "", to = "worker") => this.#node(name, { Role: to === "manager" ? "manager" : "worker" }),
@@ -85,7 +86,7 @@ export class ScenarioRunner {
       this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "down", "heartbeat failure")))),
     unknown: (...names) => this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "unknown")))),
     revive: (...names) => this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "ready")))),
-    back: (name = "") => this.#back(asId(name)),
+    back: (name = "") => this.#reconnectNode(asId(name)),
     describe: (name = "", ...args) => this.#describe(name, args),
     noderm: (name = "", force = "") => this.#command({ kind: "removeNode", id: asId(name), force: force === "force" }),
     store: (name = "", storeId = name, hostname = name) =>
@@ -102,7 +103,7 @@ export class ScenarioRunner {
     unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot kill this container"),
     leader: () => this.#show(this.world.changeLeader()),
     wait: (ms = "0") => this.#wait(Number(ms)),
-    away: (ms = "0") => this.#away(Number(ms)),
+    away: (ms = "0") => this.#advanceWithoutLeader(Number(ms)),
     tasks: (service = "") => this.print.tasks(service),
     runs: (name = "") => this.print.runs(name),
     services: () => this.print.services(),
@@ -144,7 +145,7 @@ export class ScenarioRunner {
   }
 
   /** Submits two updates with the same version in one cycle. Only one may succeed. */
-  #twice(name: string, args: readonly string[]): readonly string[] {
+  #updateTwice(name: string, args: readonly string[]): readonly string[] {
     const { id, spec } = this.#service(name);
     const version = getVersion(this.world.state, "service", id);
     const next = serviceSpec(name, args, spec);
@@ -255,13 +256,13 @@ export class ScenarioRunner {
   }
 
   /** Reconnects a node like a real worker, which starts its session by reporting the status of all its tasks. */
-  #back(nodeId: NodeId): readonly string[] {
-    const revived = this.#show(this.world.observe(nodeStatus(nodeId, "ready")));
+  #reconnectNode(nodeId: NodeId): readonly string[] {
+    const reconnectOutput = this.#show(this.world.observe(nodeStatus(nodeId, "ready")));
     const accepted = this.world.state
       .tasksOfNode(nodeId)
       .filter((task) => compareStates(task.status.state, "accepted") >= 0);
     const reports = accepted.map((task) => this.#buildReport(nodeId, task, task.status.state));
-    return [...revived, ...this.#show(this.world.observe(...reports))];
+    return [...reconnectOutput, ...this.#show(this.world.observe(...reports))];
   }
 
   #buildReport(
@@ -288,7 +289,7 @@ export class ScenarioRunner {
   }
 
   /** Advances the time without a leader. */
-  #away(ms: number): readonly string[] {
+  #advanceWithoutLeader(ms: number): readonly string[] {
     this.world.now += ms;
     return [];
   }
@@ -301,7 +302,7 @@ export class ScenarioRunner {
   }
 
   /** Adds secret IDs, which specs require but scenario files omit. */
-  #withIds(args: readonly string[]): readonly string[] {
+  #withSecretIds(args: readonly string[]): readonly string[] {
     return args.map((arg) => {
       const name = arg.startsWith("secret=") ? arg.slice("secret=".length) : undefined;
       const secret = [...this.world.state.secrets()].find((row) => row.spec.Name === name);
@@ -337,7 +338,7 @@ function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescr
   return { ...before, genericResources: [...genericResources, counted] };
 }
 
-function availabilityFrom(arg: string): NodeSpec["Availability"] {
+function parseAvailability(arg: string): NodeSpec["Availability"] {
   return arg === "drain" || arg === "pause" ? arg : "active";
 }
 
