@@ -1,4 +1,4 @@
-import { listUserLines } from "../model/http/file-content.ts";
+import { listHtpasswdLines } from "../model/http/file-content.ts";
 import type { Rejection } from "../model/http/node-status.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
 import { getRouteId } from "../model/http/route.ts";
@@ -115,7 +115,9 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
     isSticky,
     ...(allow !== undefined && { allow }),
     // If the basic authentication secret is missing, the user list is empty, so all requests are denied.
-    ...(authSecretName !== undefined && { users: listUserLines(read(getProxyFileId("secret", authSecretName)) ?? "") }),
+    ...(authSecretName !== undefined && {
+      users: listHtpasswdLines(read(getProxyFileId("secret", authSecretName)) ?? ""),
+    }),
     ...(maintenance !== undefined && { maintenancePage: page ?? "" }),
   };
   const [redirectTo] = hosts;

@@ -166,9 +166,13 @@ function toOverlayNetwork(network: NetworkItem): EngineNetwork {
  * unique id.
  */
 function getTaskGatewayNetwork(task: TaskItem, self: SelfItem): EngineNetwork {
-  const shared = getSharedGatewayNetwork(self);
-  if (task.spec.Runtime !== "attachment") return shared;
-  return { ...shared, name: `${shared.name}_${task.id}`, labels: { ...shared.labels, [attachmentLabel]: task.id } };
+  const sharedNetwork = getSharedGatewayNetwork(self);
+  if (task.spec.Runtime !== "attachment") return sharedNetwork;
+  return {
+    ...sharedNetwork,
+    name: `${sharedNetwork.name}_${task.id}`,
+    labels: { ...sharedNetwork.labels, [attachmentLabel]: task.id },
+  };
 }
 
 /** Returns the engine network definition for this node's shared gateway network. */

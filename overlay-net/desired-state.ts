@@ -87,8 +87,10 @@ export function computeDesiredState(
   const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
   const endpoints = getEndpoints(items).filter((item) => item.nodeId !== self.nodeId);
   const services = filterByKind(items, "service");
-  const inner = getInnerMtu(underlayMtu, self);
-  const networks = networkItems.map((item) => [item.id, toDesiredNetwork(item, inner, endpoints, services)] as const);
+  const innerMtu = getInnerMtu(underlayMtu, self);
+  const networks = networkItems.map(
+    (item) => [item.id, toDesiredNetwork(item, innerMtu, endpoints, services)] as const,
+  );
   const proxyBackends = filterByKind(items, "routes").flatMap(({ routes }) =>
     routes.flatMap(({ backends }) => backends.map(({ address }) => address)),
   );
@@ -109,13 +111,17 @@ export function getInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathA
 
 /** Returns the endpoint items. Endpoints on encrypted networks use their node's WireGuard tunnel address. */
 function getEndpoints(items: readonly AssignmentItem[]): readonly EndpointItem[] {
-  const encrypted = new Set(filterByKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])));
-  if (encrypted.size === 0) return filterByKind(items, "endpoint");
+  const encryptedNetworkIds = new Set(
+    filterByKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])),
+  );
+  if (encryptedNetworkIds.size === 0) return filterByKind(items, "endpoint");
   const tunnelAddresses = new Map(
     filterByKind(items, "peer").map(({ nodeId, slice }) => [nodeId, getTunnelAddress(slice)]),
   );
   return filterByKind(items, "endpoint").flatMap((item) => {
-    const dataPathAddress = encrypted.has(item.networkId) ? tunnelAddresses.get(item.nodeId) : item.dataPathAddress;
+    const dataPathAddress = encryptedNetworkIds.has(item.networkId)
+      ? tunnelAddresses.get(item.nodeId)
+      : item.dataPathAddress;
     return dataPathAddress === undefined ? [] : { ...item, dataPathAddress };
   });
 }

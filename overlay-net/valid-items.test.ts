@@ -168,7 +168,7 @@ function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: ReportIn
     return [...Object.values(setup).flat(), ...peers];
   });
   const mesh = [...planMeshSetup(desired, 1_450, emptyMesh), ...diffPeerTable(empty, getMeshPeers(desired), meshLinks)];
-  const numbers = { indexOf: () => 1, descriptorOf: () => 1 };
+  const numbers = { indexOf: () => 1, getDescriptor: () => 1 };
   for (const change of [...mesh, ...overlays]) encodeChange(change, 1, numbers);
   return [
     ...[buildEarlyTunnelRules({ ...desired, attached: [] }), buildHostRules(desired)],

@@ -87,7 +87,7 @@ export class FragmentSender {
 /** Reassembles fragments into encoded session messages. */
 export class FragmentReceiver {
   readonly #messageBytesMax: number;
-  readonly #partial = Object.values(lanes).map(() => ({ parts: [] as Uint8Array[], bytes: 0 })); // The cast gives the empty array its element type.
+  readonly #partialMessages = Object.values(lanes).map(() => ({ parts: [] as Uint8Array[], bytes: 0 })); // The cast gives the empty array its element type.
 
   constructor(messageBytesMax: number) {
     this.#messageBytesMax = messageBytesMax;
@@ -95,19 +95,19 @@ export class FragmentReceiver {
 
   /** Returns the message that this fragment completes. Throws SkeinError BAD_REQUEST on an invalid fragment or a message that is too large. */
   add({ lane, bytes, last }: Fragment): Buffer | undefined {
-    const partial = this.#partial[lane ?? 0];
-    if (partial === undefined) throw createFragmentError(`unknown lane ${lane}`);
+    const partialMessage = this.#partialMessages[lane ?? 0];
+    if (partialMessage === undefined) throw createFragmentError(`unknown lane ${lane}`);
     const part = bytes ?? new Uint8Array();
     if (last !== true && part.length < fragmentBytesMin)
       throw createFragmentError(`fragment is too short (${part.length} bytes)`);
-    partial.bytes += part.length;
-    if (partial.bytes > this.#messageBytesMax) {
+    partialMessage.bytes += part.length;
+    if (partialMessage.bytes > this.#messageBytesMax) {
       throw createFragmentError(`the message is larger than ${this.#messageBytesMax} bytes`);
     }
-    partial.parts.push(part);
+    partialMessage.parts.push(part);
     if (last !== true) return undefined;
-    partial.bytes = 0;
-    return Buffer.concat(partial.parts.splice(0));
+    partialMessage.bytes = 0;
+    return Buffer.concat(partialMessage.parts.splice(0));
   }
 }
 

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import type { SecretOrConfig, Service } from "../../model/api/responses.ts";
-import { isAnonymousName } from "../../model/cluster/volume.ts";
+import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { findSpecError } from "../compose/convert/validate-spec.ts";
@@ -35,14 +35,14 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
   const services = supported.map((service) => recordService(service, snapshot.tasks));
   const mounts = listVolumeMounts(snapshot);
   const anonymous = mounts
-    .filter(({ name }) => isAnonymousName(name))
+    .filter(({ name }) => isAnonymousVolumeName(name))
     .map(
       ({ service, target }) =>
         `service ${service}: ${target} is an anonymous volume, whose files are lost when the task is replaced`,
     );
   const anonymousFix = "Move the files to a named volume, or pass --discard-anonymous-volumes";
   const named = Map.groupBy(
-    mounts.filter(({ name }) => !isAnonymousName(name)),
+    mounts.filter(({ name }) => !isAnonymousVolumeName(name)),
     ({ name }) => name,
   );
   const problems = [

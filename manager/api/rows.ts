@@ -2,7 +2,7 @@ import { asId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { Node } from "../../model/node/node.ts";
-import { findCurrentEntries } from "../../model/node/rejoin.ts";
+import { findNodesByHostname } from "../../model/node/rejoin.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import { formatTaskName, type Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
@@ -81,7 +81,7 @@ function isRunning({ status }: Task): boolean {
 export function findNode(view: View, key: string): Node {
   const exactMatch = view.node(asId(key));
   if (exactMatch !== undefined) return exactMatch;
-  const taskById = findCurrentEntries(view.nodes(), key);
+  const taskById = findNodesByHostname(view.nodes(), key);
   const rows = taskById.length > 0 ? taskById : view.nodes();
   return findByIdOrName(key, { kind: "node", rows, id: (row) => row.id, name: getHostname });
 }

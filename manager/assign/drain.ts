@@ -1,6 +1,6 @@
 import type { NetworkId, NodeId } from "../../base/id.ts";
 import { listIngressNodes } from "../../model/http/ingress-node.ts";
-import { isWithoutTraffic } from "../../model/release/hold.ts";
+import { isExcludedFromTraffic } from "../../model/release/hold.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes } from "../store/routes.ts";
@@ -32,7 +32,7 @@ export function findNewlyStopping(changes: readonly AppliedChange[]): readonly T
 }
 
 export function isStopping(task: Task): boolean {
-  return task.status.state === "running" && !isDesiredAlive(task) && !isWithoutTraffic(task);
+  return task.status.state === "running" && !isDesiredAlive(task) && !isExcludedFromTraffic(task);
 }
 
 /**

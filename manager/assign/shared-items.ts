@@ -3,11 +3,11 @@ import { bareAddress } from "../../base/ip/ipv4.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getExtraSubnets } from "../../model/network/addressing.ts";
-import { isExclusive } from "../../model/network/local.ts";
+import { isExclusiveNetwork } from "../../model/network/local.ts";
 import type { Network } from "../../model/network/network.ts";
 import { getPathMtu, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
-import { getServingService, isWithoutTraffic } from "../../model/release/hold.ts";
+import { getServingService, isExcludedFromTraffic } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type {
@@ -30,7 +30,7 @@ import { getDirectIpv6, hasIpv6 } from "./port-ipv6.ts";
  * down.
  */
 export function isBackend(task: Task): boolean {
-  return isReady(task) && !isWithoutTraffic(task);
+  return isReady(task) && !isExcludedFromTraffic(task);
 }
 
 /** Whether the task is able to serve requests. */
@@ -168,11 +168,11 @@ function getTargetPort(port: PortConfig, canary: Task | undefined): number | und
  */
 export function getPublishOptions(service: Service | undefined): Pick<PortItem, "on" | "isSticky" | "ipv6"> {
   if (service === undefined) return {};
-  const { publishOn, isSticky, isRelayed } = getServiceSettings(service.spec);
+  const { publishOn, isSticky, usesIpv6Relay } = getServiceSettings(service.spec);
   return {
     ...(publishOn !== undefined && { on: publishOn }),
     ...(isSticky && { isSticky: true }),
-    ...(isRelayed && { ipv6: "relay" }),
+    ...(usesIpv6Relay && { ipv6: "relay" }),
   };
 }
 
@@ -189,7 +189,7 @@ export function toBackends(view: View, task: Task, port: number): PortItem["back
   const { id, gatewayAddress, attachments } = task;
   if (
     gatewayAddress === undefined ||
-    attachments.some(({ address, networkId }) => address === "" && isExclusive(view.network(networkId)))
+    attachments.some(({ address, networkId }) => address === "" && isExclusiveNetwork(view.network(networkId)))
   )
     return [];
   return [{ taskId: id, address: gatewayAddress, port, ...(hasIpv6(view, task) && { hasIpv6: true }) }];

@@ -4,13 +4,13 @@ import { SkeinError } from "../../base/error.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import {
+  clearAbandonmentFields,
   holdsData,
-  isAnonymousName,
+  isAnonymousVolumeName,
   maxVolumesPerNode,
   type ReportedVolume,
   type Volume,
   volumeId,
-  withoutAbandonment,
 } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -44,7 +44,7 @@ export function reportVolumes(
     if (reportedNames.has(copy.name) || copy.isChosen === true || copy.reservedBy !== undefined) continue;
     // A volume that is missing from the report may still have its data. That is possible if the node now uses a
     // different volume store, or if the report is incomplete.
-    const mayStillExist = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
+    const mayStillExist = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousVolumeName(copy.name);
     if (!mayStillExist || (!holdsData(copy) && copy.supersededAt === undefined)) draft.drop("volume", copy.id);
   }
   let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
@@ -103,7 +103,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     ...(storeId !== undefined && { storeId }),
   };
   const hasNoRunningTask = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
-  draft.put("volume", { ...withoutAbandonment(chosenCopy), ...(hasNoRunningTask && { isChosen: true }) });
+  draft.put("volume", { ...clearAbandonmentFields(chosenCopy), ...(hasNoRunningTask && { isChosen: true }) });
   return { id: chosenCopy.id, warnings };
 }
 

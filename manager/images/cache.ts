@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { isStoreAvailable, listAvailableHolders } from "../../model/image/copies.ts";
+import { isImageStoreAvailable, listAvailableImageHolders } from "../../model/image/copies.ts";
 import type { BlobDescriptor, ImageContent, ImagePlatform, StoredImage } from "../../model/image/image.ts";
 import { getImageOwner } from "../../model/image/lookup.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -76,10 +76,10 @@ export function planDownload(view: View, wanted: WantedImage, { blobs }: ImageCo
 
 /** Returns available nodes that together have all blobs of the image, or no nodes. */
 function listProviders(view: View, image: StoredImage): readonly NodeId[] {
-  const holders = listAvailableHolders(view, image);
+  const holders = listAvailableImageHolders(view, image);
   const { seeds = [], failures = [] } = image;
   if (holders.length > 0) return holders;
-  const available = seeds.filter((id) => isStoreAvailable(view.node(id)));
+  const available = seeds.filter((id) => isImageStoreAvailable(view.node(id)));
   // If a copy has failed, the available seed nodes evidently lack a blob, so they cannot provide the image.
   return failures.length === 0 ? available : [];
 }

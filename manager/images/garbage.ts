@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { listSources } from "../../model/image/copies.ts";
-import { type ImageOwner, isOnlyCached, type StoredImage } from "../../model/image/image.ts";
+import { type ImageOwner, isCacheOnlyImage, type StoredImage } from "../../model/image/image.ts";
 import { unusedImageGraceMs, uploadGraceMs } from "../../model/image/limits.ts";
 import { listImageReferences } from "../../model/image/references.ts";
 import { hasNearlyFullDisk } from "../../model/node/full-disk.ts";
@@ -35,7 +35,7 @@ export function findGarbage(view: View, now: Instant): Garbage {
   const images = candidates.flatMap((image) => {
     // Evict a cached image from a nearly full disk even if a rollback might need it, because it can be downloaded from
     // the registry again.
-    const isEvictable = isOnlyCached(image) && listSources(image).some((id) => hasNearlyFullDisk(view.node(id)));
+    const isEvictable = isCacheOnlyImage(image) && listSources(image).some((id) => hasNearlyFullDisk(view.node(id)));
     const users = references.get(image.id)?.filter(({ isCurrent, hasTask }) => !isEvictable || isCurrent || hasTask);
     const stacks = new Set(users?.map(({ stack }) => stack));
     const owners = image.owners.filter(

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { ImageReports } from "../../model/image/command.ts";
-import { copyCount, getRequiredCopies, isStoreAvailable } from "../../model/image/copies.ts";
-import { type CopyFailure, isOnlyCached, type StoredImage } from "../../model/image/image.ts";
+import { copyCount, getRequiredCopies, isImageStoreAvailable } from "../../model/image/copies.ts";
+import { type CopyFailure, isCacheOnlyImage, type StoredImage } from "../../model/image/image.ts";
 import { getExhaustedDirectories, hasNearlyFullDisk } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
@@ -35,7 +35,7 @@ class PlacementPlanner {
   readonly #view: View;
   readonly #inputs: PlacementInputs;
   readonly #requiredCopies: number;
-  readonly #isAvailable = (id: NodeId): boolean => isStoreAvailable(this.#view.node(id));
+  readonly #isAvailable = (id: NodeId): boolean => isImageStoreAvailable(this.#view.node(id));
   #assignedBlobs: Map<NodeId, Map<string, number>> | undefined;
 
   constructor(view: View, inputs: PlacementInputs) {
@@ -108,8 +108,8 @@ class PlacementPlanner {
   #selectTargets(image: StoredImage, excluded: readonly NodeId[], count: number): readonly NodeId[] {
     if (count <= 0) return [];
     const candidates = [...this.#view.nodes()]
-      .filter((node) => isStoreAvailable(node) && !excluded.includes(node.id))
-      .filter((node) => !isOnlyCached(image) || !hasNearlyFullDisk(node))
+      .filter((node) => isImageStoreAvailable(node) && !excluded.includes(node.id))
+      .filter((node) => !isCacheOnlyImage(image) || !hasNearlyFullDisk(node))
       .map((node) => ({ id: node.id, cost: this.#getCost(image, node) }))
       .sort((left, right) => compareCosts(left.cost, right.cost) || (left.id < right.id ? -1 : 1));
     const selected = candidates.slice(0, count).map(({ id }) => id);
@@ -123,7 +123,7 @@ class PlacementPlanner {
    */
   #getCost(image: StoredImage, node: Node): readonly number[] {
     const assigned = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
-    const [isCached, isDrained] = [isOnlyCached(image), node.spec.Availability === "drain"];
+    const [isCached, isDrained] = [isCacheOnlyImage(image), node.spec.Availability === "drain"];
     // Prefer the leader for pushed images, because uploads pass through it anyway. Cached images do not, and they must
     // not all accumulate on the disk that holds the Raft log.
     const isPreferred = isCached ? image.seeds?.includes(node.id) === true : node.id === this.#inputs.leaderId;

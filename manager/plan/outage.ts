@@ -11,7 +11,7 @@ import { isReplica } from "../../model/release/hold.ts";
 import { getMode } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
-import { movesOnDrain } from "../../model/volume/move-labels.ts";
+import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { chooseMoveTarget } from "./drain-moves.ts";
@@ -42,7 +42,7 @@ export function simulateOutage(
     if (getMode(spec.Mode).kind.startsWith("global"))
       return { ...outage, reasons: ["global tasks are not rescheduled"] };
     const reasons = new Set<string>();
-    if (cause === "drain" && movesOnDrain(spec) && hasNodeVolumes(spec.TaskTemplate)) {
+    if (cause === "drain" && movesVolumesOnDrain(spec) && hasNodeVolumes(spec.TaskTemplate)) {
       for (const { slot } of tasks) {
         const target = chooseMoveTarget(view, service, { slot, from: nodeId });
         if ("error" in target) reasons.add(target.error);

@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { getAbandonment, holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { getAbandonmentFields, holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -130,7 +130,7 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
     draft.put("volume", {
       ...current,
       formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
-      ...getAbandonment(previous),
+      ...getAbandonmentFields(previous),
     });
   }
 }

@@ -13,7 +13,7 @@ import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
-import { movesOnDrain } from "../../model/volume/move-labels.ts";
+import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import type { Keys } from "./table.ts";
 
 /** The secondary indexes of each table. An index maps a row to zero or more keys. */
@@ -144,10 +144,10 @@ function getTraits(
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
   return [
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
-    ...(getServiceSettings(service.spec).isRebalancedAlone ? (["balanced"] as const) : []),
+    ...(getServiceSettings(service.spec).isAutoRebalanced ? (["balanced"] as const) : []),
     ...(backupLabel.to in service.spec.Labels ? (["backedUp"] as const) : []),
     ...(isMoveActive(service.move) ? (["moving"] as const) : []),
-    ...(movesOnDrain(service.spec) ? (["movable"] as const) : []),
+    ...(movesVolumesOnDrain(service.spec) ? (["movable"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
     ...(getServiceSettings(service.spec).routes.length > 0 ? (["routed"] as const) : []),
   ];

@@ -3,7 +3,7 @@ import {
   findClaimConflict,
   getCoveringWildcard,
   type HostClaim,
-  listClaims,
+  listHostClaims,
   listNewReferences,
   type RouteReference,
 } from "../../model/http/claims.ts";
@@ -63,7 +63,8 @@ function listClaimConflicts(
   return claims.flatMap((claim) =>
     view.find("service", "host", claim.host).flatMap((other) => {
       if (other.id === own?.id) return [];
-      const claimsByHost = claimsByService.get(other) ?? Map.groupBy(listClaims(getRoutes(other)), ({ host }) => host);
+      const claimsByHost =
+        claimsByService.get(other) ?? Map.groupBy(listHostClaims(getRoutes(other)), ({ host }) => host);
       claimsByService.set(other, claimsByHost);
       const holder = `service ${other.spec.Name}`;
       return (claimsByHost.get(claim.host) ?? []).flatMap((held) => findClaimConflict(claim, held, holder) ?? []);
@@ -95,7 +96,7 @@ export function getRoutes(service: Service | undefined): readonly HttpRoute[] {
 function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   const getKey = ({ host, path, tls }: HostClaim): string => `${host} ${path} ${tls}`;
   const held = new Set(listExistingClaims(spec, own).map(getKey));
-  return listClaims(getServiceSettings(spec).routes).filter((claim) => !held.has(getKey(claim)));
+  return listHostClaims(getServiceSettings(spec).routes).filter((claim) => !held.has(getKey(claim)));
 }
 
 /**
@@ -103,7 +104,7 @@ function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly Ho
  * stack.
  */
 function listExistingClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
-  return own !== undefined && getStack(own.spec) === getStack(spec) ? listClaims(getRoutes(own)) : [];
+  return own !== undefined && getStack(own.spec) === getStack(spec) ? listHostClaims(getRoutes(own)) : [];
 }
 
 /**

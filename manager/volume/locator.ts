@@ -1,6 +1,12 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { getVolumeStoreId, holdsData, isAnonymousName, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import {
+  getVolumeStoreId,
+  holdsData,
+  isAnonymousVolumeName,
+  type Volume,
+  volumeId,
+} from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
@@ -121,7 +127,7 @@ export class VolumeLocator {
     if (names.some((name) => this.#view.volume(volumeId(nodeId, name))?.isStale === true)) return false;
     const report = this.#view.volumeReport(nodeId);
     const isComplete = report !== undefined && report.isPartial !== true && getVolumeStoreId(node) !== undefined;
-    return !isComplete || names.some(isAnonymousName);
+    return !isComplete || names.some(isAnonymousVolumeName);
   }
 
   /**

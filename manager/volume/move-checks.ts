@@ -12,7 +12,7 @@ import { findHold } from "../../model/service/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
-import { movesOnDrain } from "../../model/volume/move-labels.ts";
+import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   findLatestVolumeNode,
@@ -63,16 +63,18 @@ export function getSlotVolumes(view: View, service: Service, slot: number, nodeI
  */
 export function staysDuringDrain(service: Service, task: Task, node: Node): boolean {
   if (node.spec.Availability !== "drain" || isImmediateDrain(node) || !hasNodeVolumes(task.spec)) return false;
-  return movesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === task.slot);
+  return movesVolumesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === task.slot);
 }
 
 /** Returns why this kind of service cannot be moved, or undefined if it can. */
 export function findServiceProblem({ spec }: Service): string | undefined {
   if (getMode(spec.Mode).kind !== "replicated") return "only replicated services can be moved";
   if (!hasNodeVolumes(spec.TaskTemplate)) return "the service has no named local volume";
-  const { keepsVolumes, isAllNeeded } = getServiceSettings(spec);
+  const { keepsVolumes, requiresAllReplicas } = getServiceSettings(spec);
   if (!keepsVolumes) return "volume affinity is disabled for the service: remove the label skein.volume-affinity";
-  return isAllNeeded ? `label ${minAvailableLabel} does not allow any task to stop: use a lower value` : undefined;
+  return requiresAllReplicas
+    ? `label ${minAvailableLabel} does not allow any task to stop: use a lower value`
+    : undefined;
 }
 
 /**

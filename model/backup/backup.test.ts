@@ -5,7 +5,7 @@ import type { TargetRequest } from "./api.ts";
 import { completeTag, type Snapshot } from "./job.ts";
 import { parseBackupPolicy } from "./policy.ts";
 import { parseRetention, selectRetained } from "./retention.ts";
-import { findBackups, findNewest, formatTags, selectExpiredSnapshots } from "./stored-backup.ts";
+import { findBackups, findNewestBackup, formatTags, selectExpiredSnapshots } from "./stored-backup.ts";
 
 describe("labels", () => {
   const parse = (...options: readonly string[]) =>
@@ -115,7 +115,7 @@ describe("snapshots", () => {
   test("lists only backups whose snapshots are all committed", () => {
     const backups = findBackups(snapshots, "db");
     expect(backups.map(({ id }) => id)).toEqual(["future", "new", "old", "foreign"]);
-    expect(findNewest(backups, 1, now)?.id).toBe("new");
+    expect(findNewestBackup(backups, 1, now)?.id).toBe("new");
     expect(snapshots.flatMap(({ tags }) => tags).join("")).not.toContain(",");
   });
 

@@ -57,7 +57,7 @@ const replicasMax = 100;
 const modes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
 
 /** Whether the name is safe to use as a directory in a repository path, and unquoted in a shell command. */
-export function isPlainName(name: string): boolean {
+export function isSafeRepositoryName(name: string): boolean {
   return /^[a-zA-Z0-9][\w.-]{0,62}$/.test(name);
 }
 
@@ -66,11 +66,12 @@ export function parseBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
   const { Labels: labels } = spec;
   const target = labels[backupLabel.to];
   if (target === undefined) {
-    const orphan = backupLabels.find((label) => label in labels);
-    if (orphan === undefined) return undefined;
-    throw invalid(`label ${orphan} requires the label ${backupLabel.to}`);
+    const labelWithoutTarget = backupLabels.find((label) => label in labels);
+    if (labelWithoutTarget === undefined) return undefined;
+    throw invalid(`label ${labelWithoutTarget} requires the label ${backupLabel.to}`);
   }
-  if (!isPlainName(target)) throw invalid(`label ${backupLabel.to}: "${target}" is not the name of a backup target`);
+  if (!isSafeRepositoryName(target))
+    throw invalid(`label ${backupLabel.to}: "${target}" is not the name of a backup target`);
   requireEligibleService(spec);
   const [schedule, verify] = [parseCron(labels, backupLabel.schedule), parseCron(labels, backupLabel.verify)];
   if (backupLabel.timezone in labels && (schedule ?? verify) === undefined)
@@ -90,7 +91,7 @@ export function parseBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
   };
 }
 
-const storedPolicies = new WeakMap<ServiceSpec, BackupPolicy | undefined>();
+const policyCache = new WeakMap<ServiceSpec, BackupPolicy | undefined>();
 
 /**
  * A cached version of `parseBackupPolicy` for stored specs. Returns undefined instead of throwing if the labels are
@@ -98,13 +99,13 @@ const storedPolicies = new WeakMap<ServiceSpec, BackupPolicy | undefined>();
  */
 export function getBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
   if (spec.Labels[backupLabel.to] === undefined) return undefined;
-  if (storedPolicies.has(spec)) return storedPolicies.get(spec);
+  if (policyCache.has(spec)) return policyCache.get(spec);
   try {
-    storedPolicies.set(spec, parseBackupPolicy(spec));
+    policyCache.set(spec, parseBackupPolicy(spec));
   } catch {
-    storedPolicies.set(spec, undefined); // Ignore the error here, because `findServiceBackupProblems` reports it.
+    policyCache.set(spec, undefined); // Ignore the error here, because `findServiceBackupProblems` reports it.
   }
-  return storedPolicies.get(spec);
+  return policyCache.get(spec);
 }
 
 /** Throws PRECONDITION if the service has no backup labels, and INVALID if they are invalid. */
@@ -138,16 +139,16 @@ function requireEligibleService(spec: ServiceSpec): void {
   if (getNodeVolumeSources(spec.TaskTemplate).length === 0)
     throw invalid(`${subject}: the service has no named local volume to back up`);
   if (!keepsVolumes(spec)) throw invalid(`${subject} cannot be combined with ${volumeAffinityLabel}=off`);
-  requirePlainStack(spec, subject);
+  requireSafeStackName(spec, subject);
 }
 
 /**
  * Checks that the stack name can be used in a repository path. Throws INVALID with a message that starts with
  * `subject`.
  */
-export function requirePlainStack({ Labels }: ServiceSpec, subject: string): void {
+export function requireSafeStackName({ Labels }: ServiceSpec, subject: string): void {
   const stack = Labels[stackLabel];
-  if (stack !== undefined && !isPlainName(stack))
+  if (stack !== undefined && !isSafeRepositoryName(stack))
     throw invalid(`${subject}: the stack name may contain only letters, digits, "_", "." and "-"`);
 }
 
@@ -163,9 +164,10 @@ function parseCommands(labels: Labels): Commands {
       throw invalid(`label ${label} must be a shell command`);
     return labels[label];
   });
-  const requested = labels[backupLabel.mode] ?? (command === undefined ? "pause" : "command");
-  const mode = modes.find((candidate) => candidate === requested);
-  if (mode === undefined) throw invalid(`label ${backupLabel.mode}: "${requested}" is not one of ${modes.join(", ")}`);
+  const requestedMode = labels[backupLabel.mode] ?? (command === undefined ? "pause" : "command");
+  const mode = modes.find((candidate) => candidate === requestedMode);
+  if (mode === undefined)
+    throw invalid(`label ${backupLabel.mode}: "${requestedMode}" is not one of ${modes.join(", ")}`);
   if (mode === "command" && command === undefined)
     throw invalid(`label ${backupLabel.mode}: the value "command" requires the label ${backupLabel.command}`);
   if (mode !== "command" && command !== undefined)
@@ -186,12 +188,12 @@ function parseCommands(labels: Labels): Commands {
 function parseSources({ Labels: labels, TaskTemplate }: ServiceSpec): readonly string[] {
   const sources = getNodeVolumeSources(TaskTemplate);
   const names = labels[backupLabel.volumes]?.split(",").map((name) => name.trim());
-  const selected = names?.map((name) => {
+  const selectedSources = names?.map((name) => {
     const source = [name, `${labels[stackLabel]}_${name}`].find((candidate) => sources.includes(candidate));
     if (source !== undefined) return source;
     throw invalid(`label ${backupLabel.volumes}: "${name}" is not one of the local volumes ${sources.join(", ")}`);
   });
-  return selected === undefined ? sources : [...new Set(selected)];
+  return selectedSources === undefined ? sources : [...new Set(selectedSources)];
 }
 
 function parseCron(labels: Labels, label: string): Cron | undefined {

@@ -75,8 +75,10 @@ function isCommitted({ tags }: Snapshot): boolean {
 
 /** Returns the complete backups of a service (or of the cluster state), newest first. */
 export function findBackups(snapshots: readonly Snapshot[], service: string | undefined): readonly StoredBackup[] {
-  const committed = snapshots.filter((snapshot) => isCommitted(snapshot) && readTag(snapshot, "service") === service);
-  return [...Map.groupBy(committed, (snapshot) => readTag(snapshot, "backup")).values()]
+  const committedSnapshots = snapshots.filter(
+    (snapshot) => isCommitted(snapshot) && readTag(snapshot, "service") === service,
+  );
+  return [...Map.groupBy(committedSnapshots, (snapshot) => readTag(snapshot, "backup")).values()]
     .flatMap((group) => toBackup(group) ?? [])
     .sort((left, right) => right.time - left.time);
 }
@@ -122,9 +124,13 @@ export function isInFuture(time: Instant, now: Instant): boolean {
  * Returns the newest backup of a replica. A backup with a timestamp in the future has an unknown age, so it is returned
  * only if there is no other backup.
  */
-export function findNewest(backups: readonly StoredBackup[], slot: number, now: Instant): StoredBackup | undefined {
-  const ofSlot = backups.filter((backup) => backup.slot === slot);
-  return ofSlot.find(({ time }) => !isInFuture(time, now)) ?? ofSlot[0];
+export function findNewestBackup(
+  backups: readonly StoredBackup[],
+  slot: number,
+  now: Instant,
+): StoredBackup | undefined {
+  const slotBackups = backups.filter((backup) => backup.slot === slot);
+  return slotBackups.find(({ time }) => !isInFuture(time, now)) ?? slotBackups[0];
 }
 
 interface PruneOptions {
@@ -142,19 +148,24 @@ interface PruneOptions {
  */
 export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
   const { clusterId, service, keep, inUse, now } = options;
-  const own = snapshots.filter(
+  const ownSnapshots = snapshots.filter(
     (snapshot) => readTag(snapshot, "cluster") === clusterId && readTag(snapshot, "service") === service,
   );
-  const backups = findBackups(own, service);
-  const dated = backups.filter(({ time }) => !isInFuture(time, now));
-  const expired = [...Map.groupBy(dated, ({ slot }) => slot).values()].flatMap((ofSlot) => {
-    const retained = keep === undefined ? new Set(ofSlot) : selectRetained(ofSlot, keep);
-    return ofSlot.filter((backup) => !retained.has(backup));
+  const backups = findBackups(ownSnapshots, service);
+  const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
+  const expiredBackups = [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
+    const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetained(slotBackups, keep);
+    return slotBackups.filter((backup) => !retainedBackups.has(backup));
   });
   const completeIds = new Set(backups.map(({ id }) => id));
-  const uncommittedIds = own.flatMap((snapshot) => (isCommitted(snapshot) ? [] : (readTag(snapshot, "backup") ?? [])));
-  const removedIds = new Set([...expired.map(({ id }) => id), ...uncommittedIds.filter((id) => !completeIds.has(id))]);
-  return own
+  const uncommittedIds = ownSnapshots.flatMap((snapshot) =>
+    isCommitted(snapshot) ? [] : (readTag(snapshot, "backup") ?? []),
+  );
+  const removedIds = new Set([
+    ...expiredBackups.map(({ id }) => id),
+    ...uncommittedIds.filter((id) => !completeIds.has(id)),
+  ]);
+  return ownSnapshots
     .filter((snapshot) => {
       const id = readTag(snapshot, "backup");
       return id !== undefined && !inUse.has(id) && (removedIds.has(id) || !isCommitted(snapshot));

@@ -56,7 +56,7 @@ const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt",
  * Clears the fields that mark a volume copy as abandoned, so that tasks can mount it and it is not deleted
  * automatically.
  */
-export function withoutAbandonment(copy: Volume): Volume {
+export function clearAbandonmentFields(copy: Volume): Volume {
   return omit(copy, abandonmentFields);
 }
 
@@ -64,7 +64,7 @@ export function withoutAbandonment(copy: Volume): Volume {
  * Returns the fields that mark a volume copy as abandoned. `reservedBy` is omitted, because a reservation applies to a
  * specific node ID.
  */
-export function getAbandonment({ isStale, supersededAt, expiresAt, fingerprint }: Volume): Partial<Volume> {
+export function getAbandonmentFields({ isStale, supersededAt, expiresAt, fingerprint }: Volume): Partial<Volume> {
   return {
     ...(isStale === true && { isStale }),
     ...(supersededAt !== undefined && { supersededAt }),
@@ -122,7 +122,7 @@ export function volumeId(nodeId: NodeId, name: string): string {
 }
 
 /** Engines name anonymous volumes with 64 hexadecimal digits. Nodes do not report anonymous volumes. */
-export function isAnonymousName(name: string): boolean {
+export function isAnonymousVolumeName(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
 }
 

@@ -15,7 +15,7 @@ export interface HostClaim {
   readonly tls: string;
 }
 
-export function listClaims(routes: readonly HttpRoute[]): readonly HostClaim[] {
+export function listHostClaims(routes: readonly HttpRoute[]): readonly HostClaim[] {
   return routes.flatMap((route) =>
     getAllHosts(route).map((host) => ({
       label: getRouteLabel(route.name, route.hosts.includes(host) ? "host" : "redirect-from"),
@@ -45,7 +45,7 @@ export function findClaimConflict(
 
 /** Throws INVALID if two of a service's routes conflict with each other. */
 export function rejectConflictingRoutes(routes: readonly HttpRoute[]): void {
-  for (const claims of Map.groupBy(listClaims(routes), ({ host }) => host).values()) {
+  for (const claims of Map.groupBy(listHostClaims(routes), ({ host }) => host).values()) {
     for (const [index, claim] of claims.entries()) {
       const [conflict] = claims.slice(0, index).flatMap((other) => findClaimConflict(claim, other) ?? []);
       if (conflict !== undefined) throw invalid(conflict);
@@ -73,12 +73,12 @@ export interface RouteReference {
 
 export function listRouteReferences(routes: readonly HttpRoute[]): readonly RouteReference[] {
   return routes.flatMap((route) => {
-    const refer = (kind: RouteReference["kind"], use: RouteReference["use"], name: string | undefined) =>
+    const toReferences = (kind: RouteReference["kind"], use: RouteReference["use"], name: string | undefined) =>
       name === undefined ? [] : [{ kind, name, use, label: getRouteLabel(route.name, use), hosts: getAllHosts(route) }];
     return [
-      ...refer("secret", "tls", route.tls.kind === "secret" ? route.tls.secretName : undefined),
-      ...refer("secret", "auth", route.authSecretName),
-      ...refer("config", "maintenance", route.maintenance?.configName),
+      ...toReferences("secret", "tls", route.tls.kind === "secret" ? route.tls.secretName : undefined),
+      ...toReferences("secret", "auth", route.authSecretName),
+      ...toReferences("config", "maintenance", route.maintenance?.configName),
     ];
   });
 }
@@ -92,8 +92,8 @@ export function listNewReferences(
   before: readonly HttpRoute[],
 ): readonly RouteReference[] {
   const getKey = ({ use, name, hosts }: RouteReference): string => `${use} ${name} ${hosts.join()}`;
-  const known = new Set(listRouteReferences(before).map(getKey));
-  return listRouteReferences(routes).filter((reference) => !known.has(getKey(reference)));
+  const previousKeys = new Set(listRouteReferences(before).map(getKey));
+  return listRouteReferences(routes).filter((reference) => !previousKeys.has(getKey(reference)));
 }
 
 function formatTls(tls: RouteTls): string {

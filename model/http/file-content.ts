@@ -12,7 +12,7 @@ export function decodeContent({ Data = "" }: SecretOrConfigSpec): string {
 }
 
 /** Returns the "user:hash" lines of an htpasswd file. */
-export function listUserLines(content: string): readonly string[] {
+export function listHtpasswdLines(content: string): readonly string[] {
   return content
     .split("\n")
     .map((line) => line.trim())
@@ -42,7 +42,7 @@ function findPemProblem(content: string): string | undefined {
 
 function findPasswordFileProblem(content: string): string | undefined {
   const fix = "create each line with `htpasswd -nB USER`";
-  const lines = listUserLines(content);
+  const lines = listHtpasswdLines(content);
   if (lines.length === 0) return `contains no users; ${fix}`;
   for (const [index, line] of lines.entries()) {
     const problem = findUserLineProblem(line);
@@ -59,8 +59,8 @@ function findUserLineProblem(line: string): string | undefined {
     return "does not have a bcrypt, yescrypt, SHA-256, SHA-512 or MD5 hash in the format of crypt(3)";
   // Detect slow hashes, because the proxy hashes the password on every request and cannot serve other requests while it
   // does so.
-  const isExpensive = /^\$(2.\$(1[3-9]|[2-9])|[56]\$rounds=\d{6})/.test(hash);
-  return isExpensive ? "has a hash that is too expensive (at most bcrypt cost 12, or 99999 rounds)" : undefined;
+  const isSlowHash = /^\$(2.\$(1[3-9]|[2-9])|[56]\$rounds=\d{6})/.test(hash);
+  return isSlowHash ? "has a hash that is too expensive (at most bcrypt cost 12, or 99999 rounds)" : undefined;
 }
 
 const hashFormats: readonly RegExp[] = [

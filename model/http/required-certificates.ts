@@ -36,12 +36,12 @@ export function findRequiredCertificate(
 ): RequiredCertificate | undefined {
   if (tls.kind !== "auto" && tls.kind !== "internal") return undefined;
   const issuer = tls.kind === "auto" ? "acme" : "internal";
-  const own = { id: getCertificateId(issuer, host), issuer, host } as const;
+  const hostCertificate = { id: getCertificateId(issuer, host), issuer, host } as const;
   const name = host.replace(/^[^.]+\./, "*.");
   if (name === host || !routes.some((route) => route.tls.kind === tls.kind && getAllHosts(route).includes(name)))
-    return own;
-  if (issuer === "acme" && view.ingress()?.settings.dnsProvider === undefined) return own;
+    return hostCertificate;
+  if (issuer === "acme" && view.ingress()?.settings.dnsProvider === undefined) return hostCertificate;
   const wildcard = { id: getCertificateId(issuer, name), issuer, host: name } as const;
   const isIssued = (id: string): boolean => view.certificate(id)?.issued !== undefined;
-  return isIssued(wildcard.id) || !isIssued(own.id) ? wildcard : own;
+  return isIssued(wildcard.id) || !isIssued(hostCertificate.id) ? wildcard : hostCertificate;
 }

@@ -14,9 +14,9 @@ export function getTaskPort(service: Service, route: HttpRoute, task: Task): num
   if (previousSpec === undefined || task.specVersion === specVersion || task.specVersion !== previousSpecVersion)
     return route.port;
   const { port = route.port } = getServiceSettings(previousSpec).routes.find(({ name }) => name === route.name) ?? {};
-  const isReplaced =
+  const needsPreviousPort =
     port !== route.port && !isSame(previousSpec.TaskTemplate.ContainerSpec, spec.TaskTemplate.ContainerSpec);
-  return isReplaced ? port : route.port;
+  return needsPreviousPort ? port : route.port;
 }
 
 /**

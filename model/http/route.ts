@@ -55,7 +55,7 @@ export interface HttpRoute {
 const maxRoutes = 32;
 const maxListLength = 100;
 const hostPattern = /^(?=.{1,253}$)(\*\.)?(?!-)[a-z0-9-]{1,63}(?<!-)(\.(?!-)[a-z0-9-]{1,63}(?<!-))*$/;
-const objectName = /^[a-zA-Z0-9][\w.-]{0,63}$/;
+const objectNamePattern = /^[a-zA-Z0-9][\w.-]{0,63}$/;
 
 /** Returns the service's routes, sorted by name. Throws INVALID, naming the label and the fix. */
 export function parseRoutes(labels: Labels): readonly HttpRoute[] {
@@ -192,5 +192,5 @@ function parseTls(text: string): RouteTls | undefined {
 
 function parseReference(kind: "secret" | "config", text: string): string | undefined {
   const name = text.slice(kind.length + 1);
-  return text.startsWith(`${kind}:`) && objectName.test(name) ? name : undefined;
+  return text.startsWith(`${kind}:`) && objectNamePattern.test(name) ? name : undefined;
 }

@@ -10,14 +10,14 @@ export const copyCount = 2;
  * Whether the images on this node count as available copies. A node in the `unknown` state is included, because all
  * nodes are briefly in that state after a leader change, and this must not trigger image transfers.
  */
-export function isStoreAvailable(node: Node | undefined): boolean {
+export function isImageStoreAvailable(node: Node | undefined): boolean {
   return (
     node?.description?.hasImageStore === true && (node.status.state === "ready" || node.status.state === "unknown")
   );
 }
 
-export function listAvailableHolders(view: View, { holders }: StoredImage): readonly NodeId[] {
-  return holders.filter((id) => isStoreAvailable(view.node(id)));
+export function listAvailableImageHolders(view: View, { holders }: StoredImage): readonly NodeId[] {
+  return holders.filter((id) => isImageStoreAvailable(view.node(id)));
 }
 
 /**
@@ -25,9 +25,9 @@ export function listAvailableHolders(view: View, { holders }: StoredImage): read
  * few nodes are available.
  */
 export function getRequiredCopies(view: View): number {
-  let available = 0;
-  for (const node of view.nodes()) if (isStoreAvailable(node) && ++available === copyCount) break;
-  return Math.max(available, 1);
+  let availableNodeCount = 0;
+  for (const node of view.nodes()) if (isImageStoreAvailable(node) && ++availableNodeCount === copyCount) break;
+  return Math.max(availableNodeCount, 1);
 }
 
 /** Returns the nodes that may have blobs of the image. Nodes with a complete copy come first. */

@@ -118,6 +118,6 @@ export function listConfigDigests({ blobs }: ImageContent): readonly string[] {
 }
 
 /** Whether the image is only cached from an external registry, and has not been pushed by any stack. */
-export function isOnlyCached({ owners }: StoredImage): boolean {
+export function isCacheOnlyImage({ owners }: StoredImage): boolean {
   return owners.every(({ source }) => source !== undefined);
 }

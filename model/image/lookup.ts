@@ -7,20 +7,23 @@ import type { Task } from "../task/task.ts";
 import type { ImageOwner, StoredImage } from "./image.ts";
 
 /** The fields of a task or service that determine which image it uses from the image store. */
-type ImageUser = Pick<Task, "spec" | "serviceLabels">;
+type ImageLookupFields = Pick<Task, "spec" | "serviceLabels">;
 
 /**
  * Returns the stored image that the task is allowed to pull. The lookup uses only the stack and the digest, and ignores
  * the image name.
  */
-export function findTaskImage(view: Pick<View, "image">, { spec, serviceLabels }: ImageUser): StoredImage | undefined {
+export function findTaskImage(
+  view: Pick<View, "image">,
+  { spec, serviceLabels }: ImageLookupFields,
+): StoredImage | undefined {
   const digest = getSpecDigest(spec);
   const image = digest === undefined ? undefined : view.image(digest);
   return image && getImageOwner(image, getStackName(serviceLabels)) && image;
 }
 
 /** Whether the task's image is available only from the store, and not from a registry. */
-export function needsImageStore(view: Pick<View, "image">, task: ImageUser): boolean {
+export function needsImageStore(view: Pick<View, "image">, task: ImageLookupFields): boolean {
   const image = findTaskImage(view, task);
   return image !== undefined && getImageOwner(image, getStackName(task.serviceLabels))?.source === undefined;
 }

@@ -78,11 +78,11 @@ export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pi
   // If autoscaling is off, ignore `scale`, which may be left over from when the service was last autoscaled.
   const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
   const requested = spec.Mode.Replicated?.Replicas;
-  const keepsCurrent =
+  const keepsCurrentReplicas =
     current !== undefined && (requested === undefined || requested === scale?.asked || requested === current);
   return {
-    spec: withReplicas(spec, clampUnlessZero(keepsCurrent ? current : mode.replicas, range)),
-    scale: keepsCurrent && scale !== undefined ? scale : { asked: mode.replicas },
+    spec: withReplicas(spec, clampUnlessZero(keepsCurrentReplicas ? current : mode.replicas, range)),
+    scale: keepsCurrentReplicas && scale !== undefined ? scale : { asked: mode.replicas },
   };
 }
 

@@ -98,9 +98,11 @@ export function validateContainerLabels(labels: Labels): void {
   if (size !== undefined && (parseSize(size) ?? 0) === 0) {
     throw invalid(`container label ${shmSizeLabel}: "${size}" is not a size such as 256m`);
   }
-  const misplaced = Object.keys(labels).find(isServiceLabel);
-  if (misplaced !== undefined) {
-    throw invalid(`label ${misplaced} has no effect on containers; set it on the service (compose: deploy.labels)`);
+  const misplacedLabel = Object.keys(labels).find(isServiceLabel);
+  if (misplacedLabel !== undefined) {
+    throw invalid(
+      `label ${misplacedLabel} has no effect on containers; set it on the service (compose: deploy.labels)`,
+    );
   }
 }
 

@@ -35,6 +35,6 @@ export function isSticky(labels: Labels): boolean {
 /** Service label: with "relay", nodes accept IPv6 clients and proxy them to the tasks over IPv4. */
 export const publishIpv6Label = "skein.publish-ipv6";
 
-export function isRelayed(labels: Labels): boolean {
+export function usesIpv6Relay(labels: Labels): boolean {
   return labels[publishIpv6Label] === "relay";
 }

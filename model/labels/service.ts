@@ -57,7 +57,7 @@ export type NodeLossPolicy =
    */
   | { readonly kind: "fence" };
 
-export function parseOnLost(labels: Labels): NodeLossPolicy {
+export function parseNodeLossPolicy(labels: Labels): NodeLossPolicy {
   const kind = labels[labelNames.onLost];
   if (kind === "keep" || kind === "fence") return { kind };
   return { kind: "replace", afterMs: parseDurationMs(labels[labelNames.lostAfter]) ?? 0 };

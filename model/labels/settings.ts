@@ -4,10 +4,10 @@ import { parseReleaseCommand, type ReleaseCommand } from "../release/release-com
 import type { ServiceSpec } from "../service/spec.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
 import { type Autoscale, parseAutoscale } from "./autoscale.ts";
-import { isRelayed, isSticky, parsePublishOn } from "./load-balancing.ts";
+import { isSticky, parsePublishOn, usesIpv6Relay } from "./load-balancing.ts";
 import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
 import { parseSchedule, type Schedule } from "./schedule.ts";
-import { type BackOff, type NodeLossPolicy, parseBackOff, parseOnLost, rebalanceLabel } from "./service.ts";
+import { type BackOff, type NodeLossPolicy, parseBackOff, parseNodeLossPolicy, rebalanceLabel } from "./service.ts";
 import { isStopped } from "./stopped.ts";
 import { keepsVolumes } from "./volume-affinity.ts";
 
@@ -18,9 +18,9 @@ import { keepsVolumes } from "./volume-affinity.ts";
 export function getServiceSettings(spec: ServiceSpec): ServiceSettings {
   const cached = settings.get(spec);
   if (cached !== undefined) return cached;
-  const created = new ServiceSettings(spec);
-  settings.set(spec, created);
-  return created;
+  const newSettings = new ServiceSettings(spec);
+  settings.set(spec, newSettings);
+  return newSettings;
 }
 
 const settings = new WeakMap<ServiceSpec, ServiceSettings>();
@@ -45,15 +45,15 @@ class ServiceSettings {
     return this.#memoize("canary", parseCanary(this.#spec.Labels));
   }
   /** Whether all replicas must stay available during planned disruptions. */
-  get isAllNeeded(): boolean {
-    return this.#memoize("isAllNeeded", requiresAllReplicas(this.#spec));
+  get requiresAllReplicas(): boolean {
+    return this.#memoize("requiresAllReplicas", requiresAllReplicas(this.#spec));
   }
   /** Whether the service is rebalanced automatically when a node joins or returns. */
-  get isRebalancedAlone(): boolean {
-    return this.#memoize("isRebalancedAlone", this.#spec.Labels[rebalanceLabel] === "auto");
+  get isAutoRebalanced(): boolean {
+    return this.#memoize("isAutoRebalanced", this.#spec.Labels[rebalanceLabel] === "auto");
   }
-  get isRelayed(): boolean {
-    return this.#memoize("isRelayed", isRelayed(this.#spec.Labels));
+  get usesIpv6Relay(): boolean {
+    return this.#memoize("usesIpv6Relay", usesIpv6Relay(this.#spec.Labels));
   }
   get isSticky(): boolean {
     return this.#memoize("isSticky", isSticky(this.#spec.Labels));
@@ -69,7 +69,7 @@ class ServiceSettings {
     return this.#memoize("minAvailable", getMinAvailable(this.#spec));
   }
   get onLost(): NodeLossPolicy {
-    return this.#memoize("onLost", parseOnLost(this.#spec.Labels));
+    return this.#memoize("onLost", parseNodeLossPolicy(this.#spec.Labels));
   }
   /** The node addresses on which the service's ports are published, or undefined for all nodes. */
   get publishOn(): readonly string[] | undefined {

@@ -15,7 +15,7 @@ export function getUpdateOrder(
 ): NonNullable<UpdateConfig["Order"]> {
   const settings = getServiceSettings(spec);
   if (settings.onLost.kind === "fence") return "stop-first";
-  if (config?.Order === "start-first" || (settings.isAllNeeded && !settings.keepsVolumes)) return "start-first";
+  if (config?.Order === "start-first" || (settings.requiresAllReplicas && !settings.keepsVolumes)) return "start-first";
   return "stop-first";
 }
 
@@ -40,8 +40,8 @@ export function validateMinAvailable(spec: ServiceSpec): void {
   if (getMode(spec.Mode).kind !== "replicated") {
     throw invalid(`${label}: only supported for replicated services; remove the label`);
   }
-  const { isAllNeeded, onLost, keepsVolumes } = getServiceSettings(spec);
-  if (!isAllNeeded) return;
+  const { requiresAllReplicas, onLost, keepsVolumes } = getServiceSettings(spec);
+  if (!requiresAllReplicas) return;
   const prefix = `${label}: ${text} requires all replicas to keep running`;
   if (onLost.kind === "fence") {
     throw invalid(

@@ -11,7 +11,7 @@ export const localDrivers: readonly string[] = ["bridge", "ipvlan", "macvlan"];
  * Returns true for `host` and `none`. A task on these networks cannot join any other network, including the routing
  * mesh.
  */
-export function isExclusive(network: Network | undefined): boolean {
+export function isExclusiveNetwork(network: Network | undefined): boolean {
   return network?.kind === "predefined" && network.spec.Name !== "bridge";
 }
 

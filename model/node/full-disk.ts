@@ -2,13 +2,13 @@ import type { Node } from "./node.ts";
 
 /** Returns the node's directories whose disk has no space or no inodes left. The list is empty on a healthy node. */
 export function getExhaustedDirectories({ description, fullLogDirectory }: Node): readonly string[] {
-  const reported = description?.exhaustedDisks ?? noDirectories;
-  if (fullLogDirectory === undefined) return reported;
+  const reportedDirectories = description?.exhaustedDisks ?? noDirectories;
+  if (fullLogDirectory === undefined) return reportedDirectories;
   // The Raft log is inside skeind's state directory, so omit the log directory if the state directory is already
   // listed.
-  return reported.some((directory) => fullLogDirectory.startsWith(`${directory}/`))
-    ? reported
-    : [...reported, fullLogDirectory];
+  return reportedDirectories.some((directory) => fullLogDirectory.startsWith(`${directory}/`))
+    ? reportedDirectories
+    : [...reportedDirectories, fullLogDirectory];
 }
 
 export function hasNearlyFullDisk(node: Node | undefined): boolean {
@@ -21,8 +21,8 @@ const noDirectories: readonly string[] = [];
 export function formatFullDiskMessage(node: Node): string | undefined {
   const directories = getExhaustedDirectories(node);
   if (directories.length === 0) return undefined;
-  const raft = node.fullLogDirectory === undefined ? "" : ", and this manager does not count towards quorum";
-  return `disk full: no space or inodes left in ${directories.join(" and ")}; the node accepts no new tasks${raft}`;
+  const quorumNote = node.fullLogDirectory === undefined ? "" : ", and this manager does not count towards quorum";
+  return `disk full: no space or inodes left in ${directories.join(" and ")}; the node accepts no new tasks${quorumNote}`;
 }
 
 /** Returns the node's user-facing status message, including any full disk warning. */

@@ -33,13 +33,13 @@ export function getNatSourceAddresses(node: Node): readonly string[] {
  * its probes fail.
  */
 export function getUnreachableReason(node: Node): string | undefined {
-  const reach = node.description?.meshReach;
-  if (reach === undefined || reach === "managers") return undefined;
+  const reachability = node.description?.meshReach;
+  if (reachability === undefined || reachability === "managers") return undefined;
   const { dataPathAddress, status } = node;
   const isBehindNat = getNatSourceAddresses(node).length > 0;
-  if (reach === "probing")
+  if (reachability === "probing")
     return isBehindNat ? "it is behind NAT, and its connectivity check has not finished yet" : undefined;
-  if (reach === "workers" && !isBehindNat) return undefined;
+  if (reachability === "workers" && !isBehindNat) return undefined;
   const fix = connectsThroughNat(node)
     ? `it connects from ${status.address}, so rejoin it with that address as --advertise-addr (1:1 NAT), or enable encryption for the swarm`
     : "check the address and open the data plane's UDP port (`skein doctor` has details)";
@@ -52,14 +52,14 @@ export function getUnreachableReason(node: Node): string | undefined {
  * single node need no cross-node traffic.
  */
 export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
-  let found: Node | undefined;
+  let fallbackManager: Node | undefined;
   for (const node of nodes) {
     if (node.status.state === "down") continue;
     if (node.description?.meshReach !== "none") return undefined;
     const isCandidate = node.manager !== undefined && node.spec.Availability === "active";
-    if (isCandidate && (found === undefined || node.slice < found.slice)) found = node;
+    if (isCandidate && (fallbackManager === undefined || node.slice < fallbackManager.slice)) fallbackManager = node;
   }
-  return found;
+  return fallbackManager;
 }
 
 function isInSubnet(address: string, subnet: string): boolean {

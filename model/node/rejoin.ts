@@ -10,7 +10,7 @@ import type { Node } from "./node.ts";
  * Returns the node entries that a hostname currently refers to. More than one entry means that the hostname is
  * ambiguous.
  */
-export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): readonly Node[] {
+export function findNodesByHostname(nodes: Iterable<Node>, hostname: string): readonly Node[] {
   const nodesWithHostname = [...nodes].filter((node) => getHostname(node) === hostname);
   const liveNodes = nodesWithHostname.filter(({ status }) => status.state !== "down");
   const candidates = liveNodes.length > 0 ? liveNodes : nodesWithHostname;
@@ -26,7 +26,7 @@ export function findSupersededNodes(nodes: Iterable<Node>): ReadonlySet<Node> {
   );
   return new Set(
     groups.flatMap(([hostname, nodesWithHostname]) => {
-      const current = new Set(findCurrentEntries(nodesWithHostname, hostname));
+      const current = new Set(findNodesByHostname(nodesWithHostname, hostname));
       return nodesWithHostname.filter((node) => !current.has(node));
     }),
   );

@@ -19,21 +19,24 @@ interface Rule {
   readonly accepts: (value: string) => boolean;
 }
 
-const matching = (pattern: RegExp, expected: string): Rule => ({ expected, accepts: (value) => pattern.test(value) });
+const patternRule = (pattern: RegExp, expected: string): Rule => ({
+  expected,
+  accepts: (value) => pattern.test(value),
+});
 const oneOf = (choices: readonly string[]): Rule => ({
   expected: `one of ${choices.join(", ")}`,
   accepts: (value) => choices.includes(value),
 });
-const secretName = matching(/^[a-zA-Z0-9][\w.-]{0,63}$/, "the name of a secret");
+const secretName = patternRule(/^[a-zA-Z0-9][\w.-]{0,63}$/, "the name of a secret");
 
 const rules: Readonly<Record<ScalarSetting, Rule>> = {
   acmeDirectory: { expected: 'an HTTPS URL without credentials, or "staging"', accepts: isDirectoryUrl },
-  acmeEmail: matching(/^[\w.+'-]{1,64}@[a-zA-Z0-9-]{1,63}(\.[a-zA-Z0-9-]{1,63}){1,8}$/, "an email address"),
-  acmeCa: matching(
+  acmeEmail: patternRule(/^[\w.+'-]{1,64}@[a-zA-Z0-9-]{1,63}(\.[a-zA-Z0-9-]{1,63}){1,8}$/, "an email address"),
+  acmeCa: patternRule(
     /^(-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*)+$/,
     "one or more certificates in PEM format, without a private key or other text",
   ),
-  acmeEabKeyId: matching(/^[!-~]{1,256}$/, "the key ID from the CA"),
+  acmeEabKeyId: patternRule(/^[!-~]{1,256}$/, "the key ID from the CA"),
   acmeEabSecret: secretName,
   acmeChallenge: oneOf(challengeTypes),
   dnsProvider: oneOf(dnsProviderNames),
@@ -42,7 +45,7 @@ const rules: Readonly<Record<ScalarSetting, Rule>> = {
     expected: "HOST or HOST:PORT, such as ns1.example.com:53",
     accepts: (value) => parseServerAddress(value) !== undefined,
   },
-  dnsTsigKey: matching(/^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/, "the name of a TSIG key"),
+  dnsTsigKey: patternRule(/^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/, "the name of a TSIG key"),
   dnsTsigAlgorithm: oneOf(tsigAlgorithms),
   dnsResolver: {
     expected: "IP or IP:PORT, such as 192.0.2.53:53",
@@ -87,9 +90,9 @@ function parseValue(name: ScalarSetting, given: string): string {
 
 function parseProxies(key: string, value: unknown): readonly string[] {
   const blocks = proxiesField.read(value, key) ?? [];
-  const wrong = blocks.find((block) => !isIpv4Block(block) && !isIpv6Block(block));
-  if (wrong === undefined) return blocks;
-  throw invalid(`${key}: ${JSON.stringify(wrong)} is not an address or a subnet such as 203.0.113.0/24`);
+  const invalidBlock = blocks.find((block) => !isIpv4Block(block) && !isIpv6Block(block));
+  if (invalidBlock === undefined) return blocks;
+  throw invalid(`${key}: ${JSON.stringify(invalidBlock)} is not an address or a subnet such as 203.0.113.0/24`);
 }
 
 function isDirectoryUrl(value: string): boolean {

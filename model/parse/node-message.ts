@@ -205,8 +205,8 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
 const boundPort: Field<PortConfig> = {
   ...port,
   read(value, path) {
-    const bound = port.read(value, path);
-    return bound?.Name === undefined ? bound : { ...bound, Name: sanitizeText(bound.Name) };
+    const parsedPort = port.read(value, path);
+    return parsedPort?.Name === undefined ? parsedPort : { ...parsedPort, Name: sanitizeText(parsedPort.Name) };
   },
 };
 

@@ -25,7 +25,7 @@ function numberBetween(min: number, max: number): Field<number> {
 }
 
 const amount = numberBetween(0, Number.MAX_SAFE_INTEGER);
-const printable: Field<string> = { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") };
+const printableText: Field<string> = { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") };
 
 const statistics = objectSchema<RouteStatistics>(
   { requests: amount, responses4xx: amount, responses5xx: amount, latencyMs: amount },
@@ -51,14 +51,14 @@ const entry = objectSchema<AccessLogEntry>(
   {
     routeId: text,
     time: numberBetween(0, Date.UTC(9_999, 0)),
-    client: printable,
+    client: printableText,
     // HAProxy logs -1 for a phase that the request did not reach.
     status: numberBetween(-1, 999),
     bytes: amount,
     durationMs: numberBetween(-1, Number.MAX_SAFE_INTEGER),
-    taskAddress: printable,
-    method: printable,
-    url: printable,
+    taskAddress: printableText,
+    method: printableText,
+    url: printableText,
   },
   {
     defaults: {

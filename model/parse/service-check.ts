@@ -1,6 +1,6 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { parseOnLost, validateServiceLabels } from "../labels/service.ts";
+import { parseNodeLossPolicy, validateServiceLabels } from "../labels/service.ts";
 import type { EndpointSpec, Resources, ServiceMode, ServiceSpec, TaskSpec, UpdateConfig } from "../service/spec.ts";
 import { expandTemplates } from "../template/expand.ts";
 import { validateContainerSpec, validateExpandedSpec } from "./container-check.ts";
@@ -21,7 +21,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   validateEndpoint(spec.EndpointSpec ?? {});
   validateMode(spec.Mode);
   const orders = [spec.UpdateConfig?.Order, spec.RollbackConfig?.Order];
-  if (parseOnLost(spec.Labels).kind === "fence" && orders.includes("start-first")) {
+  if (parseNodeLossPolicy(spec.Labels).kind === "fence" && orders.includes("start-first")) {
     throw invalid(
       "label skein.on-lost: fence does not allow a new task to start before the old task stops, so it conflicts with UpdateConfig.Order start-first",
     );

@@ -47,11 +47,14 @@ export function parseServiceSpec(json: unknown): ServiceSpec {
 export function withModeDefaults(mode: ServiceMode): ServiceMode {
   const { ReplicatedJob } = mode;
   if (Object.keys(mode).length === 0) return { Replicated: {} };
-  const concurrent = ReplicatedJob?.MaxConcurrent ?? 1;
+  const maxConcurrent = ReplicatedJob?.MaxConcurrent ?? 1;
   return {
     ...mode,
     ...(ReplicatedJob && {
-      ReplicatedJob: { MaxConcurrent: concurrent, TotalCompletions: ReplicatedJob.TotalCompletions ?? concurrent },
+      ReplicatedJob: {
+        MaxConcurrent: maxConcurrent,
+        TotalCompletions: ReplicatedJob.TotalCompletions ?? maxConcurrent,
+      },
     }),
   };
 }

@@ -47,7 +47,7 @@ const measurementFields = {
 };
 
 const emptyHostUsage = { usage: zeroUsage, counters: zeroUsage, diskSize: 0 };
-const machine = objectSchema<HostUsage>(
+const hostUsageSchema = objectSchema<HostUsage>(
   { ...measurementFields, diskSize: amount, imageStoreBytes: amount },
   { defaults: emptyHostUsage },
 );
@@ -56,17 +56,17 @@ const task = objectSchema<TaskUsage>(
   { defaults: { id: "", usage: zeroUsage, counters: zeroUsage, oomKills: 0 } },
 );
 const currentUsageSchema = objectSchema<CurrentUsage>(
-  { machine, tasks: list(task, maxSeries) },
+  { machine: hostUsageSchema, tasks: list(task, maxSeries) },
   { defaults: { machine: emptyHostUsage, tasks: [] } },
 );
 
-const noTrack = { first: 0, samples: "" };
-const track = objectSchema<PackedTrack>({ first: count, samples: text }, { defaults: noTrack });
+const emptyTrack = { first: 0, samples: "" };
+const track = objectSchema<PackedTrack>({ first: count, samples: text }, { defaults: emptyTrack });
 const series = objectSchema<PackedSeries>(
   { task: id, service: id, hour: track, day: track },
-  { defaults: { task: "", service: "", hour: noTrack, day: noTrack } },
+  { defaults: { task: "", service: "", hour: emptyTrack, day: emptyTrack } },
 );
 const historicalUsageSchema = objectSchema<HistoricalUsage>(
-  { now: instant, machine, series: list(series, maxSeries) },
+  { now: instant, machine: hostUsageSchema, series: list(series, maxSeries) },
   { defaults: { now: 0, machine: emptyHostUsage, series: [] } },
 );

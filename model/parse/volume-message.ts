@@ -30,15 +30,15 @@ const volume = objectSchema<ReportedVolume>(
   { defaults: { name: "", content: "data" } },
 );
 
-const noInventory = { storeId: "", volumes: [] };
+const emptyInventory = { storeId: "", volumes: [] };
 const inventory = objectSchema<VolumeInventory>(
   { storeId: name, volumes: list(volume, maxVolumesPerNode), isPartial: flag },
-  { defaults: noInventory },
+  { defaults: emptyInventory },
 );
 
 const inventoryReply = objectSchema<InventoryReply>(
   { version: count, inventory },
-  { defaults: { version: 0, inventory: noInventory } },
+  { defaults: { version: 0, inventory: emptyInventory } },
 );
 
 const usage = objectSchema<VolumeUsage>(

@@ -61,7 +61,7 @@ export type CacheResponse =
   | { readonly action: "getBlobs"; readonly blobs: readonly BlobDescriptor[] }
   | { readonly action: "none" };
 
-export const cacheTimes = {
+export const imageCacheTimeouts = {
   /** How long the leader keeps a `claim` request open before it responds with `wait`. */
   pollMs: 5_000,
   renewMs: 2_000,

@@ -57,14 +57,17 @@ export function describeImage(
   const root = documents.find((document) => document.digest === digest);
   if (root === undefined) throw invalid(`the manifest does not have the digest ${digest}`);
   const { mediaType, fields } = parseDocument(root);
-  if (!isIndex(mediaType)) return { mediaType, blobs: toDistinct(listBlobs(root)), platforms: [defaultPlatform] };
-  const included = listEntries(fields).flatMap(({ digest: child, platform }) =>
+  if (!isIndex(mediaType)) return { mediaType, blobs: deduplicateBlobs(listBlobs(root)), platforms: [defaultPlatform] };
+  const includedManifests = listEntries(fields).flatMap(({ digest: child, platform }) =>
     documents.filter((document) => document.digest === child).map((document) => ({ document, platform })),
   );
-  if (included.length === 0 || included.length > imageLimits.platformsMax)
-    throw invalid(`the image has ${included.length} manifests that match the nodes' platforms`);
-  const blobs = [{ digest, size: root.size, mediaType }, ...included.flatMap(({ document }) => listBlobs(document))];
-  return { mediaType, blobs: toDistinct(blobs), platforms: included.map(({ platform }) => platform) };
+  if (includedManifests.length === 0 || includedManifests.length > imageLimits.platformsMax)
+    throw invalid(`the image has ${includedManifests.length} manifests that match the nodes' platforms`);
+  const blobs = [
+    { digest, size: root.size, mediaType },
+    ...includedManifests.flatMap(({ document }) => listBlobs(document)),
+  ];
+  return { mediaType, blobs: deduplicateBlobs(blobs), platforms: includedManifests.map(({ platform }) => platform) };
 }
 
 function listBlobs(document: ManifestDocument): readonly BlobDescriptor[] {
@@ -112,7 +115,7 @@ function parseDocument({ digest, text }: ManifestDocument): {
   return { mediaType: known, fields };
 }
 
-function toDistinct(blobs: readonly BlobDescriptor[]): readonly BlobDescriptor[] {
+function deduplicateBlobs(blobs: readonly BlobDescriptor[]): readonly BlobDescriptor[] {
   return blobs.filter(({ digest }, at) => blobs.findIndex((other) => other.digest === digest) === at);
 }
 

@@ -40,15 +40,17 @@ const defaultMaxErrorRate = "5%";
 export function parseCanary(labels: Labels): Canary | undefined {
   const text = labels[canaryLabels.size];
   if (text === undefined) {
-    const stray = Object.values(canaryLabels).find((label) => labels[label] !== undefined);
-    if (stray !== undefined) throw invalid(`label ${stray} requires the label ${canaryLabels.size}`);
+    const unexpectedLabel = Object.values(canaryLabels).find((label) => labels[label] !== undefined);
+    if (unexpectedLabel !== undefined)
+      throw invalid(`label ${unexpectedLabel} requires the label ${canaryLabels.size}`);
     return undefined;
   }
-  const reject = (label: string, expected: string) => invalid(`label ${label}: "${labels[label]}" is not ${expected}`);
+  const invalidLabelError = (label: string, expected: string) =>
+    invalid(`label ${label}: "${labels[label]}" is not ${expected}`);
   const [, digits = "0", percent] = /^(\d{1,6})(%)?$/.exec(text) ?? [];
   const [size, isPercentage] = [Number(digits), percent !== undefined];
   if (size === 0 || (isPercentage && size > 100))
-    throw reject(canaryLabels.size, "a number of tasks such as 1, or a percentage from 1% to 100%");
+    throw invalidLabelError(canaryLabels.size, "a number of tasks such as 1, or a percentage from 1% to 100%");
   const {
     [canaryLabels.traffic]: traffic = "auto",
     [canaryLabels.previewRoute]: previewRoute,
@@ -56,13 +58,13 @@ export function parseCanary(labels: Labels): Canary | undefined {
     [canaryLabels.maxRestarts]: maxRestarts = "0",
     [canaryLabels.maxErrorRate]: maxErrorRate = promoteAfter === undefined ? undefined : defaultMaxErrorRate,
   } = labels;
-  if (traffic !== "auto" && traffic !== "0%") throw reject(canaryLabels.traffic, "one of auto, 0%");
+  if (traffic !== "auto" && traffic !== "0%") throw invalidLabelError(canaryLabels.traffic, "one of auto, 0%");
   const promoteAfterMs = parseDurationMs(promoteAfter);
   if (promoteAfter !== undefined && promoteAfterMs === undefined)
-    throw reject(canaryLabels.promoteAfter, "a duration such as 30s or 10m");
-  if (!/^\d{1,2}$/.test(maxRestarts)) throw reject(canaryLabels.maxRestarts, "a number from 0 to 99");
+    throw invalidLabelError(canaryLabels.promoteAfter, "a duration such as 30s or 10m");
+  if (!/^\d{1,2}$/.test(maxRestarts)) throw invalidLabelError(canaryLabels.maxRestarts, "a number from 0 to 99");
   if (maxErrorRate !== undefined && !/^(100|\d{1,2}(\.\d{1,3})?)%$/.test(maxErrorRate))
-    throw reject(canaryLabels.maxErrorRate, "a percentage such as 5% or 0.5%");
+    throw invalidLabelError(canaryLabels.maxErrorRate, "a percentage such as 5% or 0.5%");
   return {
     size,
     isPercentage,

@@ -78,7 +78,7 @@ export function isReplica(task: Task): boolean {
 }
 
 /** Whether the task must be excluded from both DNS and load balancing. */
-export function isWithoutTraffic(task: Task): boolean {
+export function isExcludedFromTraffic(task: Task): boolean {
   return task.release !== undefined || task.canary === "standby";
 }
 
@@ -90,16 +90,16 @@ export function isWithoutTraffic(task: Task): boolean {
 export function getServingService(service: Service): Service {
   const { spec, previousSpec, previousSpecVersion } = service;
   if (!isHeld(service) || previousSpec === undefined || previousSpecVersion === undefined) return service;
-  const serving = servingServices.get(service) ?? {
+  const servingService = servingServiceCache.get(service) ?? {
     ...service,
     spec: withTaskFieldsFrom(previousSpec, spec),
     specVersion: previousSpecVersion,
   };
-  servingServices.set(service, serving);
-  return serving;
+  servingServiceCache.set(service, servingService);
+  return servingService;
 }
 
-const servingServices = new WeakMap<Service, Service>();
+const servingServiceCache = new WeakMap<Service, Service>();
 
 /** Returns the specs from which the service may create tasks. */
 export function listActiveSpecs(service: Service): readonly ServiceSpec[] {

@@ -29,11 +29,13 @@ export function countRequiredCanaries({ spec, previousSpec }: Pick<Service, "spe
   const { canary } = getServiceSettings(spec);
   const mode = getMode(spec.Mode);
   if (canary === undefined || previousSpec === undefined || mode.kind !== "replicated") return 0;
-  const comparable = ({ EndpointSpec: _, TaskTemplate, ...rest }: ServiceSpec): ServiceSpec => ({
+  const toComparableSpec = ({ EndpointSpec: _, TaskTemplate, ...rest }: ServiceSpec): ServiceSpec => ({
     ...rest,
     TaskTemplate: { ...TaskTemplate, ForceUpdate: 0, Placement: {} },
   });
-  return hasSameTasks(comparable(previousSpec), comparable(spec)) ? 0 : countCanaries(canary, mode.replicas);
+  return hasSameTasks(toComparableSpec(previousSpec), toComparableSpec(spec))
+    ? 0
+    : countCanaries(canary, mode.replicas);
 }
 
 export function startRelease(startedAt: Instant): HeldStatus {

@@ -53,8 +53,8 @@ function validateCanary(spec: ServiceSpec, { previewRoute, receivesTraffic }: Ca
         "define the route with the labels skein.http.NAME.host and skein.http.NAME.port",
     );
   }
-  const hasRequests = receivesTraffic ? routes.length > 0 : previewRoute !== undefined;
-  if (spec.Labels[canaryLabels.maxErrorRate] !== undefined && !hasRequests) {
+  const receivesHttpRequests = receivesTraffic ? routes.length > 0 : previewRoute !== undefined;
+  if (spec.Labels[canaryLabels.maxErrorRate] !== undefined && !receivesHttpRequests) {
     throw invalid(
       `label ${canaryLabels.maxErrorRate}: no HTTP route sends requests to the canary tasks, so there are no responses to check; ` +
         "add a route, or remove the label",

@@ -68,9 +68,9 @@ function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
 function normalizeRestartPolicy({ TaskTemplate, Mode }: ServiceSpec): RestartPolicy {
   const { Condition = "any", ...policy } = TaskTemplate.RestartPolicy ?? {};
   // A job's task is never restarted after it succeeds, so `on-failure` and `any` are equivalent.
-  const isAny = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
+  const isEquivalentToAny = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
   const defaults = { Delay: toNanos(times.restartDelayMs), MaxAttempts: 0, Window: 0 };
-  return { ...defaults, ...policy, Condition: isAny ? "any" : Condition };
+  return { ...defaults, ...policy, Condition: isEquivalentToAny ? "any" : Condition };
 }
 
 /**

@@ -29,9 +29,9 @@ function mountField(name: string, minor: number, isSet: (mount: Mount) => boolea
 }
 
 /** Returns an error message if the engine's API version is too old for the container, otherwise undefined. */
-export function checkEngineSupport(container: Container, spoken: number): string | undefined {
-  const field = fields.find(({ minor, isSet }) => spoken < minor && isSet(container));
-  return field === undefined ? undefined : formatEngineTooOld(field.name, { minor: field.minor, spoken });
+export function checkEngineSupport(container: Container, engineApiVersion: number): string | undefined {
+  const field = fields.find(({ minor, isSet }) => engineApiVersion < minor && isSet(container));
+  return field === undefined ? undefined : formatEngineTooOld(field.name, { minor: field.minor, engineApiVersion });
 }
 
 /** Maps each API minor version to the first Docker Engine release that supports it. */
@@ -43,9 +43,9 @@ const releases: Readonly<Record<number, string>> = {
 /** Formats the error for a feature that needs a newer API version than the node's engine supports. */
 export function formatEngineTooOld(
   feature: string,
-  { minor, spoken }: { readonly minor: number; readonly spoken: number },
+  { minor, engineApiVersion }: { readonly minor: number; readonly engineApiVersion: number },
 ): string {
   const release = releases[minor];
   const engine = release === undefined ? "" : ` (Docker Engine ${release})`;
-  return `${feature} needs engine API 1.${minor}${engine}; this node's engine supports 1.${spoken}`;
+  return `${feature} needs engine API 1.${minor}${engine}; this node's engine supports 1.${engineApiVersion}`;
 }

@@ -33,7 +33,7 @@ export type TagCheck =
   | { readonly kind: "failed"; readonly reason: string };
 
 /** The author of automatic updates in the audit log and the service history. */
-export const followAuthor = "the label skein.follow";
+export const automaticUpdateAuthor = "the label skein.follow";
 
 const rolledBackMax = 100;
 
@@ -44,7 +44,7 @@ export function getFollowInterval({ spec, removedAt }: Service): number | undefi
 }
 
 /** Whether an automatic update must wait, because it would interrupt an update, a rollback or a job's run. */
-export function isBusy({ updateStatus, runs }: Service): boolean {
+export function blocksAutomaticUpdate({ updateStatus, runs }: Service): boolean {
   if (runs !== undefined && findActiveRun(runs) !== undefined) return true;
   // A failed release command or canary does not block an automatic update, just as a paused update does not.
   if (updateStatus?.hold !== undefined) return !updateStatus.hold.phase.endsWith("_failed");
@@ -69,7 +69,7 @@ function wasRolledBack({ follow }: Service, digest: string): boolean {
  * Returns the new state after a tag check that does not trigger an update. Returns the same object if nothing has
  * changed.
  */
-export function recordCheck(
+export function recordTagCheck(
   service: Service,
   check: Exclude<TagCheck, { readonly kind: "moved" }>,
   now: Instant,
@@ -93,16 +93,18 @@ export function recordCheck(
 /** Returns the `follow` state of the service after a rollback to the spec `to`. */
 export function recordRollback(service: Service, to: ServiceSpec, now: Instant): Pick<Service, "follow"> {
   const isFollowing = [service.spec, to].some(({ Labels }) => parseFollowInterval(Labels) !== undefined);
-  const [digest, restored] = [getDigest(service.spec), getDigest(to)];
-  if ((!isFollowing && service.follow === undefined) || digest === undefined || digest === restored) return {};
+  const [digest, restoredDigest] = [getDigest(service.spec), getDigest(to)];
+  if ((!isFollowing && service.follow === undefined) || digest === undefined || digest === restoredDigest) return {};
   const { skipped: _, ...follow } = service.follow ?? {};
-  const others = (follow.rolledBack ?? []).filter((other) => other !== digest && other !== restored);
-  const isLatest = follow.update?.to.endsWith(`@${digest}`) === true;
+  const otherRolledBackDigests = (follow.rolledBack ?? []).filter(
+    (other) => other !== digest && other !== restoredDigest,
+  );
+  const isLastAutomaticUpdate = follow.update?.to.endsWith(`@${digest}`) === true;
   return {
     follow: {
       ...follow,
-      rolledBack: [...others, digest].slice(-rolledBackMax),
-      ...(isLatest && { skipped: { digest, since: now } }),
+      rolledBack: [...otherRolledBackDigests, digest].slice(-rolledBackMax),
+      ...(isLastAutomaticUpdate && { skipped: { digest, since: now } }),
     },
   };
 }

@@ -9,8 +9,8 @@ import type { ServiceSpec } from "./spec.ts";
 export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
   const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withRegistryBoundAuth(service);
   const { spec, previousSpec } = service;
-  const usesPrevious = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
-  const auth = usesPrevious ? previous : newest;
+  const usesPreviousAuth = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
+  const auth = usesPreviousAuth ? previous : newest;
   return {
     ...rest,
     ...(auth === undefined ? {} : { registryAuth: auth }),

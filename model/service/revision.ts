@@ -118,8 +118,8 @@ function keepRevision({ revision, revisions }: Service, to: Target): RevisionFie
  */
 function archiveRevision(history: readonly Revision[], service: Service): readonly Revision[] {
   const current = getCurrentRevision(service);
-  const archived: Revision = service.updateStatus?.hold === undefined ? current : { ...current, wasHeld: true };
-  const all = [...history, archived].sort((left, right) => left.number - right.number);
+  const archivedRevision: Revision = service.updateStatus?.hold === undefined ? current : { ...current, wasHeld: true };
+  const all = [...history, archivedRevision].sort((left, right) => left.number - right.number);
   const sizes = all.map((revision) => JSON.stringify(revision).length);
   let first = Math.max(0, all.length - limits.revisionsMax);
   let size = sizes.slice(first).reduce((sum, bytes) => sum + bytes, 0);
@@ -136,8 +136,8 @@ function isSameRevision(left: ServiceSpec, right: ServiceSpec): boolean {
  * and the replica count of an autoscaled service.
  */
 function withoutUnversionedFields(spec: ServiceSpec): ServiceSpec {
-  const normalized = parseAutoscale(spec) === undefined ? spec : withReplicas(spec, 0);
-  return withStopped(withoutForceUpdate(normalized), false);
+  const normalizedSpec = parseAutoscale(spec) === undefined ? spec : withReplicas(spec, 0);
+  return withStopped(withoutForceUpdate(normalizedSpec), false);
 }
 
 function withoutForceUpdate(spec: ServiceSpec): ServiceSpec {

@@ -18,8 +18,8 @@ export const secretEnvLabel = "skein.secret-env";
 /** Returns the names of the environment variables that include a secret. */
 export function listSecretEnvNames({ Env = [] }: Pick<ContainerSpec, "Env">): readonly string[] {
   return Env.flatMap((entry) => {
-    const equals = entry.indexOf("=");
-    return equals >= 0 && callsSecret(entry.slice(equals + 1)) ? [entry.slice(0, equals)] : [];
+    const equalsIndex = entry.indexOf("=");
+    return equalsIndex >= 0 && callsSecret(entry.slice(equalsIndex + 1)) ? [entry.slice(0, equalsIndex)] : [];
   });
 }
 

@@ -23,8 +23,8 @@ export function describeChanges(before: ServiceSpec, after: ServiceSpec): readon
 /** Returns the names of the changed environment variables. Values are omitted because they may be secret. */
 function findChangedEnvNames(before: readonly string[], after: readonly string[]): readonly string[] {
   const [old, updated] = [new Set(before), new Set(after)];
-  const changed = [...old, ...updated].filter((line) => old.has(line) !== updated.has(line));
-  return [...new Set(changed.map((line) => line.split("=")[0] ?? line))].sort();
+  const changedEntries = [...old, ...updated].filter((line) => old.has(line) !== updated.has(line));
+  return [...new Set(changedEntries.map((line) => line.split("=")[0] ?? line))].sort();
 }
 
 function describeModeChange(before: ServiceSpec, after: ServiceSpec): readonly string[] {

@@ -85,9 +85,9 @@ export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<
     if (!isRequested(Resources)) return [];
     const hostnames = [...nodes()].filter((node) => lacksLimit(node, name)).map(getHostname);
     if (hostnames.length === 0) return [];
-    const more =
+    const overflowSuffix =
       hostnames.length > maxListedHostnames ? ` and ${hostnames.length - maxListedHostnames} more nodes` : "";
-    const nodeList = `${hostnames.sort().slice(0, maxListedHostnames).join(", ")}${more}`;
+    const nodeList = `${hostnames.sort().slice(0, maxListedHostnames).join(", ")}${overflowSuffix}`;
     return [`Resources.${field} has no effect on ${nodeList}: ${cause}; ${fix}`];
   });
 }

@@ -1,4 +1,4 @@
-import { isWithoutTraffic } from "../release/hold.ts";
+import { isExcludedFromTraffic } from "../release/hold.ts";
 import { formatTaskName } from "../service/service.ts";
 import { isDesiredAlive, type Task } from "./task.ts";
 
@@ -11,7 +11,7 @@ export function shortContainerId(id: string): string {
 export function isAwaitingPorts(task: Task): boolean {
   const { state, isStarted } = task.status;
   return (
-    !isWithoutTraffic(task) &&
+    !isExcludedFromTraffic(task) &&
     state === "starting" &&
     isStarted === true &&
     isDesiredAlive(task) &&

@@ -13,7 +13,7 @@ export interface DrainRequest {
 /** How long the leader waits for all nodes to confirm that their load balancers no longer use a stopping task. */
 export const drainTimeoutMs = 5_000;
 /** The fixed time that the leader waits for nodes that run an older version, which do not confirm a drain. */
-export const drainOlderNodeMs = 2_000;
+export const olderNodeDrainDelayMs = 2_000;
 
 /** The topic of a ProxyDrainRequest. The node replies with the IDs of the tasks that still have requests in progress. */
 export const proxyDrainTopic = "proxyDrain";

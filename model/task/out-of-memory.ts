@@ -1,18 +1,18 @@
 import type { TaskSpec } from "../service/spec.ts";
 
-const outOfMemory = "out of memory";
+const outOfMemoryText = "out of memory";
 
 /** Describes an OOM kill. The text is appended to Docker's "task: non-zero exit (137)" in the task's error. */
 export function describeOutOfMemory(spec: TaskSpec | undefined): string {
-  if (spec === undefined) return outOfMemory;
+  if (spec === undefined) return outOfMemoryText;
   const limit = spec.Resources?.Limits?.MemoryBytes ?? 0;
-  if (limit === 0) return `${outOfMemory} (no memory limit is set)`;
+  if (limit === 0) return `${outOfMemoryText} (no memory limit is set)`;
   const [size, unit] = limit % 2 ** 30 === 0 ? [limit / 2 ** 30, "GiB"] : [limit / 2 ** 20, "MiB"];
   // The message does not claim that the limit was exceeded, because the kernel also kills tasks below their limit if
   // the node runs out of memory.
-  return `${outOfMemory} (memory limit: ${Number(size.toFixed(1))} ${unit})`;
+  return `${outOfMemoryText} (memory limit: ${Number(size.toFixed(1))} ${unit})`;
 }
 
 export function isOutOfMemoryError(error: string): boolean {
-  return error.includes(`): ${outOfMemory}`);
+  return error.includes(`): ${outOfMemoryText}`);
 }

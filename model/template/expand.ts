@@ -29,12 +29,12 @@ export function expandTemplates(task: ExpandableTask, node: TemplateNode, readSe
     callsSecret(text)
       ? expandWithSecrets(field, text, { container, context, budget, readSecret })
       : expand(field, text);
-  const expanded = {
+  const expandedFields = {
     ...(container.Hostname === undefined ? {} : { Hostname: expand("Hostname", container.Hostname) }),
     ...expandEnv(task, expandEnvValue),
     ...(container.Mounts === undefined ? {} : { Mounts: container.Mounts.map((mount) => expandMount(mount, expand)) }),
   };
-  return { ...task.spec, ContainerSpec: { ...container, ...expanded } };
+  return { ...task.spec, ContainerSpec: { ...container, ...expandedFields } };
 }
 
 /** Expands the {{actions}} in a string. Throws INVALID. */

@@ -115,6 +115,6 @@ function pad(
   if (padding <= 0) return text;
   if (flags.includes("-")) return text + " ".repeat(padding);
   if (!flags.includes("0")) return " ".repeat(padding) + text;
-  const signs = hasSign && /^[-+ ]/.test(text) ? 1 : 0;
-  return text.slice(0, signs) + "0".repeat(padding) + text.slice(signs);
+  const signLength = hasSign && /^[-+ ]/.test(text) ? 1 : 0;
+  return text.slice(0, signLength) + "0".repeat(padding) + text.slice(signLength);
 }

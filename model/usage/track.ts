@@ -49,16 +49,20 @@ export class UsageTrack {
     const at = (step - this.#first) * sampleBytes;
     const minutes = readMinutes(this.#bytes, at);
     if (minutes === 0) return undefined;
-    const code = (measure: keyof Usage): number => this.#bytes.readUInt16LE(at + measures.indexOf(measure) * 2);
-    return { minutes, usage: buildUsage((measure) => Math.expm1(code(measure) / logScale) * getUnit(measure)) };
+    const readEncodedValue = (measure: keyof Usage): number =>
+      this.#bytes.readUInt16LE(at + measures.indexOf(measure) * 2);
+    return {
+      minutes,
+      usage: buildUsage((measure) => Math.expm1(readEncodedValue(measure) / logScale) * getUnit(measure)),
+    };
   }
 
   set(step: number, { usage, minutes }: Sample): void {
     this.#grow(step, step + 1);
     let at = (step - this.#first) * sampleBytes;
     for (const measure of measures) {
-      const code = Math.round(Math.log1p(Math.max(0, usage[measure]) / getUnit(measure)) * logScale);
-      at = this.#bytes.writeUInt16LE(Math.min(code, 0xffff), at);
+      const encodedValue = Math.round(Math.log1p(Math.max(0, usage[measure]) / getUnit(measure)) * logScale);
+      at = this.#bytes.writeUInt16LE(Math.min(encodedValue, 0xffff), at);
     }
     this.#bytes.writeUInt16LE(minutes, at);
   }

@@ -11,17 +11,17 @@ export const volumeMoveKeepLabel = "skein.volume-move-keep";
 
 const defaultKeepMs = 7 * 24 * 3_600_000;
 
-export function movesOnDrain({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
+export function movesVolumesOnDrain({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
   return Labels[volumeMoveLabel] === "on";
 }
 
-export function getKeepMs({ Labels }: Pick<ServiceSpec, "Labels">): number {
+export function getOldCopyRetentionMs({ Labels }: Pick<ServiceSpec, "Labels">): number {
   return parseDurationMs(Labels[volumeMoveKeepLabel]) ?? defaultKeepMs;
 }
 
 /** Throws INVALID if the service has the `skein.volume-move` label, but its volumes could never be moved. */
 export function validateVolumeMove(spec: ServiceSpec): void {
-  if (!movesOnDrain(spec)) return;
+  if (!movesVolumesOnDrain(spec)) return;
   if (getMode(spec.Mode).kind !== "replicated")
     throw invalid(`label ${volumeMoveLabel}: only supported for replicated services; remove the label`);
   if (spec.Labels[volumeAffinityLabel] === "off")

@@ -22,7 +22,7 @@ export const stagingLabel = "skein.staging";
 /** Label on a volume that a move has created on the target node. The value is the move's ID. */
 export const movedByLabel = "skein.moved-by";
 
-interface OfMove {
+interface MoveOperationBase {
   readonly moveId: string;
   readonly serviceId: ServiceId;
   readonly names: readonly string[];
@@ -30,24 +30,24 @@ interface OfMove {
 
 export type MoveOperation =
   /** Runs on the source node. Responds with a `SourceReport`. */
-  | (OfMove & { readonly kind: "inspect" })
+  | (MoveOperationBase & { readonly kind: "inspect" })
   /** Runs on the target node. Checks the free space, creates the staging volumes and pulls the image. */
-  | (OfMove & { readonly kind: "prepare"; readonly task: TaskItem } & Incoming)
+  | (MoveOperationBase & { readonly kind: "prepare"; readonly task: TaskItem } & IncomingVolumes)
   /** Runs one rsync pass on the source node. During the final pass, no container may be using the volumes. */
-  | (OfMove & { readonly kind: "copy"; readonly to: NodeId; readonly isFinal: boolean })
+  | (MoveOperationBase & { readonly kind: "copy"; readonly to: NodeId; readonly isFinal: boolean })
   /** Runs on the target node. Moves the data from the staging volumes to volumes with the final names. */
-  | (OfMove & { readonly kind: "install" } & Incoming)
+  | (MoveOperationBase & { readonly kind: "install" } & IncomingVolumes)
   /**
    * Runs on the source node. Fails if the files have changed since the final pass began. Otherwise responds with their
    * fingerprints.
    */
-  | (OfMove & { readonly kind: "verify" })
+  | (MoveOperationBase & { readonly kind: "verify" })
   /** Deletes the data of a failed move from the target node. Responds with a `RemovalOutcome`. */
   | { readonly kind: "discard"; readonly moveId: string; readonly name: string }
   /** Deletes the old copy of a moved volume, unless its files have changed. Responds with a `RemovalOutcome`. */
   | { readonly kind: "expire"; readonly name: string; readonly fingerprint: string };
 
-interface Incoming {
+interface IncomingVolumes {
   readonly source: SourceReport;
   /**
    * The fingerprints of old volume copies that earlier moves left on the target node. This move is allowed to overwrite

@@ -106,9 +106,9 @@ export class ApiAuthenticator {
   #authenticateByGrant(socket: Socket, credential: Credential): Caller | Promise<Caller> {
     const session = this.#sessions.get(socket);
     if (!this.#options.node.hasLeader) this.#epoch += 1;
-    const isKnown =
+    const isGrantCached =
       session !== undefined && session.epoch === this.#epoch && isSameCredential(credential, session.credential);
-    return isKnown && !this.#isExpired(session.grant) ? session.caller : this.#lookUpGrant(socket, credential);
+    return isGrantCached && !this.#isExpired(session.grant) ? session.caller : this.#lookUpGrant(socket, credential);
   }
 
   /** Looks up the grant after this manager has applied all committed entries. */
@@ -122,9 +122,9 @@ export class ApiAuthenticator {
     if (this.#isExpired(grant)) {
       throw unauthenticated(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
     }
-    const open = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
-    if (open >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
-      throw new SkeinError("BUSY", { queue: `the connection list for ${name}`, limit: String(open) });
+    const openConnectionCount = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
+    if (openConnectionCount >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
+      throw new SkeinError("BUSY", { queue: `the connection list for ${name}`, limit: String(openConnectionCount) });
     }
     const caller = {
       name,

@@ -17,13 +17,13 @@ export function verifyClientCertificate(
 ): string | undefined {
   const { subject } = leaf.toLegacyObject();
   const usages = leaf.keyUsage as readonly string[] | undefined; // Undefined if the certificate does not restrict its usage.
-  const isForClients = usages === undefined || usages.includes(clientAuthOid) || usages.includes(anyUsageOid);
-  if (!isForClients || !isValid(leaf, now) || parseIdentity(subject) !== undefined) return undefined;
-  const isSigned = authorities.some(
+  const allowsClientAuth = usages === undefined || usages.includes(clientAuthOid) || usages.includes(anyUsageOid);
+  if (!allowsClientAuth || !isValid(leaf, now) || parseIdentity(subject) !== undefined) return undefined;
+  const isSignedByTrustedCa = authorities.some(
     (authority) =>
       authority.ca && isValid(authority, now) && leaf.checkIssued(authority) && leaf.verify(authority.publicKey),
   );
-  return isSigned ? ([subject.CN].flat()[0] ?? "") : undefined;
+  return isSignedByTrustedCa ? ([subject.CN].flat()[0] ?? "") : undefined;
 }
 
 function isValid({ validFromDate, validToDate }: X509Certificate, now: Instant): boolean {

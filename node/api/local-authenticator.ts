@@ -53,7 +53,7 @@ function readOrEmpty(path: string): string {
   }
 }
 
-interface Sources {
+interface PeerNameSources {
   readonly node: LocalNode;
   readonly read: (path: string) => string;
 }
@@ -64,7 +64,7 @@ interface Sources {
  */
 export function getPeerName(
   { pid, uid }: { readonly pid: number; readonly uid: number },
-  { node, read }: Sources,
+  { node, read }: PeerNameSources,
 ): string {
   const readPeerFile = (file: string): string => (pid === 0 ? "" : read(`/proc/${pid}/${file}`));
   const container = parseContainerId(readPeerFile("cgroup"));

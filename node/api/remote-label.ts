@@ -16,10 +16,10 @@ export function buildRemoteApiLabel(
 ): Labels {
   if (tls === undefined || identity?.role !== "manager") return {};
   const ownAddress = getHost(identity.advertiseAddress);
-  const reachable = hosts
+  const reachableAddresses = hosts
     .filter((host) => host.kind === "tcp")
     .filter(({ address }) => address !== "0.0.0.0" || getFamily(ownAddress) === 4)
     .map(({ address, port }) => ({ address: isWildcard(address) ? ownAddress : address, port }))
     .filter(({ address }) => !isLoopback(address));
-  return reachable.length === 0 ? {} : { [apiLabel]: reachable.map(formatHostUrl).join(",") };
+  return reachableAddresses.length === 0 ? {} : { [apiLabel]: reachableAddresses.map(formatHostUrl).join(",") };
 }

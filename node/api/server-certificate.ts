@@ -93,8 +93,8 @@ export class ApiCertificate {
     const lookup = cached?.certificate === undefined ? await this.#refresh() : cached;
     if (lookup.certificate !== undefined) return lookup.certificate;
     const target = node.appliedRows()?.cluster() === undefined ? node.apiRelayTarget : undefined;
-    const servesItself = hasClientCa && target?.reason === "worker";
-    const relay = target === undefined || servesItself ? undefined : await openApiRelay(target, lookup.subject);
+    const authenticatesLocally = hasClientCa && target?.reason === "worker";
+    const relay = target === undefined || authenticatesLocally ? undefined : await openApiRelay(target, lookup.subject);
     return relay ?? (await this.#getNoticeCertificate(lookup.reason, lookup.subject));
   }
 
@@ -130,7 +130,7 @@ export class ApiCertificate {
       return { subject, certificate: last };
     }
     const target = node.apiRelayTarget;
-    return { subject, reason: target === undefined ? notInSwarm : unavailableReasons[target.reason] };
+    return { subject, reason: target === undefined ? notInSwarmMessage : unavailableReasons[target.reason] };
   }
 
   async #getNoticeCertificate(reason: string, subject: ServerNames): Promise<ServerCertificate> {
@@ -196,7 +196,7 @@ export class ApiCertificate {
   }
 }
 
-const notInSwarm =
+const notInSwarmMessage =
   "this node is not part of a swarm: create or join a swarm, or start skeind with --tlscert and --tlskey";
 
 /** Returns the names and addresses that clients may use to connect to this host. */

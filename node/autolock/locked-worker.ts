@@ -1,6 +1,6 @@
 import { createManagerCredentials } from "../../manager/io/rpc/trust.ts";
 import type { Logger } from "../log.ts";
-import type { KeepContainers, KeptContainers, StartWorker } from "../member/worker-handle.ts";
+import type { ContainerNetworkKeeper, KeepContainers, StartWorker } from "../member/worker-handle.ts";
 import type { LockedIdentity } from "../state/identity.ts";
 import { moveWorkerDirectory } from "../state/worker-directory.ts";
 import type { MemoryCredentials } from "./memory-credentials.ts";
@@ -21,7 +21,7 @@ export interface LockedWorkerOptions {
 export async function startLockedWorker(
   identity: LockedIdentity,
   { stateDir, memory, startWorker, keepContainers, log }: LockedWorkerOptions,
-): Promise<KeptContainers> {
+): Promise<ContainerNetworkKeeper> {
   const credentials = memory.read("session");
   if (credentials === undefined) return await keepContainers(identity.nodeId);
   await moveWorkerDirectory(stateDir, "memory", log);

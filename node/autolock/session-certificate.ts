@@ -40,21 +40,21 @@ export async function maintainSessionCertificate(
     // An empty list of changes means that a snapshot was installed.
     if (committed.length === 0 || committed.some(({ change }) => change.table === "cluster")) changes.notify();
   });
-  let issued: { readonly roots: string; readonly renewAt: number } | undefined;
+  let lastIssuance: { readonly roots: string; readonly renewAt: number } | undefined;
   let failures = 0;
   /** Returns the time until the next renewal. */
   const reconcile = async (cluster: Cluster | undefined): Promise<number> => {
     if (cluster?.spec.EncryptionConfig.AutoLockManagers !== true) return Number.POSITIVE_INFINITY;
     const roots = getTrustedRoots(cluster);
-    if (issued?.roots !== roots || issued.renewAt <= clock.now()) {
+    if (lastIssuance?.roots !== roots || lastIssuance.renewAt <= clock.now()) {
       const credentials = await abortable(sign(cluster, options), signal);
       if (!memory.write("session", credentials))
         log.warn("/run is not a tmpfs: this manager will be marked down while it is locked");
       // Renew as early as possible, so that the certificate is still valid for a long time if the manager restarts. A
       // locked manager cannot renew the certificate.
-      issued = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
+      lastIssuance = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
     }
-    return Math.max(issued.renewAt - clock.now(), renewalRetryMs(0));
+    return Math.max(lastIssuance.renewAt - clock.now(), renewalRetryMs(0));
   };
   while (!signal.aborted) {
     let delayMs: number;

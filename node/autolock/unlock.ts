@@ -29,7 +29,7 @@ interface UnlockOptions {
  * with an older key, fetches the older key from another manager. Throws BAD_REQUEST for a malformed key, and
  * UNAUTHENTICATED for a wrong key.
  */
-export async function openIdentity(
+export async function decryptLockedIdentity(
   identity: LockedIdentity,
   unlockKey: string,
   options: UnlockOptions,
@@ -39,8 +39,8 @@ export async function openIdentity(
   const responses = await fetchPreviousKey(identity, unlockKey, options);
   const [previousKey] = responses.flatMap(({ key = [] }) => key);
   if (previousKey !== undefined) return decryptIdentity(identity, previousKey);
-  const removed = responses.find(({ rejection }) => rejection?.code === "CONFLICT")?.rejection;
-  if (removed !== undefined) throw removed;
+  const removalError = responses.find(({ rejection }) => rejection?.code === "CONFLICT")?.rejection;
+  if (removalError !== undefined) throw removalError;
   const unresponsiveCount = responses.filter(
     ({ rejection }) => rejection === undefined || !wrongKeyCodes.includes(rejection.code),
   ).length;
@@ -112,20 +112,21 @@ export async function waitForManagersToLock(identity: Identity, unlockKey: strin
     timeoutMs: responseTimeoutMs,
   };
   const request = buildPreviousKeyRequest(nodeId, fingerprintUnlockKey(unlockKey), unlockKey);
-  const confirm = async (address: string): Promise<void> => {
+  const waitForManager = async (address: string): Promise<void> => {
     try {
       await wait(retryMs, settings.signal); // Wait even before the first attempt. A request that arrives too early is costly, because a manager that is not ready takes a full second to reject it.
       await callOnce(authority.formerKey, request, { ...settings, address });
     } catch (cause) {
       const error = fromServiceError(cause);
-      if (error instanceof SkeinError && ["FORBIDDEN", "BUSY"].includes(error.code)) return await confirm(address);
+      if (error instanceof SkeinError && ["FORBIDDEN", "BUSY"].includes(error.code))
+        return await waitForManager(address);
       log.warn("a manager's disk may still be locked with the previous key", {
         address,
         error: getErrorMessage(error),
       });
     }
   };
-  await Promise.all(managers.filter((address) => address !== advertiseAddress).map(confirm));
+  await Promise.all(managers.filter((address) => address !== advertiseAddress).map(waitForManager));
 }
 
 function buildPreviousKeyRequest(

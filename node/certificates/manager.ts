@@ -114,12 +114,12 @@ export class CertificateManager {
    * Detects CA rotations from this manager's own copy of the cluster state. This works even while the node's worker has
    * no session with the leader.
    */
-  followRoots(store: Pick<Store, "state" | "onCommit">): void {
-    let lastSeen: Cluster | undefined;
+  watchRootCas(store: Pick<Store, "state" | "onCommit">): void {
+    let lastSeenCluster: Cluster | undefined;
     const check = (): void => {
       const cluster = store.state.cluster();
-      if (cluster === lastSeen || cluster?.rootMoveMs === undefined) return;
-      lastSeen = cluster;
+      if (cluster === lastSeenCluster || cluster?.rootMoveMs === undefined) return;
+      lastSeenCluster = cluster;
       this.renewal.setTrustedRoots({ roots: getTrustedRoots(cluster), spreadMs: cluster.rootMoveMs });
     };
     store.onCommit(check);
@@ -129,14 +129,14 @@ export class CertificateManager {
   /** Renews the certificate immediately if its key was stored unencrypted before autolock was enabled. */
   async replaceExposedKey(): Promise<void> {
     const { identity, log, signal } = this.#options;
-    const isExposed = (): boolean => {
+    const isKeyExposed = (): boolean => {
       const { lock, certificate } = identity.current;
       return lock?.exposedCertificate !== undefined && hasSameKey(lock.exposedCertificate, certificate);
     };
-    for (let failures = 0; isExposed(); failures += 1) {
+    for (let failures = 0; isKeyExposed(); failures += 1) {
       try {
         await this.runExclusive(async () => {
-          if (isExposed()) await this.#renewWithSameRole();
+          if (isKeyExposed()) await this.#renewWithSameRole();
         });
       } catch (error) {
         signal.throwIfAborted();

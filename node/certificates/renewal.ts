@@ -96,9 +96,12 @@ export class RenewalScheduler {
       } catch (error) {
         this.#options.signal.throwIfAborted();
         failures += 1;
-        const clocks = await this.#options.detectClockSkew();
-        this.#lastError = clocks ?? getErrorMessage(error);
-        log.warn("failed to renew the node certificate", { error: getErrorMessage(error), ...(clocks && { clocks }) });
+        const clockSkew = await this.#options.detectClockSkew();
+        this.#lastError = clockSkew ?? getErrorMessage(error);
+        log.warn("failed to renew the node certificate", {
+          error: getErrorMessage(error),
+          ...(clockSkew && { clocks: clockSkew }),
+        });
         await this.#sleepFor(Math.min(renewalRetryMs(failures - 1), isLockedOut ? maxLockedOutRetryMs : hourMs));
       }
     }

@@ -135,9 +135,9 @@ async function detectLocalAddress(peer: string | undefined, family: IpFamily): P
   if (candidates.length === 0) {
     throw badRequest("could not find the system's IP address - specify one with --advertise-addr");
   }
-  const listing = candidates.map(({ name, address }) => `${address} on interface ${name}`).join(", ");
+  const addressList = candidates.map(({ name, address }) => `${address} on interface ${name}`).join(", ");
   throw badRequest(
-    `could not choose an IP address to advertise since this system has multiple addresses (${listing}) - ` +
+    `could not choose an IP address to advertise since this system has multiple addresses (${addressList}) - ` +
       "specify one with --advertise-addr",
   );
 }

@@ -13,7 +13,7 @@ const headerBytes = 60;
  * node behind a low-MTU link can then join the swarm and report its MTU, even though the path has not been measured
  * yet.
  */
-export function clampControlSegments(server: Server, advertiseAddress: string): void {
+export function clampControlPlaneMss(server: Server, advertiseAddress: string): void {
   const descriptor = getFileDescriptor(server);
   if (descriptor !== undefined && !isLoopback(getHost(advertiseAddress)))
     setMaxSegmentSize(descriptor, minPathMtu - headerBytes);

@@ -40,8 +40,8 @@ export class AttachmentClient {
     try {
       const targets = request.Networks.map(({ Target }) => Target);
       const portCount = request.Phase === "start" ? (request.Bindings?.length ?? 0) : 0;
-      const awaited = request.Id === undefined ? undefined : { targets, portCount };
-      const { task, networking } = await worker.attachedTask(taskId, awaited, signal);
+      const expectedAttachment = request.Id === undefined ? undefined : { targets, portCount };
+      const { task, networking } = await worker.attachedTask(taskId, expectedAttachment, signal);
       // Detect a leader that runs an older version. Such a leader treats a request to change an existing container as a
       // request for a new container.
       const isSupported =

@@ -13,7 +13,7 @@ import { Autolock } from "../autolock/reconciler.ts";
 import { maintainSessionCertificate } from "../autolock/session-certificate.ts";
 import type { IssuedIdentity } from "../certificates/enroll.ts";
 import { CertificateManager } from "../certificates/manager.ts";
-import { clampControlSegments } from "../host/mss-clamp.ts";
+import { clampControlPlaneMss } from "../host/mss-clamp.ts";
 import type { Logger } from "../log.ts";
 import { type DiskLock, hasRaftLog, type Identity, statePaths } from "../state/identity.ts";
 import { IdentityStore } from "../state/identity-store.ts";
@@ -174,7 +174,7 @@ export class Member {
       olderRaftKeys: (raft.olderKeys ?? []).map((key) => Buffer.from(key, "base64")),
       unlockKeys: () => this.identity.lock?.unlockKeys ?? [],
       listenAddress,
-      onListening: (server) => clampControlSegments(server, advertiseAddress),
+      onListening: (server) => clampControlPlaneMss(server, advertiseAddress),
       address: advertiseAddress,
       directory: statePaths(stateDir).raft,
       quorumAlertPath: statePaths(stateDir).quorumAlert,
@@ -197,7 +197,7 @@ export class Member {
     manager.raft.on("status", ({ leaderAddress }) => {
       if (leaderAddress !== undefined && manager === this.#manager) this.#worker?.switchLeader(leaderAddress);
     });
-    this.certificates.followRoots(manager.store);
+    this.certificates.watchRootCas(manager.store);
     this.#maintainSessionCertificate(manager);
     if (this.#worker !== undefined) this.#autolock.follow(manager.store);
     return manager;
@@ -209,8 +209,8 @@ export class Member {
    */
   async joinManagers(signal: AbortSignal): Promise<void> {
     const { advertiseAddress, raft } = this.identity;
-    const returns = (this.#manager?.raft.status().members.length ?? 0) > 0;
-    const request = { address: advertiseAddress, raftId: raft?.id ?? 0, returns };
+    const isRejoining = (this.#manager?.raft.status().members.length ?? 0) > 0;
+    const request = { address: advertiseAddress, raftId: raft?.id ?? 0, returns: isRejoining };
     // This manager's own address is included last, because it may be the leader itself.
     const addresses = [...new Set([...this.#otherManagers(), advertiseAddress])];
     const { removed } = await callLeader(managersRpc.join, request, {
@@ -254,22 +254,23 @@ export class Member {
    * failed call can be retried.
    */
   async lockWith(lock: DiskLock, managers: readonly string[]): Promise<void> {
-    let isEnabling = false;
+    let isEnablingAutolock = false;
     await this.#identity.update((identity) => {
-      isEnabling = lock.unlockKeys.length > 0 && !hasUnlockKey(identity);
+      isEnablingAutolock = lock.unlockKeys.length > 0 && !hasUnlockKey(identity);
       // When autolock is enabled, replace the keys that were stored unencrypted, because they may have been copied. The
       // Raft log key is replaced now. The node's private key is replaced when the next certificate is issued.
-      const raft = isEnabling && identity.raft ? { raft: withNewRaftKey(identity.raft) } : {};
-      const exposedCertificate = isEnabling ? identity.certificate : identity.lock?.exposedCertificate;
-      const exposed = exposedCertificate === undefined ? {} : { exposedCertificate };
-      return { ...identity, ...raft, managers, lock: { ...lock, ...exposed } };
+      const raft = isEnablingAutolock && identity.raft ? { raft: withNewRaftKey(identity.raft) } : {};
+      const exposedCertificate = isEnablingAutolock ? identity.certificate : identity.lock?.exposedCertificate;
+      const exposedCertificateField = exposedCertificate === undefined ? {} : { exposedCertificate };
+      return { ...identity, ...raft, managers, lock: { ...lock, ...exposedCertificateField } };
     });
     await this.#applyRaftKey();
     if (this.#worker !== undefined && this.#workerStorage !== this.#desiredWorkerStorage()) {
       await this.#worker.stop();
       if (!this.#stopped.signal.aborted) await this.#startWorker();
     }
-    if (isEnabling) this.#runInBackground("replace the certificate", () => this.certificates.replaceExposedKey());
+    if (isEnablingAutolock)
+      this.#runInBackground("replace the certificate", () => this.certificates.replaceExposedKey());
   }
 
   /**

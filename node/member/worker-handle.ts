@@ -47,7 +47,7 @@ export type StartWorker = (context: WorkerContext) => Promise<WorkerHandle>;
  * Runs instead of the worker while a manager is waiting for its unlock key. Keeps container networking and DNS in their
  * last known state.
  */
-export interface KeptContainers {
+export interface ContainerNetworkKeeper {
   /** The manager addresses that the worker last stored. */
   readonly managers: readonly string[];
   /** Stops without affecting containers or their traffic. */
@@ -56,4 +56,4 @@ export interface KeptContainers {
   leave(): Promise<void>;
 }
 
-export type KeepContainers = (nodeId: NodeId) => Promise<KeptContainers>;
+export type KeepContainers = (nodeId: NodeId) => Promise<ContainerNetworkKeeper>;

@@ -89,10 +89,10 @@ function toStoredIdentity(identity: Identity): Identity | LockedIdentity {
   const { key, raft, lock, ...publicFields } = identity;
   const [unlockKey] = lock?.unlockKeys ?? [];
   if (identity.role === "worker" || unlockKey === undefined) return identity;
-  const sealed: SealedFields = { key, ...(raft && { raft }), ...(lock && { lock }) };
+  const sealedFields: SealedFields = { key, ...(raft && { raft }), ...(lock && { lock }) };
   const locked = {
     by: fingerprintUnlockKey(unlockKey),
-    sealed: seal(JSON.stringify(sealed), unlockKey, "a manager's disk"),
+    sealed: seal(JSON.stringify(sealedFields), unlockKey, "a manager's disk"),
   };
   return { ...publicFields, locked };
 }
@@ -126,7 +126,7 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
   try {
     // The cast reflects what writeIdentity writes. The required fields are checked below.
     const identity = JSON.parse(await readFile(path, "utf8")) as Identity | LockedIdentity;
-    const required = [
+    const requiredFields = [
       identity.nodeId,
       identity.clusterId,
       identity.role,
@@ -134,7 +134,7 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
       isLocked(identity) ? identity.locked.sealed : identity.key,
       identity.root,
     ];
-    if (required.some((value) => typeof value !== "string" || value === ""))
+    if (requiredFields.some((value) => typeof value !== "string" || value === ""))
       throw new Error("a required field is missing");
     return identity;
   } catch (error) {

@@ -57,7 +57,7 @@ async function move(stateDir: string, storage: WorkerStorage): Promise<void> {
 }
 
 async function detectStorage(path: string): Promise<WorkerStorage | undefined> {
-  const found = await unlessMissing(lstat(path));
+  const found = await ignoreMissingFile(lstat(path));
   return found && (found.isSymbolicLink() ? "memory" : "disk");
 }
 
@@ -66,10 +66,10 @@ async function detectStorage(path: string): Promise<WorkerStorage | undefined> {
  * directory.
  */
 async function copy(from: string, to: string): Promise<void> {
-  const { mode = 0o700, uid = 0, gid = 0 } = (await unlessMissing(lstat(from))) ?? {};
+  const { mode = 0o700, uid = 0, gid = 0 } = (await ignoreMissingFile(lstat(from))) ?? {};
   await mkdir(to, { recursive: true, mode });
   await chown(to, uid, gid);
-  for (const entry of (await unlessMissing(readdir(from, { withFileTypes: true }))) ?? []) {
+  for (const entry of (await ignoreMissingFile(readdir(from, { withFileTypes: true }))) ?? []) {
     const [source, target] = [join(from, entry.name), join(to, entry.name)];
     if (entry.isDirectory()) {
       await copy(source, target);
@@ -81,7 +81,7 @@ async function copy(from: string, to: string): Promise<void> {
   }
 }
 
-async function unlessMissing<Result>(work: Promise<Result>): Promise<Result | undefined> {
+async function ignoreMissingFile<Result>(work: Promise<Result>): Promise<Result | undefined> {
   try {
     return await work;
   } catch (error) {

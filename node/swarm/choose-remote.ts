@@ -8,10 +8,10 @@ const connectTimeoutMs = 5_000;
  * Returns the first manager address that accepts a connection. If no manager accepts, returns the first address in the
  * list. Joining through that address then fails with an error that names the cause.
  */
-export async function chooseRemote(addresses: readonly string[], aborted: AbortSignal): Promise<string> {
+export async function chooseManagerAddress(addresses: readonly string[], abortSignal: AbortSignal): Promise<string> {
   const [first = ""] = addresses;
   if (addresses.length === 1) return first;
-  const signal = AbortSignal.any([aborted, AbortSignal.timeout(connectTimeoutMs)]);
+  const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(connectTimeoutMs)]);
   const probe = async (address: string): Promise<string> => {
     const { host, port = 0 } = splitHostPort(address);
     const socket = connect({ host, port });

@@ -14,12 +14,12 @@ export function managerLeaveError(manager: Manager | undefined): SkeinError {
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
   // A follower cannot tell from Raft that another manager's disk is full, so check the node objects.
-  const fullNodes = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
-  const isFull = (id: number): boolean => fullNodes.some((node) => node.manager?.raftId === id);
+  const nodesWithFullDisk = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
+  const hasFullDisk = (id: number): boolean => nodesWithFullDisk.some((node) => node.manager?.raftId === id);
   // Count the leaving manager as reachable, because `formatLeaveWarning` assumes this when it calculates the remaining
   // quorum.
   const reachable = voters.filter(
-    (member) => member.id === manager.options.raftId || (member.reachable !== false && !isFull(member.id)),
+    (member) => member.id === manager.options.raftId || (member.reachable !== false && !hasFullDisk(member.id)),
   ).length;
   return unavailable(formatLeaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
 }
@@ -40,8 +40,8 @@ function formatLeaveWarning(intro: string, outro: string, { reachable, unreachab
     return `${intro}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `;
   }
   if (!losesQuorum) return intro + outro;
-  const remaining = `Removing this node leaves ${reachable - 1} managers out of ${reachable + unreachable}. `;
-  return `${intro}${remaining}Without a Raft quorum your swarm will be inaccessible. ${outro}`;
+  const remainingManagersText = `Removing this node leaves ${reachable - 1} managers out of ${reachable + unreachable}. `;
+  return `${intro}${remainingManagersText}Without a Raft quorum your swarm will be inaccessible. ${outro}`;
 }
 
 function unavailable(reason: string): SkeinError {

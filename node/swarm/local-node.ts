@@ -27,16 +27,16 @@ import type { RaftStatus } from "../../raft/io/types.ts";
 import type { ApiRelayTarget } from "../api/relay-client.ts";
 import { startLockedWorker } from "../autolock/locked-worker.ts";
 import { MemoryCredentials } from "../autolock/memory-credentials.ts";
-import { openIdentity, waitForManagersToLock } from "../autolock/unlock.ts";
+import { decryptLockedIdentity, waitForManagersToLock } from "../autolock/unlock.ts";
 import { enroll } from "../certificates/enroll.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort } from "../host/address.ts";
 import { explainPortConflict } from "../host/port-conflict.ts";
 import { Member } from "../member/member.ts";
-import type { KeepContainers, KeptContainers } from "../member/worker-handle.ts";
+import type { ContainerNetworkKeeper, KeepContainers } from "../member/worker-handle.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "../state/identity.ts";
 import { memoryDirectory } from "../state/memory-directory.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
-import { chooseRemote } from "./choose-remote.ts";
+import { chooseManagerAddress } from "./choose-remote.ts";
 import { lockedLeaveError, managerLeaveError } from "./leave.ts";
 import { reconnect } from "./reconnect.ts";
 import { type NodeOptions, startMember, toAddressFields } from "./start-member.ts";
@@ -53,7 +53,7 @@ type Membership =
   /** The node is creating, joining or leaving a swarm. `done` settles when that has finished. */
   | { readonly kind: "changing"; readonly done: Promise<unknown>; readonly abort: AbortController }
   /** A restarted manager that is waiting for its unlock key. */
-  | { readonly kind: "locked"; readonly identity: LockedIdentity; readonly containers: KeptContainers }
+  | { readonly kind: "locked"; readonly identity: LockedIdentity; readonly containers: ContainerNetworkKeeper }
   /** `ready` is false while the components are starting after a restart. */
   | { readonly kind: "member"; readonly member: Member; readonly ready: boolean };
 
@@ -117,7 +117,7 @@ export class SwarmNode implements NodeBackend {
   async #waitForFirstLeader(): Promise<void> {
     try {
       // Wait for a leader, because even a single manager must first elect itself.
-      await this.access(AbortSignal.timeout(settleMs));
+      await this.access(AbortSignal.timeout(firstLeaderTimeoutMs));
     } catch {
       // The node is not in a swarm, is a worker, or has no leader. The error is ignored here because each API request
       // reports it.
@@ -126,12 +126,17 @@ export class SwarmNode implements NodeBackend {
 
   state(): SwarmState {
     const membership = this.#membership;
-    const inactive = { controlAvailable: false, hasLeader: false, remoteManagers: [] };
+    const inactiveState = { controlAvailable: false, hasLeader: false, remoteManagers: [] };
     if (membership.kind === "outside") {
-      return { local: "inactive", ...inactive, ...(membership.error === undefined ? {} : { error: membership.error }) };
+      return {
+        local: "inactive",
+        ...inactiveState,
+        ...(membership.error === undefined ? {} : { error: membership.error }),
+      };
     }
-    if (membership.kind === "changing") return { local: "pending", ...inactive };
-    if (membership.kind === "locked") return { local: "locked", ...inactive, ...buildLockedState(membership.identity) };
+    if (membership.kind === "changing") return { local: "pending", ...inactiveState };
+    if (membership.kind === "locked")
+      return { local: "locked", ...inactiveState, ...buildLockedState(membership.identity) };
     const { identity, manager, certificates } = membership.member;
     const { isExpired } = certificates;
     return {
@@ -207,10 +212,10 @@ export class SwarmNode implements NodeBackend {
   async join(request: JoinRequest, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
     this.#requireNotInSwarm();
-    await this.#changeMembership(signal, async (ended) => {
-      const remote = await chooseRemote(request.remoteAddresses.map(withDefaultPort), ended);
+    await this.#changeMembership(signal, async (abortSignal) => {
+      const remote = await chooseManagerAddress(request.remoteAddresses.map(withDefaultPort), abortSignal);
       const addresses = await this.#chooseAddresses(request, { peer: remote });
-      return await this.#joinSwarm(request, { remote, addresses, ended });
+      return await this.#joinSwarm(request, { remote, addresses, abortSignal });
     });
   }
 
@@ -218,11 +223,11 @@ export class SwarmNode implements NodeBackend {
     await this.#resumed.promise;
     this.#requireNotInSwarm();
     const { prepareRestore, startRestored } = await import("./restore.ts");
-    const prepared = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
+    const preparedRestore = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
     this.#requireNotInSwarm(); // Check again that the node is not in a swarm, because uploading the backup may have taken a long time.
-    await this.#changeMembership(signal, () => startRestored(prepared, this.#options));
+    await this.#changeMembership(signal, () => startRestored(preparedRestore, this.#options));
     await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
-    return prepared.result;
+    return preparedRestore.result;
   }
 
   async reconnect(address: string, signal: AbortSignal): Promise<void> {
@@ -282,7 +287,11 @@ export class SwarmNode implements NodeBackend {
     if (membership.kind !== "locked") throw new SkeinError("CONFLICT", { reason: "swarm is not locked" });
     const { identity, containers } = membership;
     const managers = [...new Set([...containers.managers, ...identity.managers])];
-    const unlockedIdentity = await openIdentity(identity, unlockKey, { managers, log: this.#options.log, signal });
+    const unlockedIdentity = await decryptLockedIdentity(identity, unlockKey, {
+      managers,
+      log: this.#options.log,
+      signal,
+    });
     if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {}); // The node left the swarm while the key was being checked.
     await this.#run(unlockedIdentity, () => containers.stop()).catch((error: unknown) => this.#failFatally(error));
   }
@@ -383,7 +392,7 @@ export class SwarmNode implements NodeBackend {
   }
 
   /** Runs an init or join. The operation continues if the caller stops waiting, and cleans up if it fails. */
-  async #changeMembership(signal: AbortSignal, work: (ended: AbortSignal) => Promise<Member>): Promise<Member> {
+  async #changeMembership(signal: AbortSignal, work: (abortSignal: AbortSignal) => Promise<Member>): Promise<Member> {
     const abort = new AbortController();
     const done = this.#runMembershipChange(work, abort.signal);
     this.#membership = { kind: "changing", done, abort };
@@ -392,9 +401,12 @@ export class SwarmNode implements NodeBackend {
     return await abortable(done, signal);
   }
 
-  async #runMembershipChange(work: (ended: AbortSignal) => Promise<Member>, ended: AbortSignal): Promise<Member> {
+  async #runMembershipChange(
+    work: (abortSignal: AbortSignal) => Promise<Member>,
+    abortSignal: AbortSignal,
+  ): Promise<Member> {
     try {
-      const member = await work(ended);
+      const member = await work(abortSignal);
       this.#membership = { kind: "member", member, ready: true };
       return member;
     } catch (cause) {
@@ -408,13 +420,13 @@ export class SwarmNode implements NodeBackend {
 
   async #joinSwarm(
     request: JoinRequest,
-    at: { readonly remote: string; readonly addresses: Addresses; readonly ended: AbortSignal },
+    at: { readonly remote: string; readonly addresses: Addresses; readonly abortSignal: AbortSignal },
   ): Promise<Member> {
-    const { remote, addresses, ended } = at;
+    const { remote, addresses, abortSignal } = at;
     const description = await this.#options.describe();
     const { token, availability } = request;
     const dataPathAddress = addresses.dataPath;
-    const issued = await enroll({ remote, token, availability, dataPathAddress, description, signal: ended });
+    const issued = await enroll({ remote, token, availability, dataPathAddress, description, signal: abortSignal });
     const managers = issued.managers.length > 0 ? issued.managers : [remote];
     const raft = issued.role === "manager" ? { raft: newRaftIdentity() } : {};
     const identity: Identity = { ...issued, ...toAddressFields(addresses), managers, ...raft };
@@ -425,7 +437,7 @@ export class SwarmNode implements NodeBackend {
       // Save the identity before joining Raft. After the join, quorum may depend on this manager's vote. If the manager
       // then crashed without a saved identity, the swarm could lose quorum.
       await member.save();
-      await member.joinManagers(ended).catch(async (error: unknown) => {
+      await member.joinManagers(abortSignal).catch(async (error: unknown) => {
         // Leave Raft after a failed join, because the leader may already have added this manager as a member. In a
         // swarm with only one other manager, leaving this manager registered but offline would cause loss of quorum.
         await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftTimeoutMs));
@@ -441,17 +453,17 @@ export class SwarmNode implements NodeBackend {
   async #recover(membership: Membership & { kind: "member" }, request: InitRequest): Promise<NodeId> {
     const { member } = membership;
     if (member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
-    const { previousAddresses, prepareRecovery, recover } = await import("./recover.ts");
-    const addresses = await this.#chooseAddresses(request, previousAddresses(member.identity, request));
+    const { getPreviousAddresses, prepareRecovery, recover } = await import("./recover.ts");
+    const addresses = await this.#chooseAddresses(request, getPreviousAddresses(member.identity, request));
     const recovery = await prepareRecovery(member, { request, addresses }, this.#options);
     if (this.#membership !== membership) throw new SkeinError("ALREADY_IN_SWARM", {});
     const done = recover(member, recovery, this.#options);
     this.#membership = { kind: "changing", done, abort: new AbortController() };
     // A failure here is fatal. The new identity is already on disk, so the restarted process continues the recovery.
-    const recovered = await done.catch((error: unknown) => this.#failFatally(error));
-    this.#membership = { kind: "member", member: recovered, ready: true };
+    const recoveredMember = await done.catch((error: unknown) => this.#failFatally(error));
+    this.#membership = { kind: "member", member: recoveredMember, ready: true };
     const { applySettings } = await import("./recovery-settings.ts");
-    const manager = assertPresent(recovered.manager, "the recovered manager");
+    const manager = assertPresent(recoveredMember.manager, "the recovered manager");
     await applySettings(manager, recovery.settings, AbortSignal.timeout(times.requestMs));
     return member.identity.nodeId;
   }
@@ -500,7 +512,7 @@ export class SwarmNode implements NodeBackend {
   }
 }
 
-const settleMs = 5_000;
+const firstLeaderTimeoutMs = 5_000;
 const leaveRaftTimeoutMs = 5_000;
 
 function buildLockedState(identity: LockedIdentity): Partial<SwarmState> {

@@ -94,7 +94,7 @@ export async function recover(
  * Returns the node's previous addresses as defaults. They apply only if the user specified no addresses and this host
  * still has the previous addresses.
  */
-export function previousAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
+export function getPreviousAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
   if (request.advertiseAddress !== "" || !isLocalAddress(getHost(advertise))) return {};
   const requestedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;

@@ -32,16 +32,16 @@ export async function prepareSettings(
   requireUnchanged("--data-path-port", dataPathPort, cluster.dataPathPort);
   requireUnchanged("--default-addr-pool", defaultAddressPool, cluster.defaultAddressPool);
   requireUnchanged("--default-addr-pool-mask-length", subnetSize, cluster.subnetSize);
-  const merged = parseSwarmSpec(sent, cluster.spec);
-  validateSwarmSpec(merged, cluster.spec);
-  const { config, root } = await prepareCa(cluster, merged.CAConfig, signer);
+  const mergedSpec = parseSwarmSpec(sent, cluster.spec);
+  validateSwarmSpec(mergedSpec, cluster.spec);
+  const { config, root } = await prepareCa(cluster, mergedSpec.CAConfig, signer);
   if (root !== undefined) {
     const reason = "the root CA cannot change with --force-new-cluster: run `docker swarm ca --rotate` afterwards";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
-  const AutoLockManagers = autolock ?? merged.EncryptionConfig.AutoLockManagers;
-  const Labels = { ...cluster.spec.Labels, ...merged.Labels };
-  return { spec: { ...merged, Labels, CAConfig: config, EncryptionConfig: { AutoLockManagers } }, availability };
+  const AutoLockManagers = autolock ?? mergedSpec.EncryptionConfig.AutoLockManagers;
+  const Labels = { ...cluster.spec.Labels, ...mergedSpec.Labels };
+  return { spec: { ...mergedSpec, Labels, CAConfig: config, EncryptionConfig: { AutoLockManagers } }, availability };
 }
 
 /**

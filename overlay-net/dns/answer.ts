@@ -83,7 +83,7 @@ export function encodeResponse(
   );
   const isTruncated = protocol === "udp" && addresses.length > capacity;
   const count = Math.min(addresses.length, capacity);
-  const first = count < addresses.length ? scatter(rotation, addresses.length) : rotation;
+  const first = count < addresses.length ? scatterIndex(rotation, addresses.length) : rotation;
   const chosenAddresses = Array.from(
     { length: count },
     (_, index) => addresses[(first + index) % addresses.length] ?? "",
@@ -112,7 +112,7 @@ export function encodeResponse(
  * Maps consecutive counter values to positions that are far apart (Fibonacci hashing), so that consecutive truncated
  * responses contain mostly different addresses.
  */
-function scatter(rotation: number, length: number): number {
+function scatterIndex(rotation: number, length: number): number {
   return Math.floor(((Math.imul(rotation, 0x9e3779b1) >>> 0) / 2 ** 32) * length);
 }
 

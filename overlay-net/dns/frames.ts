@@ -19,11 +19,11 @@ export class FrameReader {
       this.#filledBytes += piece.length;
       at += piece.length;
       if (this.#filledBytes < this.#part.length) return;
-      const completed = this.#part;
-      this.#part = new Uint8Array(this.#isReadingLength ? ((completed[0] ?? 0) << 8) | (completed[1] ?? 0) : 2);
+      const completedPart = this.#part;
+      this.#part = new Uint8Array(this.#isReadingLength ? ((completedPart[0] ?? 0) << 8) | (completedPart[1] ?? 0) : 2);
       this.#filledBytes = 0;
       this.#isReadingLength = !this.#isReadingLength;
-      if (this.#isReadingLength) yield completed;
+      if (this.#isReadingLength) yield completedPart;
     }
   }
 }

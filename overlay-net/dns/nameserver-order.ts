@@ -30,7 +30,7 @@ const thresholds = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
 const penaltyMs = 60_000;
 
 interface Penalty {
-  readonly overtaken: number;
+  readonly recordOvertaken: number;
   readonly isSilent: boolean;
   readonly until: number;
 }
@@ -43,7 +43,7 @@ export class NameserverHealth {
 
   isSlow(server: string, now: number): boolean {
     const penalty = this.#getPenalty(server, now);
-    return penalty !== undefined && (penalty.isSilent || penalty.overtaken >= thresholds.overtakenMax);
+    return penalty !== undefined && (penalty.isSilent || penalty.recordOvertaken >= thresholds.overtakenMax);
   }
 
   isSilent(server: string, now: number): boolean {
@@ -56,10 +56,10 @@ export class NameserverHealth {
   }
 
   /** Records that another nameserver answered first, after `server` had not responded for `waitedMs`. */
-  overtaken(server: string, waitedMs: number, now: number): void {
+  recordOvertaken(server: string, waitedMs: number, now: number): void {
     const before = this.#getPenalty(server, now);
     this.#penalties.set(server, {
-      overtaken: (before?.overtaken ?? 0) + 1,
+      recordOvertaken: (before?.recordOvertaken ?? 0) + 1,
       isSilent: before?.isSilent === true || waitedMs >= thresholds.silentMs,
       until: now + penaltyMs,
     });
@@ -133,7 +133,8 @@ export class QueryScheduler {
     // cause.
     if (!this.#attempts.some(({ outcome }) => outcome === "answer" || outcome === "denial")) return;
     for (const { server, sentAt = now, outcome } of this.#attempts) {
-      if (outcome === undefined && now - sentAt >= thresholds.lateMs) this.#health.overtaken(server, now - sentAt, now);
+      if (outcome === undefined && now - sentAt >= thresholds.lateMs)
+        this.#health.recordOvertaken(server, now - sentAt, now);
     }
   }
 

@@ -18,7 +18,7 @@ const maxNameservers = 3;
  * before five seconds have passed.
  */
 const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
-const bounds = { attempts: 5, timeoutS: 30 } as const;
+const optionLimits = { attempts: 5, timeoutS: 30 } as const;
 const systemdStub = "127.0.0.53";
 
 /** Docker's default nameservers for containers when the host has none. */
@@ -43,8 +43,8 @@ export function parseResolvConf(text: string): ResolvConf {
   return {
     nameservers: getValues("nameserver").flatMap(([address = ""]) => normalizeAddress(address) ?? []),
     rotate: options.includes("rotate"),
-    attempts: Math.min(getNumericOption("attempts") ?? defaults.attempts, bounds.attempts),
-    timeoutMs: timeoutS === undefined ? defaults.timeoutMs : Math.min(timeoutS, bounds.timeoutS) * 1_000,
+    attempts: Math.min(getNumericOption("attempts") ?? defaults.attempts, optionLimits.attempts),
+    timeoutMs: timeoutS === undefined ? defaults.timeoutMs : Math.min(timeoutS, optionLimits.timeoutS) * 1_000,
   };
 }
 
@@ -90,6 +90,6 @@ export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: 
 function normalizeAddress(text: string): string | undefined {
   const [, address = "", zone = ""] = /^([^%]*)(%[^%/]{1,15})?$/.exec(text) ?? [];
   if (!isIpAddress(address) || (zone !== "" && isIpv4(address))) return undefined;
-  const mapped = /^::ffff:([\d.]+)$/i.exec(address)?.[1] ?? "";
-  return isIpv4(mapped) ? mapped : address + zone;
+  const mappedIpv4 = /^::ffff:([\d.]+)$/i.exec(address)?.[1] ?? "";
+  return isIpv4(mappedIpv4) ? mappedIpv4 : address + zone;
 }

@@ -54,17 +54,16 @@ export function lookUpAddresses(
     return entry === undefined || listedAddresses.includes(entry) ? listedAddresses : [...listedAddresses, entry];
   };
   // Docker also resolves the NAME.NETWORK form.
-  const qualified = visibleNetworks.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
+  const networksMatchingSuffix = visibleNetworks.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
   const candidates = [
     ...visibleNetworks.map((network) => ({ network, key: name })),
-    ...qualified.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
+    ...networksMatchingSuffix.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
   ].filter(({ network, key }) => network.addresses.has(key));
   // IPv4 and IPv6 addresses are taken from the same network, because the name may refer to a different service on
   // another network. As in Docker, a service without running tasks does not hide a service with the same name on
   // another network.
-  const chosen =
-    candidates.find(({ network, key }) => getNetworkAddresses(network, key, 4).length > 0) ?? candidates[0];
-  return chosen && getNetworkAddresses(chosen.network, chosen.key, family);
+  const match = candidates.find(({ network, key }) => getNetworkAddresses(network, key, 4).length > 0) ?? candidates[0];
+  return match && getNetworkAddresses(match.network, match.key, family);
 }
 
 /** Resolves a reverse lookup (in-addr.arpa or ip6.arpa) for `client`. */

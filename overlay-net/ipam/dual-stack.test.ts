@@ -9,7 +9,7 @@ import {
   type SelfItem,
 } from "../../model/task/assignment.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../desired-state.ts";
-import { raiseMeshMtuForIpv6, routesIpv6 } from "../mesh/ipv6.ts";
+import { needsIpv6Routing, raiseMeshMtuForIpv6 } from "../mesh/ipv6.ts";
 import { getRelayedPorts } from "../mesh/relayed-ports.ts";
 import { buildHostRules6 } from "../nft/host-rules6.ts";
 import { createIpv6Mapper, mapToIpv4, toMesh6 } from "./dual-stack.ts";
@@ -66,15 +66,15 @@ test("maps IPv4 addresses to IPv6 addresses consecutively across all subnets", (
 
 test("routes IPv6 on a node only when a task or published port needs IPv6", () => {
   expect(
-    routesIpv6(
+    needsIpv6Routing(
       desired([
         { ...port, ipv6: "relay" },
         { ...network, internal: true },
       ]),
     ),
   ).toBe(false);
-  expect(routesIpv6(desired([network]))).toBe(true);
-  expect(routesIpv6(desired([{ ...port, ipv6: "direct", backends: [] }]))).toBe(true);
+  expect(needsIpv6Routing(desired([network]))).toBe(true);
+  expect(needsIpv6Routing(desired([{ ...port, ipv6: "direct", backends: [] }]))).toBe(true);
 });
 
 test("keeps IPv6 interfaces at an MTU of 1280 even when the path MTU is smaller", () => {

@@ -54,8 +54,8 @@ const meshBase = parseAddress6(bareAddress(meshSubnet6));
 /** Returns the IPv6 counterpart of a mesh address or subnet. */
 export function toMesh6(block: string): string {
   const [address = "", prefix] = block.split("/");
-  const counterpart = formatAddress6(meshBase + BigInt(parseAddress(address)));
-  return prefix === undefined ? counterpart : `${counterpart}/${96 + Number(prefix)}`;
+  const ipv6Address = formatAddress6(meshBase + BigInt(parseAddress(address)));
+  return prefix === undefined ? ipv6Address : `${ipv6Address}/${96 + Number(prefix)}`;
 }
 
 /** Returns whether an IPv6 address or subnet (in canonical form) belongs to the mesh. */
@@ -67,6 +67,6 @@ export function isOnMesh6(block: string): boolean {
  * Returns the IPv6 next hop for a node index. No interface has this address; it only identifies a permanent neighbour
  * entry.
  */
-export function getNextHop6(slice: number): string {
-  return `fe80::5:${slice.toString(16)}`;
+export function getNextHop6(nodeIndex: number): string {
+  return `fe80::5:${nodeIndex.toString(16)}`;
 }

@@ -11,8 +11,8 @@ export function allocateNextAddress(
   isTaken: (address: string) => boolean,
 ): AllocatedAddress | undefined {
   const configs = getIpamConfigs(network.spec, 4);
-  const reserved = new Set(getReservedAddresses(network));
-  const taken = (address: string): boolean => reserved.has(address) || isTaken(address);
+  const reservedAddresses = new Set(getReservedAddresses(network));
+  const taken = (address: string): boolean => reservedAddresses.has(address) || isTaken(address);
   for (const [index, pool] of getIpv4Pools(network).entries()) {
     const range = configs[index]?.IPRange || pool.subnet;
     const found = allocateAddress({ ...pool, range, taken, nextHost: network.nextHost });

@@ -25,19 +25,19 @@ export function chooseMeshPool(networks: readonly string[]): string {
  * The binary search keeps the number of lookups low in large clusters. If no node has ever left, the result is the
  * lowest free index.
  */
-export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number {
+export function allocateNodeIndex(isTaken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
-    let above = (block + 1) * nodesPerBlock - 1;
-    if (taken(above)) continue; // Skip this block if its last index is taken. Gaps in the block are used only after all other blocks are full.
-    let below = block * nodesPerBlock - (block === 0 ? 0 : 1);
-    while (above - below > 1) {
-      const middle = (below + above) >>> 1;
-      if (taken(middle)) below = middle;
-      else above = middle;
+    let upperBound = (block + 1) * nodesPerBlock - 1;
+    if (isTaken(upperBound)) continue; // Skip this block if its last index is taken. Gaps in the block are used only after all other blocks are full.
+    let lowerBound = block * nodesPerBlock - (block === 0 ? 0 : 1);
+    while (upperBound - lowerBound > 1) {
+      const middle = (lowerBound + upperBound) >>> 1;
+      if (isTaken(middle)) lowerBound = middle;
+      else upperBound = middle;
     }
-    return above;
+    return upperBound;
   }
-  return findFirstFreeIndex(taken);
+  return findFirstFreeIndex(isTaken);
 }
 
 /** Throws INVALID unless the number is a valid node index. */
@@ -62,16 +62,16 @@ export function findConflictingBlocks(meshPool: string, subnets: readonly string
   const ranges = subnets.map(parseSubnet);
   const { base } = parseSubnet(meshPool);
   const numbers = Array.from({ length: blocks - 1 }, (_, at) => at + 1);
-  const isForeign = (block: number): boolean => {
+  const overlapsOtherSubnet = (block: number): boolean => {
     const subnet = { base: base + block * nodesPerBlock * 256, prefix: 16 };
     return ranges.some((range) => overlaps(range, subnet));
   };
-  return new Set(numbers.filter(isForeign));
+  return new Set(numbers.filter(overlapsOtherSubnet));
 }
 
 /** Returns the mesh pool, and the following /16 blocks that contain node subnets. */
-export function getBlocksInUse(meshPool: string, used: (block: number) => boolean): readonly string[] {
-  const numbers = Array.from({ length: blocks }, (_, block) => block).filter((block) => block === 0 || used(block));
+export function getBlocksInUse(meshPool: string, isUsed: (block: number) => boolean): readonly string[] {
+  const numbers = Array.from({ length: blocks }, (_, block) => block).filter((block) => block === 0 || isUsed(block));
   return numbers.map((block) => getBlockSubnet(meshPool, block));
 }
 
@@ -101,11 +101,11 @@ export function getNodeGateway(meshPool: string, nodeIndex: number): string {
  * Returns the last byte (2 to 254) of a free mesh address on a node, or undefined if all 253 are in use. The search
  * starts at `nextHost`, which callers advance so that a freed address is not reused immediately.
  */
-export function findFreeMeshHost(taken: (host: number) => boolean, nextHost: number): number | undefined {
+export function findFreeMeshHost(isTaken: (host: number) => boolean, nextHost: number): number | undefined {
   const start = nextHost >= 2 && nextHost <= 254 ? nextHost : 2;
   for (let step = 0; step < 253; step += 1) {
     const host = 2 + ((start - 2 + step) % 253);
-    if (!taken(host)) return host;
+    if (!isTaken(host)) return host;
   }
   return undefined;
 }
@@ -115,8 +115,8 @@ function getBlockSubnet(meshPool: string, block: number): string {
 }
 
 /** A linear fallback for when the mesh is almost full and the binary search finds nothing. */
-function findFirstFreeIndex(taken: (nodeIndex: number) => boolean): number {
-  for (let nodeIndex = 1; nodeIndex < nodeIndexLimit; nodeIndex += 1) if (!taken(nodeIndex)) return nodeIndex;
+function findFirstFreeIndex(isTaken: (nodeIndex: number) => boolean): number {
+  for (let nodeIndex = 1; nodeIndex < nodeIndexLimit; nodeIndex += 1) if (!isTaken(nodeIndex)) return nodeIndex;
   throw new SkeinError("PRECONDITION", {
     reason: `the routing mesh is full: it supports at most ${nodeIndexLimit - 1} nodes`,
   });

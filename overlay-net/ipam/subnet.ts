@@ -38,10 +38,10 @@ export function allocateSubnet({ pools, size, taken, avoided = [], requested }: 
   // Search up to three times, with fewer exclusions each time. The first search excludes the whole /16 around each host
   // subnet, because the subnet may be part of a larger network. The second excludes only the host subnets, and the
   // third excludes nothing.
-  for (const excluded of [avoided.map(toEnclosing16), avoided.map(parseSubnet), []]) {
+  for (const excluded of [avoided.map(getEnclosingSlash16), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
-      const free = findFirstFreeSubnet(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
-      if (free !== undefined) return formatSubnet(free);
+      const freeSubnet = findFirstFreeSubnet(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
+      if (freeSubnet !== undefined) return formatSubnet(freeSubnet);
     }
   }
   const reason =
@@ -111,7 +111,7 @@ export function allocateAddress(request: AddressRequest): AllocatedAddress | und
 const reservedSubnets = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].map(parseSubnet);
 
 /** The /16 that contains a network. */
-function toEnclosing16(network: string): Subnet {
+function getEnclosingSlash16(network: string): Subnet {
   return parseInterface(`${bareAddress(network)}/16`);
 }
 

@@ -64,8 +64,10 @@ function validateRequestedSubnet(text: string, existing: readonly Subnet6[]): Su
  * which are derived from the cluster id.
  */
 function findFirstFreeSubnet(clusterId: string, existing: readonly Subnet6[]): Subnet6 {
-  const site = new TextEncoder().encode(clusterId).reduce((sum, byte) => (sum * 131n + BigInt(byte)) % 2n ** 40n, 0n);
-  const base = (0xfdn << 120n) | (site << 80n);
+  const globalId = new TextEncoder()
+    .encode(clusterId)
+    .reduce((sum, byte) => (sum * 131n + BigInt(byte)) % 2n ** 40n, 0n);
+  const base = (0xfdn << 120n) | (globalId << 80n);
   for (let number = 1n; number < 0x10000n; number += 1n) {
     const subnet = { base: base | (number << 64n), prefix: 64 };
     if (!existing.some((range) => overlaps6(range, subnet))) return subnet;

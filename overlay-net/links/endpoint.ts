@@ -39,14 +39,17 @@ export function planOverlayPort({ endpointId, address }: Omit<Endpoint, "mtu">):
  * Returns the changes that create a task's gateway endpoint in the host namespace: a routed veth pair with a permanent
  * neighbour entry.
  */
-export function planGatewayEndpoint({ endpointId, address, mtu }: Endpoint, slice: number): readonly KernelChange[] {
+export function planGatewayEndpoint(
+  { endpointId, address, mtu }: Endpoint,
+  nodeIndex: number,
+): readonly KernelChange[] {
   const link = linkNames.gateway(endpointId);
   const mac = deriveMac(address);
   return [
     {
       do: "addVeth",
       link,
-      mac: getGatewayMac(slice),
+      mac: getGatewayMac(nodeIndex),
       mtu,
       group: gatewayGroup,
       peer: { link: linkNames.container(endpointId), mac, mtu },

@@ -26,23 +26,23 @@ export const gatewayGroup = 77;
  * bridge would inherit the MAC address of one of its ports. The bridge would then lose its neighbour entries whenever
  * the inherited address changed.
  */
-export function getBridgeMac(vni: number, slice: number): Script {
+export function getBridgeMac(vni: number, nodeIndex: number): Script {
   // Node indexes up to 255 use the prefix 02:ff. Higher indexes use 06 followed by the index's high byte.
-  const [first, second] = slice < 256 ? [0x02, 0xff] : [0x06, slice >>> 8];
-  return formatMac(first, second, vni >>> 16, vni >>> 8, vni, slice);
+  const [first, second] = nodeIndex < 256 ? [0x02, 0xff] : [0x06, nodeIndex >>> 8];
+  return formatMac(first, second, vni >>> 16, vni >>> 8, vni, nodeIndex);
 }
 
-export function getMeshMac(slice: number): Script {
-  return formatMac(0x02, 0xee, 0, 0, slice >>> 8, slice);
+export function getMeshMac(nodeIndex: number): Script {
+  return formatMac(0x02, 0xee, 0, 0, nodeIndex >>> 8, nodeIndex);
 }
 
-export function getGatewayMac(slice: number): Script {
-  return formatMac(0x02, 0xfe, 0, 0, slice >>> 8, slice);
+export function getGatewayMac(nodeIndex: number): Script {
+  return formatMac(0x02, 0xfe, 0, 0, nodeIndex >>> 8, nodeIndex);
 }
 
 /** Returns the MAC address of the overlay namespace's host-facing interface. */
-export function getUplinkMac(slice: number): Script {
-  return formatMac(0x02, 0xfd, 0, 0, slice >>> 8, slice);
+export function getUplinkMac(nodeIndex: number): Script {
+  return formatMac(0x02, 0xfd, 0, 0, nodeIndex >>> 8, nodeIndex);
 }
 
 function formatMac(...bytes: readonly number[]): Script {

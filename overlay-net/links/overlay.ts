@@ -5,7 +5,7 @@ import type { Link } from "../netlink/observed.ts";
 import { getVxlanSource, type VxlanSender } from "../wireguard/tunnel.ts";
 import { getBridgeMac, linkNames } from "./names.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
-import { isVxlan, planMtuChange, type Vxlan } from "./vxlan.ts";
+import { matchesVxlanSettings, planMtuChange, type Vxlan } from "./vxlan.ts";
 
 export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
 
@@ -41,7 +41,7 @@ export function planOverlaySetup(
   };
   const current = links.find((link) => link.name === vxlan);
   const currentBridge = links.find((link) => link.name === bridge);
-  const isConfigured = isVxlan(current, settings);
+  const isConfigured = matchesVxlanSettings(current, settings);
   const mac = getBridgeMac(network.vni, self.slice);
   const newBridge: readonly KernelChange[] = [
     { do: "up", link: "lo" },

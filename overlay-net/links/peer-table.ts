@@ -1,5 +1,5 @@
 import type { KernelChange } from "../netlink/change.ts";
-import type { Link, NeighbourRow } from "../netlink/observed.ts";
+import type { Link, NeighbourEntry } from "../netlink/observed.ts";
 
 /** A remote address on a VXLAN, with its MAC address and the tunnel endpoint of its node. */
 export interface Peer {
@@ -53,19 +53,19 @@ export function diffPeerTable(observed: PeerTable, peers: readonly Peer[], links
 
 /** The table contents that make exactly these peers reachable. */
 export function buildPeerTable(peers: readonly Peer[], links: PeerLinks): PeerTable {
-  const tunnelled = peers.flatMap(({ mac, tunnel }) => (tunnel === undefined ? [] : [[mac, tunnel] as const]));
+  const tunnelEntries = peers.flatMap(({ mac, tunnel }) => (tunnel === undefined ? [] : [[mac, tunnel] as const]));
   return {
     neighbours: new Map(peers.map(({ address, mac }) => [address, mac])),
-    tunnels: new Map(tunnelled),
-    bridged: new Set(links.bridge === undefined ? [] : tunnelled.map(([mac]) => mac)),
+    tunnels: new Map(tunnelEntries),
+    bridged: new Set(links.bridge === undefined ? [] : tunnelEntries.map(([mac]) => mac)),
   };
 }
 
 /** The kernel's link, neighbour and forwarding tables for one network namespace. */
 export interface ObservedPeers {
   readonly links: readonly Link[];
-  readonly neighbours: readonly NeighbourRow[];
-  readonly forwarding: readonly NeighbourRow[];
+  readonly neighbours: readonly NeighbourEntry[];
+  readonly forwarding: readonly NeighbourEntry[];
 }
 
 /** Extracts Skein's entries from the kernel's tables. */
@@ -79,13 +79,13 @@ export function observePeerTable(
   const tunnels = vxlanEntries.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
   // Select only static entries, which are the entries that Skein added. The bridge itself adds a permanent entry for
   // the VXLAN's own MAC address.
-  const bridged = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
+  const bridgeEntries = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
   const permanentNeighbours = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
   return {
     neighbours: new Map(
       permanentNeighbours.flatMap(({ address, mac }) => (address === undefined ? [] : [[address, mac] as const])),
     ),
     tunnels: new Map(tunnels),
-    bridged: new Set(bridged.map(({ mac }) => mac)),
+    bridged: new Set(bridgeEntries.map(({ mac }) => mac)),
   };
 }

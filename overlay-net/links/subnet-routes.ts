@@ -18,7 +18,7 @@ import { linkNames } from "./names.ts";
  * Traffic is routed through the bridge on networks with at least this many containers. Fewer containers cannot fill an
  * ARP table of the default size.
  */
-export const routingThreshold = 32;
+export const minContainersForRouting = 32;
 
 /**
  * Returns the routes for a container's interface. Each subnet is added as two halves, because these more specific

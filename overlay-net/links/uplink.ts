@@ -50,16 +50,19 @@ export function planUplinkSetup(
   { namespace, hostLinks }: { readonly namespace: string; readonly hostLinks: readonly Link[] },
 ): { readonly host: readonly KernelChange[]; readonly namespace: readonly KernelChange[] } {
   const link = linkNames.uplink(vni);
-  const exit = linkNames.exit;
+  const uplinkInterface = linkNames.exit;
   const mac = getGatewayMac(self.slice);
   const current = hostLinks.find(({ name }) => name === link);
   const hop = getNodeGateway(self.meshPool, self.slice);
-  const peer = { link: exit, mac: getUplinkMac(self.slice), mtu, namespace };
+  const peer = { link: uplinkInterface, mac: getUplinkMac(self.slice), mtu, namespace };
   const addresses = [gateway, ...moreGateways].map(
     (address) => ({ do: "addAddress", link: linkNames.bridge, address }) as const,
   );
   if (current?.mac === mac) {
-    return { host: planMtuChange(current, mtu), namespace: [{ do: "setMtu", link: exit, mtu }, ...addresses] };
+    return {
+      host: planMtuChange(current, mtu),
+      namespace: [{ do: "setMtu", link: uplinkInterface, mtu }, ...addresses],
+    };
   }
   return {
     host: [
@@ -69,9 +72,9 @@ export function planUplinkSetup(
     ],
     namespace: [
       ...addresses,
-      { do: "up", link: exit },
-      { do: "replaceNeighbour", link: exit, address: hop, mac },
-      { do: "replaceRoute", to: "default", via: hop, link: exit },
+      { do: "up", link: uplinkInterface },
+      { do: "replaceNeighbour", link: uplinkInterface, address: hop, mac },
+      { do: "replaceRoute", to: "default", via: hop, link: uplinkInterface },
     ],
   };
 }
@@ -80,20 +83,20 @@ export function planUplinkSetup(
  * Returns the changes in the overlay's namespace that route IPv6 to the host. IPv6 must be enabled on the bridge and
  * the uplink.
  */
-export function planUplinkSetup6(gateway: string, slice: number): readonly KernelChange[] {
-  const [link, via] = [linkNames.exit, getNextHop6(slice)];
+export function planUplinkSetup6(gateway: string, nodeIndex: number): readonly KernelChange[] {
+  const [link, via] = [linkNames.exit, getNextHop6(nodeIndex)];
   return [
     { do: "addAddress", link: linkNames.bridge, address: gateway },
-    { do: "replaceNeighbour", link, address: via, mac: getGatewayMac(slice) },
+    { do: "replaceNeighbour", link, address: via, mac: getGatewayMac(nodeIndex) },
     { do: "replaceRoute", to: "default", via, link },
   ];
 }
 
 /** Returns the host changes that route to a task's mesh address. */
-export function planTaskRoute(mesh: string, vni: number, slice: number): readonly KernelChange[] {
+export function planTaskRoute(mesh: string, vni: number, nodeIndex: number): readonly KernelChange[] {
   const link = linkNames.uplink(vni);
   return [
-    { do: "replaceNeighbour", link, address: mesh, mac: getUplinkMac(slice) },
+    { do: "replaceNeighbour", link, address: mesh, mac: getUplinkMac(nodeIndex) },
     { do: "replaceRoute", to: toHostRoute(mesh), link },
   ];
 }
@@ -122,14 +125,14 @@ function getTableName(family: IpFamily): Script {
 export function buildNatRules(all: readonly AddressMapping[], family: IpFamily = 4): Script {
   const { ip, type } = familyKeywords[family];
   const mappings = all.filter(({ mesh }) => getFamily(mesh) === family);
-  const exit = script`"${linkNames.exit}"`;
+  const uplinkInterface = script`"${linkNames.exit}"`;
   return replaceTable(getTableName(family), [
     script`map inward { type ${type} : ${type}; ${formatElements(mappings.map(formatInboundElement))} }`,
     script`map outward { type ${type} : ${type}; ${formatElements(mappings.map(formatOutboundElement))} }`,
-    script`chain arriving { type nat hook prerouting priority -100; iifname ${exit} dnat to ${ip} daddr map @inward; }`,
-    script`chain leaving { type nat hook postrouting priority 100; oifname ${exit} snat to ${ip} saddr map @outward; }`,
+    script`chain arriving { type nat hook prerouting priority -100; iifname ${uplinkInterface} dnat to ${ip} daddr map @inward; }`,
+    script`chain leaving { type nat hook postrouting priority 100; oifname ${uplinkInterface} snat to ${ip} saddr map @outward; }`,
     // Drops packets that would go straight back to the host, which happens when their destination task has just exited.
-    script`chain returned { type filter hook forward priority 0; iifname ${exit} oifname ${exit} drop; }`,
+    script`chain returned { type filter hook forward priority 0; iifname ${uplinkInterface} oifname ${uplinkInterface} drop; }`,
     ...(family === 4 ? suppressDnsUnreachable : []),
   ]);
 }

@@ -10,10 +10,10 @@ export interface Vxlan {
 }
 
 /** Returns whether the interface exists and has these settings, ignoring the MTU. */
-export function isVxlan(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
+export function matchesVxlanSettings(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
   const data = link?.vxlan;
-  const listed = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel does not report the local address if it is a wildcard address.
-  return data?.vni === vni && data.local === listed && data.port === port;
+  const reportedLocalAddress = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel does not report the local address if it is a wildcard address.
+  return data?.vni === vni && data.local === reportedLocalAddress && data.port === port;
 }
 
 /** Returns the change that sets an existing interface's MTU, if it differs. Traffic is not interrupted. */

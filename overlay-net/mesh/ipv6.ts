@@ -6,7 +6,7 @@ import { getNextHop6, isOnMesh6, meshSubnet6, toMesh6 } from "../ipam/dual-stack
 import { getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
 import { getMeshMac, linkNames } from "../links/names.ts";
 import type { KernelChange } from "../netlink/change.ts";
-import type { NeighbourRow, RuleRow } from "../netlink/observed.ts";
+import type { NeighbourEntry, RuleEntry } from "../netlink/observed.ts";
 import { legacyMac } from "./legacy-reply-path.ts";
 import type { ObservedMesh } from "./links.ts";
 import { planReplyRouting, planReplyRulesRemoval } from "./reply-routes.ts";
@@ -17,13 +17,13 @@ import { planReplyRouting, planReplyRulesRemoval } from "./reply-routes.ts";
  */
 
 /** Whether this node has to route IPv6: for its own tasks, or for published ports. */
-export function routesIpv6({ networks, ports }: Pick<DesiredDataPlane, "networks" | "ports">): boolean {
+export function needsIpv6Routing({ networks, ports }: Pick<DesiredDataPlane, "networks" | "ports">): boolean {
   return ports.some(({ ipv6 }) => ipv6 === "direct") || [...networks.values()].some(({ ipv6 }) => ipv6?.isRouted);
 }
 
 /** Raises the mesh MTU to the IPv6 minimum if this node routes IPv6. */
 export function raiseMeshMtuForIpv6(desired: Pick<DesiredDataPlane, "networks" | "ports">, mtu: number): number {
-  return routesIpv6(desired) ? Math.max(mtu, minIpv6Mtu) : mtu;
+  return needsIpv6Routing(desired) ? Math.max(mtu, minIpv6Mtu) : mtu;
 }
 
 /** Returns the ports that the kernel forwards directly over IPv6, with their backends' IPv6 mesh addresses. */
@@ -46,7 +46,7 @@ const link = linkNames.mesh;
 
 export interface ObservedMesh6 extends ObservedMesh {
   readonly hasAddress: boolean;
-  readonly neighbours: readonly NeighbourRow[];
+  readonly neighbours: readonly NeighbourEntry[];
 }
 
 /**
@@ -75,6 +75,6 @@ export function planMeshSetup6({ self, peers }: DesiredDataPlane, observed: Obse
 }
 
 /** Removes the state that remains after IPv6 is disabled on mesh0. */
-export function planMeshRemoval6(rules: readonly RuleRow[]): readonly KernelChange[] {
+export function planMeshRemoval6(rules: readonly RuleEntry[]): readonly KernelChange[] {
   return [...planReplyRulesRemoval(rules, 6), { do: "deleteBlackhole", to: meshSubnet6 }];
 }

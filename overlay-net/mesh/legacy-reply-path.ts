@@ -3,7 +3,7 @@ import { formatAddress, parseSubnet } from "../../base/ip/ipv4.ts";
 import { getNextHop6 } from "../ipam/dual-stack.ts";
 import { linkNames } from "../links/names.ts";
 import type { KernelChange, MarkRule } from "../netlink/change.ts";
-import type { RuleRow } from "../netlink/observed.ts";
+import type { RuleEntry } from "../netlink/observed.ts";
 import { script } from "../nft/script.ts";
 import { replyMarkBits } from "./reply-mark.ts";
 import { hasRule } from "./reply-routes.ts";
@@ -30,7 +30,7 @@ export function getLegacyHop(meshPool: string, family: IpFamily): string {
 
 /** Returns the changes that remove the rule, its route and the neighbour. Returns no changes if the rule is absent. */
 export function planLegacyRoutingRemoval(
-  rules: readonly RuleRow[],
+  rules: readonly RuleEntry[],
   meshPool: string | undefined,
   family: IpFamily,
 ): readonly KernelChange[] {

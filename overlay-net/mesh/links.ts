@@ -4,9 +4,9 @@ import { getNodeGateway, getNodeSubnet, isNodeSubnet } from "../ipam/node-index.
 import { meshVni } from "../ipam/vni.ts";
 import { getMeshMac, linkNames } from "../links/names.ts";
 import type { Peer, PeerLinks } from "../links/peer-table.ts";
-import { isVxlan, planMtuChange, type Vxlan } from "../links/vxlan.ts";
+import { matchesVxlanSettings, planMtuChange, type Vxlan } from "../links/vxlan.ts";
 import type { KernelChange } from "../netlink/change.ts";
-import type { Link, RouteRow, RuleRow } from "../netlink/observed.ts";
+import type { Link, RouteEntry, RuleEntry } from "../netlink/observed.ts";
 import { getVxlanEndpoint, getVxlanSource } from "../wireguard/tunnel.ts";
 import { type ObservedReplyRouting, planReplyRouting, planReplyRulesRemoval } from "./reply-routes.ts";
 
@@ -15,9 +15,9 @@ export const meshLinks: PeerLinks = { vxlan: linkNames.mesh };
 export interface ObservedMesh extends ObservedReplyRouting {
   readonly link: Link | undefined;
   /** The routes through mesh0 in the main table. */
-  readonly routes: readonly RouteRow[];
+  readonly routes: readonly RouteEntry[];
   /** All blackhole routes. */
-  readonly blackholes: readonly RouteRow[];
+  readonly blackholes: readonly RouteEntry[];
 }
 
 const mainTable = 254;
@@ -25,8 +25,8 @@ const mainTable = 254;
 /** Extracts the mesh state from the host namespace's links, routes and rules. */
 export function observeMesh(
   links: readonly Link[],
-  routes: readonly RouteRow[],
-  rules: readonly RuleRow[],
+  routes: readonly RouteEntry[],
+  rules: readonly RuleEntry[],
 ): ObservedMesh {
   const link = links.find(({ name }) => name === linkNames.mesh);
   const meshRoutes = link === undefined ? [] : routes.filter((route) => route.link === link.index);
@@ -55,7 +55,7 @@ export function planMeshSetup(
     local: getVxlanSource(self, isMeshEncrypted(self)),
     port: self.dataPathPort,
   };
-  const isConfigured = isVxlan(observed.link, settings) && observed.link?.mac === getMeshMac(self.slice);
+  const isConfigured = matchesVxlanSettings(observed.link, settings) && observed.link?.mac === getMeshMac(self.slice);
   const routes = isConfigured ? observed.routes : [];
   const replyRoutes = isConfigured ? observed.replyRoutes : [];
   const peerSubnets = peers.map((peer) => ({

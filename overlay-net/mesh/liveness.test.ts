@@ -6,7 +6,7 @@ import {
   getBackendNodeIndexes,
   getProbeAddress,
   LivenessTracker,
-  withoutUnresponsive,
+  withoutUnresponsiveBackends,
 } from "./liveness.ts";
 
 const probeTimeoutMs = 500;
@@ -150,11 +150,11 @@ describe("backend filtering", () => {
   ];
 
   test("uses all tasks while all nodes respond", () => {
-    expect(withoutUnresponsive(desired, new Set())).toBe(desired);
+    expect(withoutUnresponsiveBackends(desired, new Set())).toBe(desired);
   });
   test("skips tasks on unresponsive nodes unless no other task is left", () => {
-    expect(listBackends(withoutUnresponsive(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
-    expect(listBackends(withoutUnresponsive(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
+    expect(listBackends(withoutUnresponsiveBackends(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
+    expect(listBackends(withoutUnresponsiveBackends(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
   });
   test("lists the proxy's backends that are on unresponsive nodes", () => {
     const routed = {
@@ -167,7 +167,7 @@ describe("backend filtering", () => {
     expect([...findUnresponsiveProxyBackends(routed, new Set([3]))]).toEqual(["10.200.3.2"]);
   });
   test("keeps the forwarding entries for tasks on unresponsive nodes", () => {
-    const { networks } = withoutUnresponsive(desired, new Set([2]));
+    const { networks } = withoutUnresponsiveBackends(desired, new Set([2]));
     expect(networks.get(network)?.remotes).toEqual(desired.networks.get(network)?.remotes);
   });
   test("probes only nodes that have tasks", () => {

@@ -16,7 +16,7 @@ const times = {
  * A node is considered unresponsive after this many consecutive missed probes. With 10% packet loss in each direction,
  * one in five probes fails, so the chance of eight failures in a row is about two in a million.
  */
-const missesMax = 8;
+const maxMissedProbes = 8;
 const inFlightProbesMax = 32;
 
 interface ProbeState {
@@ -38,7 +38,9 @@ export class LivenessTracker {
   }
 
   get silent(): ReadonlySet<number> {
-    return new Set([...this.#nodes].filter(([, { misses }]) => misses >= missesMax).map(([nodeIndex]) => nodeIndex));
+    return new Set(
+      [...this.#nodes].filter(([, { misses }]) => misses >= maxMissedProbes).map(([nodeIndex]) => nodeIndex),
+    );
   }
 
   /** When the next probe is due. Undefined if that depends on the results of in-flight probes. */
@@ -64,8 +66,8 @@ export class LivenessTracker {
 
   /** Records a probe timeout. The node is probed again immediately, or after a delay if it is already unresponsive. */
   missed(nodeIndex: number, now: MonotonicTime): void {
-    const misses = Math.min((this.#nodes.get(nodeIndex)?.misses ?? 0) + 1, missesMax);
-    this.#recordResult(nodeIndex, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
+    const misses = Math.min((this.#nodes.get(nodeIndex)?.misses ?? 0) + 1, maxMissedProbes);
+    this.#recordResult(nodeIndex, { misses, dueAt: misses < maxMissedProbes ? now : now + times.silentMs });
   }
 
   /** Records that the probe could not be sent, which says nothing about the node's health. */
@@ -117,7 +119,7 @@ export function findUnresponsiveProxyBackends(
  * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS records. If all of a service's
  * tasks would be removed, they are kept instead, because the fault may be on this node.
  */
-export function withoutUnresponsive(desired: DesiredDataPlane, silent: ReadonlySet<number>): DesiredDataPlane {
+export function withoutUnresponsiveBackends(desired: DesiredDataPlane, silent: ReadonlySet<number>): DesiredDataPlane {
   if (silent.size === 0) return desired;
   const nodes = createNodeLookups(desired);
   const networks = [...desired.networks].map(([id, network]) => {

@@ -19,8 +19,9 @@ export function getRelayedPorts(
   listAddresses: () => readonly string[],
 ): readonly RelayedPort[] {
   const candidates = ports.filter(({ protocol, ipv6, on = [] }) => {
-    const isChosen = ipv6 !== undefined || [self.dataPathAddress, ...on].some((address) => getFamily(address) === 6);
-    return isChosen && protocol !== "sctp";
+    const isIpv6Configured =
+      ipv6 !== undefined || [self.dataPathAddress, ...on].some((address) => getFamily(address) === 6);
+    return isIpv6Configured && protocol !== "sctp";
   });
   if (candidates.length === 0) return [];
   const addresses = [...new Set(listAddresses())].filter((address) => !isOnMesh6(address));
@@ -28,12 +29,12 @@ export function getRelayedPorts(
     if (port.backends.length === 0) return [];
     return addresses
       .filter((address) => port.ipv6 !== "direct" || address === "::1")
-      .filter((address) => port.on?.some((block) => covers(block, address)) ?? true)
+      .filter((address) => port.on?.some((block) => containsAddress(block, address)) ?? true)
       .map((address) => ({ ...port, address }));
   });
 }
 
-function covers(block: string, address: string): boolean {
+function containsAddress(block: string, address: string): boolean {
   if (getFamily(block) === 4) return false;
   return contains6(parseInterface6(block.includes("/") ? block : `${block}/128`), parseAddress6(address));
 }

@@ -17,18 +17,18 @@ const mask = 0xe0000000;
 export const replyMarkMask = token.mark(mask);
 export const replyMarkTag = token.mark(tag);
 /** The bits of a packet's mark that Skein does not use. */
-export const replyMarkRest = script`0x0000ffff`;
+export const unusedMarkBitsMask = script`0x0000ffff`;
 
 /** The tag that identifies a packet mark as Skein's, and the masks that select the tag and the node index. */
 export const replyMarkBits = { tag, tagMask: mask, nodeMask: 0xffff0000 } as const;
 
 /** Returns the mark for connections that entered through the node with this index. */
-export function getNodeMark(slice: number): number {
-  const block = (firstBlock + (slice >>> 8)) & 31;
-  return tag + block * 0x1000000 + (slice & 255) * 0x10000;
+export function getNodeMark(nodeIndex: number): number {
+  const block = (firstBlock + (nodeIndex >>> 8)) & 31;
+  return tag + block * 0x1000000 + (nodeIndex & 255) * 0x10000;
 }
 
 /** Formats `getNodeMark` for nft. */
-export function formatReplyMark(slice: number): Script {
-  return token.mark(getNodeMark(slice));
+export function formatReplyMark(nodeIndex: number): Script {
+  return token.mark(getNodeMark(nodeIndex));
 }

@@ -1,7 +1,7 @@
 import type { IpFamily } from "../../base/ip/address.ts";
 import { linkNames } from "../links/names.ts";
 import type { KernelChange, MarkRule } from "../netlink/change.ts";
-import type { RouteRow, RuleRow } from "../netlink/observed.ts";
+import type { RouteEntry, RuleEntry } from "../netlink/observed.ts";
 import { getNodeMark, replyMarkBits } from "./reply-mark.ts";
 
 /*
@@ -34,8 +34,8 @@ const skipRule: MarkRule = { priority: priorities.skip, mark: tag, mask: tagMask
 
 /** The routing rules and mesh0 routes of one IP family. Routes in the main table are excluded. */
 export interface ObservedReplyRouting {
-  readonly rules: readonly RuleRow[];
-  readonly replyRoutes: readonly RouteRow[];
+  readonly rules: readonly RuleEntry[];
+  readonly replyRoutes: readonly RouteEntry[];
 }
 
 /** A peer's node index, and its next hop on mesh0. */
@@ -70,12 +70,16 @@ export function planReplyRouting(
 }
 
 /** Returns the changes that remove the rules. The routes disappear when mesh0 is deleted or its IPv6 is disabled. */
-export function planReplyRulesRemoval(rules: readonly RuleRow[], family: IpFamily): readonly KernelChange[] {
-  const fixed = [skipRule, reversePathRule, endRule].filter((rule) => hasRule(rules, rule));
-  return [...fixed, ...findPeerTables(rules).map(buildPeerRule)].map((rule) => ({ do: "deleteRule", ...rule, family }));
+export function planReplyRulesRemoval(rules: readonly RuleEntry[], family: IpFamily): readonly KernelChange[] {
+  const fixedRules = [skipRule, reversePathRule, endRule].filter((rule) => hasRule(rules, rule));
+  return [...fixedRules, ...findPeerTables(rules).map(buildPeerRule)].map((rule) => ({
+    do: "deleteRule",
+    ...rule,
+    family,
+  }));
 }
 
-export function hasRule(rules: readonly RuleRow[], expected: MarkRule): boolean {
+export function hasRule(rules: readonly RuleEntry[], expected: MarkRule): boolean {
   return rules.some(({ priority, mask }) => priority === expected.priority && mask === expected.mask);
 }
 
@@ -83,7 +87,7 @@ function buildPeerRule(table: number): MarkRule {
   return { priority: priorities.peer, mark: getNodeMark(table - firstTable), mask: nodeMask, table };
 }
 
-function findPeerTables(rules: readonly RuleRow[]): readonly number[] {
+function findPeerTables(rules: readonly RuleEntry[]): readonly number[] {
   const peerRules = rules.filter(
     (rule) => rule.priority === priorities.peer && rule.mask === nodeMask && isPeerTable(rule),
   );

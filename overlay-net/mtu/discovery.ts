@@ -9,7 +9,7 @@ const maxProbePeers = 16;
  * The number of probe bursts that must confirm a new path MTU. Even at 50% packet loss, the chance of a wrong result is
  * only 0.5^16, or 1 in 65,536.
  */
-const confirmations = 16;
+const requiredConfirmations = 16;
 const maxEmptyBursts = 4;
 
 /**
@@ -18,12 +18,12 @@ const maxEmptyBursts = 4;
  * older version that does not report its path MTU.
  */
 export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pathMtu">[]): number | undefined {
-  let smallest = ownMtu;
+  let smallestMtu = ownMtu;
   for (const { pathMtu } of peers) {
     if (pathMtu === undefined) return undefined;
-    if (Number.isInteger(pathMtu)) smallest = Math.min(smallest, Math.max(pathMtu, minReportedMtu));
+    if (Number.isInteger(pathMtu)) smallestMtu = Math.min(smallestMtu, Math.max(pathMtu, minReportedMtu));
   }
-  return smallest;
+  return smallestMtu;
 }
 
 /**
@@ -34,10 +34,10 @@ export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
   ownNodeIndex: number,
   peers: readonly Peer[],
 ): readonly Peer[] {
-  const sorted = peers.toSorted((left, right) => left.slice - right.slice);
+  const sortedPeers = peers.toSorted((left, right) => left.slice - right.slice);
   const ring = [
-    ...sorted.filter(({ slice }) => slice > ownNodeIndex),
-    ...sorted.filter(({ slice }) => slice < ownNodeIndex),
+    ...sortedPeers.filter(({ slice }) => slice > ownNodeIndex),
+    ...sortedPeers.filter(({ slice }) => slice < ownNodeIndex),
   ];
   const step = Math.ceil(ring.length / maxProbePeers);
   return ring.filter((_, at) => at % step === 0);
@@ -56,12 +56,12 @@ export function* searchMtu(
   const expected = Math.min(before, maxMtu);
   let best = Math.max(0, ...(yield [...new Set([maxMtu, Math.min(expected + 1, maxMtu), expected])]));
   if (best === expected) return best;
-  for (let [confirmed, emptyBursts] = [0, 0]; best < maxMtu && confirmed < confirmations; ) {
+  for (let [confirmed, emptyBursts] = [0, 0]; best < maxMtu && confirmed < requiredConfirmations; ) {
     const acknowledgedSizes = yield buildBurst(best === 0 ? Math.min(minPathMtu, maxMtu) : best, maxMtu);
     emptyBursts = acknowledgedSizes.length === 0 ? emptyBursts + 1 : 0;
-    if (emptyBursts >= (best === 0 ? maxEmptyBursts : confirmations)) return undefined;
-    const largest = Math.max(0, ...acknowledgedSizes);
-    if (largest > best) [best, confirmed] = [largest, 0];
+    if (emptyBursts >= (best === 0 ? maxEmptyBursts : requiredConfirmations)) return undefined;
+    const largestSize = Math.max(0, ...acknowledgedSizes);
+    if (largestSize > best) [best, confirmed] = [largestSize, 0];
     else if (acknowledgedSizes.includes(best)) confirmed += 1;
   }
   return best;

@@ -99,7 +99,7 @@ export interface MarkRule {
 /** Resolves interface names to indexes, and namespace paths to file descriptors. */
 export interface KernelHandles {
   indexOf(link: string): number;
-  descriptorOf(namespace: string): number;
+  getDescriptor(namespace: string): number;
 }
 
 const request = 0x1;
@@ -275,7 +275,7 @@ function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribu
 
 function buildLinkAttributes(
   end: VethEnd & { readonly group?: number },
-  { descriptorOf }: KernelHandles,
+  { getDescriptor }: KernelHandles,
 ): readonly Attribute[] {
   const { link, mac, mtu, group, namespace } = end;
   return [
@@ -283,7 +283,7 @@ function buildLinkAttributes(
     [linkAttribute.mtu, encodeUint32(mtu)],
     ...(mac === undefined ? [] : [[linkAttribute.mac, encodeMac(mac)] as const]),
     ...(group === undefined ? [] : [[linkAttribute.group, encodeUint32(group)] as const]),
-    ...(namespace === undefined ? [] : [[linkAttribute.namespace, encodeUint32(descriptorOf(namespace))] as const]),
+    ...(namespace === undefined ? [] : [[linkAttribute.namespace, encodeUint32(getDescriptor(namespace))] as const]),
   ];
 }
 
@@ -300,7 +300,7 @@ function encodeSingleAttribute(attribute: Attribute): Uint8Array {
 }
 
 /** The flag that disables duplicate address detection, so that an IPv6 address can be used immediately. */
-const noDad = 2;
+const noDadFlag = 2;
 
 function buildAddressParts(
   change: Extract<KernelChange, { readonly do: `${string}Address` }>,
@@ -308,7 +308,7 @@ function buildAddressParts(
 ): MessageParts {
   const family = getFamily(change.address);
   const value = encodeAddress(bareAddress(change.address));
-  const head = Uint8Array.of(kernelFamily[family], getPrefixLength(change.address), family === 6 ? noDad : 0, 0);
+  const head = Uint8Array.of(kernelFamily[family], getPrefixLength(change.address), family === 6 ? noDadFlag : 0, 0);
   return {
     type: change.do === "addAddress" ? types.newAddress : types.deleteAddress,
     flags: change.do === "addAddress" ? createFlag | replaceFlag : 0,
@@ -325,7 +325,7 @@ const routeType = { unicast: 1, blackhole: 6 } as const;
 const bootProtocol = 3;
 /** Route scopes. `any` is used for deletions. */
 const scope = { anywhere: 0, link: 253, any: 255 } as const;
-const onLink = 4;
+const onLinkFlag = 4;
 const routeAttribute = { to: 1, link: 4, via: 5, table: 15 } as const;
 
 type RouteChange = Extract<
@@ -352,7 +352,7 @@ function buildRouteParts(change: RouteChange, handles: KernelHandles): MessagePa
     isDelete ? scope.any : routeScope,
     type,
   ]);
-  if (via !== undefined) toDataView(bytes).setUint32(8, onLink, true);
+  if (via !== undefined) toDataView(bytes).setUint32(8, onLinkFlag, true);
   return {
     type: isDelete ? types.deleteRoute : types.newRoute,
     flags: isDelete ? 0 : createFlag | replaceFlag,
@@ -367,7 +367,7 @@ function buildRouteParts(change: RouteChange, handles: KernelHandles): MessagePa
 }
 
 const ruleAction = { lookup: 1, goto: 2, blackhole: 6 } as const;
-const invertMatch = 2;
+const invertMatchFlag = 2;
 const ruleAttribute = { from: 3, goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
 /**
  * Routing rules are marked as created by the kernel, because systemd-networkd removes the rules of other programs when
@@ -384,7 +384,7 @@ function buildRuleParts(change: MarkRule & { readonly do: string }): MessagePart
       ? ruleAction.lookup
       : ruleAction.goto;
   bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, ruleType]);
-  if (unmarkedGoto !== undefined) toDataView(bytes).setUint32(8, invertMatch, true);
+  if (unmarkedGoto !== undefined) toDataView(bytes).setUint32(8, invertMatchFlag, true);
   return {
     type: action === "addRule" ? types.newRule : types.deleteRule,
     flags: action === "addRule" ? createFlag | exclusiveFlag : 0,

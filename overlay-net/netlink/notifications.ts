@@ -28,7 +28,7 @@ const routerAdvertisementProtocol = 9;
 const globalScope = 0;
 const linkAttribute = { name: 3, mtu: 4, group: 27 } as const;
 const [forwardingAttribute, rpFilterAttribute] = [2, 3];
-const looseFilter = 2;
+const looseRpFilter = 2;
 const upFlag = 1;
 /** The change mask that the kernel reports for a new link. */
 const allFlagsMask = 0xffffffff;
@@ -71,7 +71,7 @@ export function mayAffectDataPlane(message: Message, ownPort: number | undefined
 export function isRpFilterChange({ type, body }: Message): boolean {
   if (type !== types.newSetting) return false;
   const attributes = parseAttributes(body, 4);
-  return attributes.size === 2 && (decodeUint32(attributes.get(rpFilterAttribute)) ?? looseFilter) !== looseFilter;
+  return attributes.size === 2 && (decodeUint32(attributes.get(rpFilterAttribute)) ?? looseRpFilter) !== looseRpFilter;
 }
 
 /** Returns whether the notification reports a different MTU for the interface. */

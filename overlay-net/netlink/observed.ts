@@ -19,7 +19,7 @@ export interface Link {
   readonly vxlan?: { readonly vni: number; readonly local: string; readonly port: number };
 }
 
-export interface RouteRow {
+export interface RouteEntry {
   /** "default", or a subnet with its prefix length. */
   readonly to: string;
   readonly isBlackhole: boolean;
@@ -29,7 +29,7 @@ export interface RouteRow {
   readonly via: string | undefined;
 }
 
-export interface RuleRow {
+export interface RuleEntry {
   readonly priority: number;
   readonly mask: number | undefined;
   /** 0 for a rule that looks up no table. */
@@ -37,7 +37,7 @@ export interface RuleRow {
 }
 
 /** A neighbour table entry, or a bridge or VXLAN forwarding entry. */
-export interface NeighbourRow {
+export interface NeighbourEntry {
   /** The index of the interface. */
   readonly link: number;
   readonly mac: string;
@@ -50,12 +50,13 @@ export interface NeighbourRow {
   readonly isOfMaster: boolean;
 }
 
-const dump = 0x301;
+const dumpFlags = 0x301;
 const [bothFamilies, bridge] = [0, 7];
 
 /** Netlink dump requests. The kernel responds with multiple messages. */
 export const dumpRequests = {
-  links: (sequence: number): Uint8Array => encodeMessage({ type: 18, flags: dump, sequence }, new Uint8Array(16), []),
+  links: (sequence: number): Uint8Array =>
+    encodeMessage({ type: 18, flags: dumpFlags, sequence }, new Uint8Array(16), []),
   link: (name: string, sequence: number): Uint8Array =>
     encodeMessage({ type: 18, flags: 1, sequence }, new Uint8Array(16), [[3, encodeString(name)]]),
   routes: (family: IpFamily, sequence: number): Uint8Array => buildDumpRequest(26, kernelFamily[family], sequence),
@@ -67,7 +68,7 @@ export const dumpRequests = {
 function buildDumpRequest(type: number, family: number, sequence: number): Uint8Array {
   const start = new Uint8Array(12);
   start[0] = family;
-  return encodeMessage({ type, flags: dump, sequence }, start, []);
+  return encodeMessage({ type, flags: dumpFlags, sequence }, start, []);
 }
 
 export function parseLink(body: Uint8Array): Link {
@@ -97,7 +98,7 @@ export function parseLink(body: Uint8Array): Link {
   };
 }
 
-export function parseRoute(body: Uint8Array): RouteRow {
+export function parseRoute(body: Uint8Array): RouteEntry {
   const attributes = parseAttributes(body, 12);
   const prefix = body[1] ?? 0;
   return {
@@ -109,7 +110,7 @@ export function parseRoute(body: Uint8Array): RouteRow {
   };
 }
 
-export function parseRule(body: Uint8Array): RuleRow {
+export function parseRule(body: Uint8Array): RuleEntry {
   const attributes = parseAttributes(body, 12);
   return {
     priority: decodeUint32(attributes.get(6)) ?? 0,
@@ -118,7 +119,7 @@ export function parseRule(body: Uint8Array): RuleRow {
   };
 }
 
-export function parseNeighbour(body: Uint8Array): NeighbourRow {
+export function parseNeighbour(body: Uint8Array): NeighbourEntry {
   const attributes = parseAttributes(body, 12);
   const view = toDataView(body);
   const state = view.getUint16(8, true);

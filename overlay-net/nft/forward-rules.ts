@@ -10,7 +10,7 @@ import { gatewayGroup, linkNames } from "../links/names.ts";
 const chain = "SKEIN-FORWARD";
 const userChain = "DOCKER-USER";
 const group = `0x${gatewayGroup.toString(16)}`;
-const accepts: readonly string[] = [
+const acceptRules: readonly string[] = [
   `-i ${linkNames.mesh} -j ACCEPT`,
   `-o ${linkNames.mesh} -j ACCEPT`,
   `-m devgroup --src-group ${group} -j ACCEPT`,
@@ -21,7 +21,7 @@ const accepts: readonly string[] = [
  * needed because tasks without a network use the default bridge, and Docker restores its rules only on startup or when
  * firewalld reloads. Docker's other bridges remain isolated from the default bridge.
  */
-const bridgeAccepts: readonly string[] = [
+const bridgeAcceptRules: readonly string[] = [
   "-o docker0 -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT",
   "-i docker0 ! -o br-+ -j ACCEPT",
 ];
@@ -32,8 +32,8 @@ const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`
  * no change is needed. `rules` is the output of `iptables -S`.
  */
 export function planForwardRules(rules: readonly string[], family: IpFamily = 4): string | undefined {
-  const forward = rules.filter((rule) => rule.startsWith("-A FORWARD "));
-  const otherRules = forward.filter((rule) => rule !== jump);
+  const forwardRules = rules.filter((rule) => rule.startsWith("-A FORWARD "));
+  const otherRules = forwardRules.filter((rule) => rule !== jump);
   const acceptsEverything = rules.includes("-P FORWARD ACCEPT") && otherRules.length === 0;
   const hasUserChain = rules.includes(`-N ${userChain}`);
   // Check whether the jump to DOCKER-USER is missing. Flushing the FORWARD chain removes the jump, but DOCKER-USER may
@@ -44,10 +44,13 @@ export function planForwardRules(rules: readonly string[], family: IpFamily = 4)
   // that it overrides only the default policy.
   const at = hasUserChain ? target.lastIndexOf(userJump) + 1 : target.length;
   const isJumpInPlace =
-    acceptsEverything || (!isUserJumpMissing && forward.length === otherRules.length + 1 && forward[at] === jump);
-  const isDockerFlushed =
+    acceptsEverything ||
+    (!isUserJumpMissing && forwardRules.length === otherRules.length + 1 && forwardRules[at] === jump);
+  const wereDockerRulesFlushed =
     family === 4 && hasUserChain && !otherRules.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
-  const content = [...accepts, ...(isDockerFlushed ? bridgeAccepts : [])].map((rule) => `-A ${chain} ${rule}`);
+  const content = [...acceptRules, ...(wereDockerRulesFlushed ? bridgeAcceptRules : [])].map(
+    (rule) => `-A ${chain} ${rule}`,
+  );
   const current = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
   const hasExpectedRules = acceptsEverything || current.join("\n") === content.join("\n");
   const legacy = findLegacyRules(rules);
@@ -55,7 +58,7 @@ export function planForwardRules(rules: readonly string[], family: IpFamily = 4)
   return toRestoreInput([
     `:${chain} - [0:0]`, // Creates or flushes the chain.
     ...content,
-    ...forward.filter((rule) => rule === jump).map(toDeleteRule),
+    ...forwardRules.filter((rule) => rule === jump).map(toDeleteRule),
     ...(isUserJumpMissing ? [`-I FORWARD 1 -j ${userChain}`] : []),
     `-I FORWARD ${at + 1} -j ${chain}`,
     ...legacy.map(toDeleteRule),
@@ -71,7 +74,7 @@ export function planForwardRulesRemoval(rules: readonly string[]): string | unde
 
 /** Older versions of Skein put their accept rules in DOCKER-USER. */
 function findLegacyRules(rules: readonly string[]): readonly string[] {
-  return rules.filter((rule) => accepts.some((accept) => rule === `-A ${userChain} ${accept}`));
+  return rules.filter((rule) => acceptRules.some((accept) => rule === `-A ${userChain} ${accept}`));
 }
 
 function toDeleteRule(rule: string): string {

@@ -6,7 +6,7 @@ import type { DesiredDataPlane } from "../desired-state.ts";
 import { getBlocksInUse, getMeshBlock, getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
 import { gatewayGroup, getMeshMac, linkNames } from "../links/names.ts";
 import { getLegacyHop } from "../mesh/legacy-reply-path.ts";
-import { formatReplyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "../mesh/reply-mark.ts";
+import { formatReplyMark, replyMarkMask, replyMarkTag, unusedMarkBitsMask } from "../mesh/reply-mark.ts";
 import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
 import { mssClamp } from "./mss-clamp.ts";
 import { buildResolverRules } from "./resolver-rules.ts";
@@ -234,7 +234,7 @@ export function buildConnectionChains(
     // into the mesh.
     script`chain unmark {`,
     script`  type filter hook postrouting priority 300;`,
-    script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${toAddressToken(getLegacyHop(meshPool, family))} meta mark set meta mark and ${replyMarkRest}`,
+    script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${toAddressToken(getLegacyHop(meshPool, family))} meta mark set meta mark and ${unusedMarkBitsMask}`,
     script`}`,
     // Another node may still send requests to a task that has exited. Reject these requests so that the client does not
     // wait for a timeout. The rejection is routed back through the ingress node.
@@ -275,12 +275,12 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
  * unencrypted over the default route.
  */
 export function buildMeshOnlyChain(requests: readonly Script[]): readonly Script[] {
-  const leavesMesh = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
+  const leavesMeshMatch = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
   return [
     script`chain mesh_only {`,
     script`  type filter hook postrouting priority 0;`,
-    ...requests.map((request) => script`  ${leavesMesh} ${request} drop`),
-    script`  ct direction reply ct mark and ${replyMarkMask} == ${replyMarkTag} ${leavesMesh} drop`,
+    ...requests.map((request) => script`  ${leavesMeshMatch} ${request} drop`),
+    script`  ct direction reply ct mark and ${replyMarkMask} == ${replyMarkTag} ${leavesMeshMatch} drop`,
     script`}`,
   ];
 }
@@ -306,10 +306,10 @@ function groupTasksByNetwork({
 function buildNatChains({ self, tasks }: DesiredDataPlane): readonly Script[] {
   const slice = token.subnet(getNodeSubnet(self.meshPool, self.slice));
   const gateway = token.address(getNodeGateway(self.meshPool, self.slice));
-  const publish = script`fib daddr type local meta l4proto . th dport vmap @published`;
+  const publishedPortRule = script`fib daddr type local meta l4proto . th dport vmap @published`;
   return [
-    script`chain translate_in { type nat hook prerouting priority -100; ${publish}; }`,
-    script`chain translate_out { type nat hook output priority -100; ${publish}; }`,
+    script`chain translate_in { type nat hook prerouting priority -100; ${publishedPortRule}; }`,
+    script`chain translate_out { type nat hook output priority -100; ${publishedPortRule}; }`,
     script`chain masquerade_out {`,
     script`  type nat hook postrouting priority 100;`,
     // These tasks have other routes, so without SNAT they would reply to the client over a different interface.

@@ -40,7 +40,7 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
       script`${formatReplyMark(peer.slice)} : ${token.address6(getNodeAddress6({ ...self, slice: peer.slice }))}`,
   );
   // Packets with loopback and link-local addresses cannot be forwarded.
-  const publish = script`ip6 daddr != { ::1, fe80::/10 } fib daddr type local meta l4proto . th dport vmap @published`;
+  const publishedPortRule = script`ip6 daddr != { ::1, fe80::/10 } fib daddr type local meta l4proto . th dport vmap @published`;
   const body = [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
@@ -64,8 +64,8 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     ...(isMeshEncrypted(self) ? buildMeshOnlyChain([script`ip6 daddr ${token.subnet6(meshSubnet6)}`]) : []),
     ...mssClamp,
     ...ports.flatMap((port) => buildPortChains(port, 6)),
-    script`chain translate_in { type nat hook prerouting priority -100; ${publish}; }`,
-    script`chain translate_out { type nat hook output priority -100; ${publish}; }`,
+    script`chain translate_in { type nat hook prerouting priority -100; ${publishedPortRule}; }`,
+    script`chain translate_out { type nat hook output priority -100; ${publishedPortRule}; }`,
     script`chain masquerade_out {`,
     script`  type nat hook postrouting priority 100;`,
     script`  oifgroup ${group} ip6 saddr . ip6 daddr @itself snat to ${gateway}`,

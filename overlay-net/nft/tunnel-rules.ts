@@ -28,12 +28,12 @@ export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
   if (!isOverIpv6(tunnels)) return [];
   // VXLAN packets are excluded from connection tracking, as in the IPv4 table. The `ct state` match is there to make
   // the kernel reassemble IPv6 fragments before the filter sees them.
-  const untracked = script`udp dport ${token.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
+  const notrackRule = script`udp dport ${token.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
   return [
     replaceTable(script`ip6 skein`, [
       ...buildSenderFilter(tunnels),
-      script`chain untracked_in { type filter hook prerouting priority -300; ${untracked}; }`,
-      script`chain untracked_out { type filter hook output priority -300; ${untracked}; }`,
+      script`chain untracked_in { type filter hook prerouting priority -300; ${notrackRule}; }`,
+      script`chain untracked_out { type filter hook output priority -300; ${notrackRule}; }`,
     ]),
   ];
 }

@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { PortItem, SelfItem } from "../../model/task/assignment.ts";
-import { isStaleInContainer, isStaleOnHost, onlyAddsBackends, removesBackend } from "./udp-flow.ts";
+import {
+  createStaleContainerFlowFilter,
+  createStaleHostFlowFilter,
+  onlyAddsBackends,
+  removesBackend,
+} from "./udp-flow.ts";
 
 const self: SelfItem = {
   kind: "self",
@@ -25,17 +30,20 @@ test.each([
   ["to a port published by Docker itself is not stale", 53, "172.17.0.2:53", false],
 ])("on the host, a UDP flow %s", (_, port, backend, expected) => {
   const [address = "", backendPort] = backend.split(":");
-  const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["127.0.0.1", "192.0.2.1"]));
+  const isStale = createStaleHostFlowFilter({ self, peers: [], ports: [syslog] }, new Set(["127.0.0.1", "192.0.2.1"]));
   expect(isStale({ address: "192.0.2.1", port, backend: address, backendPort: Number(backendPort) })).toBe(expected);
 });
 
 test("ignores outbound flows that only pass through the host, regardless of port", () => {
-  const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["192.0.2.1"]));
+  const isStale = createStaleHostFlowFilter({ self, peers: [], ports: [syslog] }, new Set(["192.0.2.1"]));
   expect(isStale({ address: "192.0.2.9", port: 514, backend: "192.0.2.9", backendPort: 514 })).toBe(false);
 });
 
 test("checks only flows to virtual IPs inside a container", () => {
-  const isStale = isStaleInContainer([makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.101", [])]);
+  const isStale = createStaleContainerFlowFilter([
+    makeService("10.0.1.100", ["10.0.1.10"]),
+    makeService("10.0.1.101", []),
+  ]);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.10" })).toBe(false);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.11" })).toBe(true);
   expect(isStale({ address: "10.0.1.101", backend: "10.0.1.11" })).toBe(true);

@@ -22,7 +22,7 @@ export interface UdpFlow {
  * Returns a predicate that matches stale UDP flows on the host: flows whose backend was removed, or that started when
  * no backend was ready.
  */
-export function isStaleOnHost(
+export function createStaleHostFlowFilter(
   desired: Pick<DesiredDataPlane, "self" | "peers" | "ports">,
   hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
@@ -32,8 +32,8 @@ export function isStaleOnHost(
   );
 }
 
-/** The IPv6 version of `isStaleOnHost`. The ports' backends must have IPv6 addresses. */
-export function isStaleOnHost6(
+/** The IPv6 version of `createStaleHostFlowFilter`. The ports' backends must have IPv6 addresses. */
+export function createStaleHostFlowFilter6(
   ports: DesiredDataPlane["ports"],
   hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
@@ -63,7 +63,7 @@ function createStalePredicate(
 }
 
 /** Returns a predicate for flows in a container whose backend was removed from the virtual IP. */
-export function isStaleInContainer(
+export function createStaleContainerFlowFilter(
   services: readonly VirtualService[],
 ): (flow: Pick<UdpFlow, "address" | "backend">) => boolean {
   const backendsByKey = new Map(
@@ -74,7 +74,7 @@ export function isStaleInContainer(
 
 /** Whether the change to a container's services removes any backend. If so, existing UDP flows may be stale. */
 export function removesBackend(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
-  const isStale = isStaleInContainer(after);
+  const isStale = createStaleContainerFlowFilter(after);
   return before.some(({ address, backends }) =>
     backends.some((backend) => isStale({ address, backend: backend.address })),
   );

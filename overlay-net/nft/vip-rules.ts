@@ -33,21 +33,21 @@ export const deleteVipTable6 = joinScripts(deleteTable(vipTable6), "\n");
 function buildTable(family: IpFamily, services: readonly VirtualService[], isNew: boolean): Script {
   const { ip, type } = familyKeywords[family];
   const table = script`${ip} skein`;
-  const withBackends = services.filter(({ backends }) => backends.length > 0);
-  const empty = services.filter(({ backends }) => backends.length === 0);
+  const servicesWithBackends = services.filter(({ backends }) => backends.length > 0);
+  const servicesWithoutBackends = services.filter(({ backends }) => backends.length === 0);
   const body = [
     script`map services { type ${type} : verdict; }`,
-    script`set empty { type ${type}; ${formatElements(empty.map(({ address }) => toAddressToken(address)))} }`,
-    ...withBackends.map(
+    script`set empty { type ${type}; ${formatElements(servicesWithoutBackends.map(({ address }) => toAddressToken(address)))} }`,
+    ...servicesWithBackends.map(
       (service) => script`chain ${getChainName(service)} { ${buildDnat(service.backends, service.isSticky)}; }`,
     ),
     ...buildBaseChains(family),
   ];
-  const joins = withBackends.map((service) => {
+  const serviceChainLines = servicesWithBackends.map((service) => {
     const entry = script`${toAddressToken(service.address)} : goto ${getChainName(service)}`;
     return script`add element ${table} services { ${entry} }`;
   });
-  return joinScripts([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...joins], "\n");
+  return joinScripts([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...serviceChainLines], "\n");
 }
 
 /** The chains that consult the map `services` and the set `empty`. */

@@ -48,8 +48,8 @@ function buildEntry(service: VirtualService, previous: VipEntry | undefined): Vi
     const address = previous?.slots[slot];
     return address !== undefined && unplacedAddresses.delete(address) ? address : undefined;
   });
-  const rest = [...unplacedAddresses].reverse();
-  return { backends, isSticky, slots: kept.flatMap((address) => address ?? rest.pop() ?? []) };
+  const remainingAddresses = [...unplacedAddresses].reverse();
+  return { backends, isSticky, slots: kept.flatMap((address) => address ?? remainingAddresses.pop() ?? []) };
 }
 
 /** Builds the nft script that writes the whole table. See buildVipRules for `isNew`. */
@@ -142,8 +142,10 @@ function findMissingElements(
  * chain.
  */
 function getSelectionChains(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
-  const served = [...table].filter(([address, { slots }]) => slots.length > 0 && getFamily(address) === family);
-  return new Map(served.map(([, entry]) => [getSelectionChainName(entry), entry]));
+  const entriesWithBackends = [...table].filter(
+    ([address, { slots }]) => slots.length > 0 && getFamily(address) === family,
+  );
+  return new Map(entriesWithBackends.map(([, entry]) => [getSelectionChainName(entry), entry]));
 }
 
 function getSelectionChainName({ isSticky, slots }: VipEntry): Script {

@@ -28,7 +28,7 @@ interface LocalPeerSettings {
   readonly port: number;
   readonly translatedTo: string | undefined;
   /** Returns the preshared key for a peer, or undefined if the peer's public key is invalid. */
-  presharedKeyWith(publicKey: string): string | undefined;
+  getPresharedKey(publicKey: string): string | undefined;
 }
 
 /** Returns the WireGuard peers for the nodes that have a key. */
@@ -36,11 +36,11 @@ export function buildWireguardPeers(nodes: readonly PeerItem[], local: LocalPeer
   // Nodes that report the same public key share one WireGuard peer. Otherwise a node could remove another node's tunnel
   // address by reporting that node's key as its own.
   const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
-  return [...byKey].flatMap(([publicKey, holders]) => {
-    const [node] = holders;
+  return [...byKey].flatMap(([publicKey, nodesWithKey]) => {
+    const [node] = nodesWithKey;
     if (publicKey === undefined || node === undefined) return [];
-    const presharedKey = local.presharedKeyWith(publicKey);
-    const allowedIps = holders.map(({ slice }) => `${getTunnelAddress(slice)}/32`).join(",");
+    const presharedKey = local.getPresharedKey(publicKey);
+    const allowedIps = nodesWithKey.map(({ slice }) => `${getTunnelAddress(slice)}/32`).join(",");
     return presharedKey === undefined
       ? []
       : [{ publicKey, presharedKey, endpoint: getInitialEndpoint(node, local), allowedIps }];
@@ -88,8 +88,9 @@ export function diffConfig(observed: WireguardConfig, desired: WireguardConfig, 
   ];
   const peers = desired.peers.flatMap((peer) => {
     const found = current.get(peer.allowedIps);
-    const isLearned = found?.hasHandshake === true && previous.get(peer.allowedIps)?.endpoint === peer.endpoint;
-    return formatPeerSection(isLearned ? { ...peer, endpoint: found.endpoint } : peer, found);
+    const hasLearnedEndpoint =
+      found?.hasHandshake === true && previous.get(peer.allowedIps)?.endpoint === peer.endpoint;
+    return formatPeerSection(hasLearnedEndpoint ? { ...peer, endpoint: found.endpoint } : peer, found);
   });
   const desiredPublicKeys = new Set(desired.peers.map(({ publicKey }) => publicKey));
   return {

@@ -11,7 +11,7 @@ function node(slice: number, overrides: Partial<PeerEncryption> = {}, dataPathAd
 }
 
 function buildConfig(...nodes: PeerItem[]): WireguardConfig {
-  const local = { port: 4790, translatedTo: "203.0.113.1", presharedKeyWith: () => "shared" };
+  const local = { port: 4790, translatedTo: "203.0.113.1", getPresharedKey: () => "shared" };
   return { privateKey: "private", port: 4790, peers: buildWireguardPeers(nodes, local) };
 }
 

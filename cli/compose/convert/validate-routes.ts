@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import { findClaimConflict, listClaims } from "../../../model/http/claims.ts";
+import { findClaimConflict, listHostClaims } from "../../../model/http/claims.ts";
 import { getRouteLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { splitRouteKey, toSkeinLabels } from "../schema/skein-keys.ts";
@@ -47,7 +47,7 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
 export function checkRouteConflicts(stack: string, compose: Compose, locate: Locate): void {
   const claims = Object.keys(compose.services ?? {}).flatMap((key) => {
     const { Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
-    return listClaims(parseStoredRoutes(Labels)).map((claim) => ({ ...claim, key }));
+    return listHostClaims(parseStoredRoutes(Labels)).map((claim) => ({ ...claim, key }));
   });
   for (const sameHost of Map.groupBy(claims, ({ host }) => host).values()) {
     for (const [index, { key, ...claim }] of sameHost.entries()) {

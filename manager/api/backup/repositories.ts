@@ -4,7 +4,7 @@ import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
 import type { BackupSummary } from "../../../model/backup/api.ts";
 import { backupListTopic } from "../../../model/backup/job.ts";
-import { backupLabel, requirePlainStack } from "../../../model/backup/policy.ts";
+import { backupLabel, requireSafeStackName } from "../../../model/backup/policy.ts";
 import { getSubject } from "../../../model/backup/run.ts";
 import { findBackups, getFilterTags, type StoredBackup } from "../../../model/backup/stored-backup.ts";
 import type { BackupTarget } from "../../../model/backup/target.ts";
@@ -25,7 +25,7 @@ export function findTarget(view: View, name: string): BackupTarget {
 
 /** Returns the requested target, or the target in the service's labels. */
 export function selectTarget(view: View, { spec }: Service, requested: string | undefined): BackupTarget {
-  requirePlainStack(spec, `service ${spec.Name} cannot have backups`);
+  requireSafeStackName(spec, `service ${spec.Name} cannot have backups`);
   const name = requested ?? spec.Labels[backupLabel.to];
   if (name !== undefined) return findTarget(view, name);
   const reason = `service ${spec.Name} has no label ${backupLabel.to}: set the label, or specify a target`;

@@ -2,7 +2,7 @@ import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../model/backup/api.ts";
 import { requireBackupPolicy } from "../../../model/backup/policy.ts";
-import { findNewest, isInFuture, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
+import { findNewestBackup, isInFuture, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
@@ -128,7 +128,7 @@ function selectBackup(
 ): StoredBackup {
   if (request.Backup !== undefined)
     return findByIdOrName(request.Backup, { kind: "backup", rows: backups, id: ({ id }) => id, name: () => undefined });
-  const newest = findNewest(backups, slot, now);
+  const newest = findNewestBackup(backups, slot, now);
   if (newest === undefined) throw fail(`the target has no complete backup of ${service.spec.Name}.${slot}`);
   return newest;
 }

@@ -3,7 +3,7 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import type { NetworkId } from "../../../base/id.ts";
 import { isIpAddress } from "../../../base/ip/address.ts";
 import type * as answer from "../../../model/api/responses.ts";
-import { parseOnLost } from "../../../model/labels/service.ts";
+import { parseNodeLossPolicy } from "../../../model/labels/service.ts";
 import { getPools } from "../../../model/network/addressing.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
@@ -68,7 +68,7 @@ export function getReportedDesiredState(
   now: Instant,
 ): DesiredState {
   if (away === undefined || isTerminal({ status }) || desiredState === "remove") return desiredState;
-  const onLost = parseOnLost(serviceLabels);
+  const onLost = parseNodeLossPolicy(serviceLabels);
   return onLost.kind === "replace" && away + onLost.afterMs <= now ? "shutdown" : desiredState;
 }
 
@@ -118,7 +118,7 @@ function describeWait(
   if (restart !== undefined && startAfter > now) {
     return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
   }
-  const isFenced = parseOnLost(serviceLabels).kind === "fence" && startAfter <= now;
+  const isFenced = parseNodeLossPolicy(serviceLabels).kind === "fence" && startAfter <= now;
   return isFenced ? "waiting for confirmation that the previous task has stopped" : undefined;
 }
 

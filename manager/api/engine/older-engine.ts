@@ -46,7 +46,9 @@ const parameters: readonly Parameter[] = [
 export function translateForOlderEngine(url: string, engineMinor: number): string {
   const { path, query } = splitUrl(url);
   if (engineMinor < 55 && /^\/images\/.+\/attestations$/.test(path))
-    throw badRequest(formatEngineTooOld("GET /images/{name}/attestations", { minor: 55, spoken: engineMinor }));
+    throw badRequest(
+      formatEngineTooOld("GET /images/{name}/attestations", { minor: 55, engineApiVersion: engineMinor }),
+    );
   if (query === "") return url;
   const params = new URLSearchParams(query);
   const unsupportedParameter = parameters.find(
@@ -58,7 +60,10 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
   );
   if (unsupportedParameter !== undefined)
     throw badRequest(
-      formatEngineTooOld(unsupportedParameter.name, { minor: unsupportedParameter.minor, spoken: engineMinor }),
+      formatEngineTooOld(unsupportedParameter.name, {
+        minor: unsupportedParameter.minor,
+        engineApiVersion: engineMinor,
+      }),
     );
   const isRenamed = path === "/build/prune" && engineMinor < 48;
   return isRenamed ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
@@ -90,7 +95,7 @@ export function rejectUnsupportedFields(body: Document, engineMinor: number): vo
   if (reason !== undefined) throw badRequest(reason);
   const field = fields.find(({ minor, isSet }) => engineMinor < minor && isSet(host, getRequestedEndpoints(body)));
   if (field !== undefined)
-    throw badRequest(formatEngineTooOld(field.name, { minor: field.minor, spoken: engineMinor }));
+    throw badRequest(formatEngineTooOld(field.name, { minor: field.minor, engineApiVersion: engineMinor }));
 }
 
 const deviceLimits = [
@@ -105,13 +110,13 @@ const deviceLimits = [
 export function rejectUnsupportedUpdateFields(body: Document, engineMinor: number): void {
   // Empty lists are accepted, because many clients send them for limits that the user did not set.
   const field = deviceLimits.find((name) => engineMinor < 55 && asArray(body[name]).length > 0);
-  if (field !== undefined) throw badRequest(formatEngineTooOld(field, { minor: 55, spoken: engineMinor }));
+  if (field !== undefined) throw badRequest(formatEngineTooOld(field, { minor: 55, engineApiVersion: engineMinor }));
 }
 
 /** Throws BAD_REQUEST for a `network connect` with a MAC address, which engines before API 1.54 ignore. */
 export function rejectUnsupportedConnectFields(body: Document, engineMinor: number): void {
   if (engineMinor < 54 && asString(getField(body["EndpointConfig"], "MacAddress")) !== "")
-    throw badRequest(formatEngineTooOld("EndpointConfig.MacAddress", { minor: 54, spoken: engineMinor }));
+    throw badRequest(formatEngineTooOld("EndpointConfig.MacAddress", { minor: 54, engineApiVersion: engineMinor }));
 }
 
 interface Field {

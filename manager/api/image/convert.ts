@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { ImageSummary, Platform } from "../../../model/image/api.ts";
-import { isStoreAvailable } from "../../../model/image/copies.ts";
+import { isImageStoreAvailable } from "../../../model/image/copies.ts";
 import {
   type ImageOwner,
   type ImagePlatform,
@@ -32,7 +32,7 @@ export function listImageSummaries(view: View, stack: string | undefined): reado
       Nodes: image.holders.map((ID) => ({
         ID,
         Hostname: getNodeName(view, ID),
-        Available: isStoreAvailable(view.node(ID)),
+        Available: isImageStoreAvailable(view.node(ID)),
       })),
       Services: (references?.get(image.id) ?? [])
         .filter((reference) => reference.stack === owner.stack || (owner.stack === "" && stack === undefined))

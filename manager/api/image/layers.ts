@@ -3,7 +3,7 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { type BlobReceipt, type PutBlobRequest, sendBlob } from "../../../base/io/blob-channel.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { isStoreAvailable, listAvailableHolders } from "../../../model/image/copies.ts";
+import { isImageStoreAvailable, listAvailableImageHolders } from "../../../model/image/copies.ts";
 import type { Layer } from "../../../model/image/image.ts";
 import { putBlobChannel } from "../../../model/image/node-protocol.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
@@ -24,7 +24,7 @@ export interface AvailableLayer {
 export function listAvailableLayers(view: View, stack: string): ReadonlyMap<string, AvailableLayer> {
   const layers = new Map<string, AvailableLayer>();
   for (const image of view.images()) {
-    const nodes = listAvailableHolders(view, image);
+    const nodes = listAvailableImageHolders(view, image);
     for (const { diffId, ...blob } of nodes.length === 0 ? [] : image.blobs) {
       if (diffId !== undefined && nodes.length > (layers.get(diffId)?.nodes.length ?? 0))
         layers.set(diffId, { layer: { ...blob, diffId }, nodes });
@@ -33,7 +33,8 @@ export function listAvailableLayers(view: View, stack: string): ReadonlyMap<stri
   // A newly uploaded layer overrides the stored layer, because the client may be uploading it again after the nodes
   // lost their copies.
   for (const { stack: owner, layer, nodeId } of view.layerUploads()) {
-    if (owner === stack && isStoreAvailable(view.node(nodeId))) layers.set(layer.diffId, { layer, nodes: [nodeId] });
+    if (owner === stack && isImageStoreAvailable(view.node(nodeId)))
+      layers.set(layer.diffId, { layer, nodes: [nodeId] });
   }
   return layers;
 }
@@ -50,7 +51,7 @@ export function selectUploadNode(rows: ReadBackend): UploadNode {
     4 * Number(getExhaustedDirectories(node).length > 0) +
     2 * Number(node.status.state !== "ready") +
     Number(states.get(node.id)?.leader !== true);
-  const [node] = [...rows.view().nodes()].filter(isStoreAvailable).sort((left, right) => rank(left) - rank(right));
+  const [node] = [...rows.view().nodes()].filter(isImageStoreAvailable).sort((left, right) => rank(left) - rank(right));
   if (node !== undefined) return { id: node.id, hostname: getHostname(node) };
   throw new SkeinError("UNAVAILABLE", {
     reason: "failed to store the image: no node with an image store is available",

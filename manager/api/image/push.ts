@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { PushImageResponse } from "../../../model/image/api.ts";
-import { getRequiredCopies, isStoreAvailable, listAvailableHolders } from "../../../model/image/copies.ts";
+import { getRequiredCopies, isImageStoreAvailable, listAvailableImageHolders } from "../../../model/image/copies.ts";
 import { type ImageContent, listConfigDigests, type StoredImage } from "../../../model/image/image.ts";
 import { getImageOwner } from "../../../model/image/lookup.ts";
 import type { ManagerBackend } from "../backend.ts";
@@ -92,7 +92,7 @@ function findPushedImage(view: View, { configs }: Push): StagedImage | undefined
     const { id, mediaType, blobs, platforms, owners } = image;
     if (listConfigDigests(image).join() !== configDigests || owners.every(({ source }) => source !== undefined))
       continue;
-    if (listAvailableHolders(view, image).length > 0)
+    if (listAvailableImageHolders(view, image).length > 0)
       return { digest: id, content: { mediaType, blobs, platforms }, seeds: [] };
   }
   return undefined;
@@ -150,13 +150,13 @@ async function waitForCopies(
       const image = view.image(digest);
       if (image === undefined || getImageOwner(image, stack) === undefined)
         throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
-      const holders = listAvailableHolders(view, image);
+      const holders = listAvailableImageHolders(view, image);
       if (holders.length >= getRequiredCopies(view)) return { holders };
       // After a leader change, ignore download errors until the nodes that have the uploaded layers (`seeds`) have
       // reconnected or are marked down.
       const isReconnecting = seeds.some((id) => view.node(id)?.status.state === "unknown");
       const failure = isReconnecting ? undefined : describeStall(view, image);
-      const lostSeed = seeds.find((id) => !isStoreAvailable(view.node(id)));
+      const lostSeed = seeds.find((id) => !isImageStoreAvailable(view.node(id)));
       if (failure !== undefined && lostSeed !== undefined && holders.length === 0) {
         const reason = `failed to push image ${name}: node ${getNodeName(view, lostSeed)} failed during the push; push the image again`;
         throw new SkeinError("CONFLICT", { reason });
@@ -185,7 +185,7 @@ async function waitForRelevantChange(
 /** Returns an error message if no node is still downloading a missing copy, and undefined otherwise. */
 function describeStall(view: View, { targets, holders, failures = [] }: StoredImage): string | undefined {
   const hasFailed = (id: NodeId): boolean => failures.some(({ nodeId }) => nodeId === id);
-  if (targets.some((id) => isStoreAvailable(view.node(id)) && !holders.includes(id) && !hasFailed(id)))
+  if (targets.some((id) => isImageStoreAvailable(view.node(id)) && !holders.includes(id) && !hasFailed(id)))
     return undefined;
   if (failures.length === 0) return "the nodes that store the image's layers are unavailable; push the image again";
   return failures.map(({ nodeId, error }) => `node ${getNodeName(view, nodeId)}: ${error}`).join("; ");

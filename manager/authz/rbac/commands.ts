@@ -21,7 +21,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isTerminal } from "../../../model/task/task.ts";
-import { movesOnDrain } from "../../../model/volume/move-labels.ts";
+import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import { coversStack } from "./images.ts";
 import { listNetworkPrivileges, listServicePrivileges, listTaskPrivileges } from "./privileges.ts";
 import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
@@ -125,7 +125,7 @@ function authorizeSpec(caller: Caller, command: SpecCommand, rows: Views): void 
   if (spec === undefined) return;
   if (before === undefined) requireOwnStack(caller, "service", spec, rows.all);
   else requireOwnLabels(caller, "service", spec); // An update cannot rename a service, so only its labels need checking.
-  if (movesOnDrain(spec) && (before === undefined || !movesOnDrain(before.spec)))
+  if (movesVolumesOnDrain(spec) && (before === undefined || !movesVolumesOnDrain(before.spec)))
     requireMovableVolumes(caller, spec, rows);
   authorizeSpecContents(caller, spec, { ...rows, ...(before !== undefined && { before: before.spec }) });
   if (backupLabels.some((label) => spec.Labels[label] !== before?.spec.Labels[label]))

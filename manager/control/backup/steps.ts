@@ -7,7 +7,7 @@ import type { BackupJob, InstallJob, JobReport, RestoreJob, Snapshot } from "../
 import { getBackupPolicy } from "../../../model/backup/policy.ts";
 import { parseRetention, type Retention } from "../../../model/backup/retention.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
-import { findBackups, findNewest, selectExpiredSnapshots } from "../../../model/backup/stored-backup.ts";
+import { findBackups, findNewestBackup, selectExpiredSnapshots } from "../../../model/backup/stored-backup.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { findDataNode } from "../../backup/backup-job.ts";
 import { listVolumes, type Replica } from "../../backup/replica.ts";
@@ -212,7 +212,7 @@ function getRetention(draft: Draft, run: BackupRun): Retention | undefined {
 }
 
 function verifyNewestBackup(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
-  const backup = findNewest(findBackups(snapshots, run.service?.name), run.slot, now);
+  const backup = findNewestBackup(findBackups(snapshots, run.service?.name), run.slot, now);
   if (backup === undefined) throw fail(`target ${run.target} has no backup of the service`);
   startRestoreJob(draft, { ...run, backup, backupId: backup.id }, requireReplica(draft, run));
 }

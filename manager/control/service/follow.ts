@@ -1,7 +1,12 @@
 import { omit } from "../../../base/collections.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
-import { getFollowInterval, isBusy, isNewDigest, recordCheck } from "../../../model/service/follow.ts";
+import {
+  blocksAutomaticUpdate,
+  getFollowInterval,
+  isNewDigest,
+  recordTagCheck,
+} from "../../../model/service/follow.ts";
 import type { Placement, ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
@@ -19,11 +24,11 @@ export function followTag(draft: Draft, command: Command & { kind: "followTag" }
   // A user may have changed the service during the check.
   if (service?.spec.TaskTemplate.ContainerSpec.Image !== image || getFollowInterval(service) === undefined) return done;
   if (check.kind !== "moved") {
-    const follow = recordCheck(service, check, context.now);
+    const follow = recordTagCheck(service, check, context.now);
     if (follow !== undefined && follow !== service.follow) draft.put("service", { ...service, follow });
     return done;
   }
-  if (isBusy(service) || !isNewDigest(service, check.digest)) return done;
+  if (blocksAutomaticUpdate(service) || !isNewDigest(service, check.digest)) return done;
   const to = `${getTaggedName(image)}@${check.digest}`;
   const spec = withImage(service.spec, to, check.platforms);
   if (check.isStored) shareImage(draft, { spec, storedImage: check.digest }, context);

@@ -6,7 +6,7 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
-import { isExclusive, lacksLocalNetworks } from "../../../model/network/local.ts";
+import { isExclusiveNetwork, lacksLocalNetworks } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
 import { hasSameTasks, isSameSpec } from "../../../model/service/canonical-spec.ts";
@@ -241,7 +241,7 @@ export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service:
  */
 function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void {
   const networks = getNetworks({ spec }).map(({ Target }) => draft.get("network", Target));
-  const name = networks.find(isExclusive)?.spec.Name;
+  const name = networks.find(isExclusiveNetwork)?.spec.Name;
   if (name === undefined) return;
   if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with other networks`);
   // A task on the host's network can listen on the host's ports itself.

@@ -2,12 +2,12 @@ import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import type { SkeinError } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
-import { volumeId, withoutAbandonment } from "../../../model/cluster/volume.ts";
+import { clearAbandonmentFields, volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { findHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { type ActiveMove, isMoveActive, type MoveCommand, type VolumeMove } from "../../../model/volume/move.ts";
-import { getKeepMs } from "../../../model/volume/move-labels.ts";
+import { getOldCopyRetentionMs } from "../../../model/volume/move-labels.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
   findMoveProblem,
@@ -112,7 +112,7 @@ function commitMove(
   if (findHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, slot))
     throw precondition("the task has not stopped");
   switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
-  const expiresAt = now + getKeepMs(service.spec);
+  const expiresAt = now + getOldCopyRetentionMs(service.spec);
   for (const [index, name] of names.entries()) {
     const copy = requireRow(draft, "volume", volumeId(from, name));
     draft.put("volume", { ...copy, expiresAt, fingerprint: fingerprints[index] ?? "" });
@@ -155,7 +155,7 @@ export function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
   if (outcome === "absent") draft.drop("volume", id);
   else if (outcome === "modified") draft.put("volume", omit(copy, ["reservedBy", "expiresAt", "fingerprint"]));
-  else draft.put("volume", copy.expiresAt === undefined ? withoutAbandonment(copy) : omit(copy, ["reservedBy"]));
+  else draft.put("volume", copy.expiresAt === undefined ? clearAbandonmentFields(copy) : omit(copy, ["reservedBy"]));
   return done;
 }
 

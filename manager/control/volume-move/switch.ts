@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import type { NodeId, ServiceId } from "../../../base/id.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { type Volume, volumeId, withoutAbandonment } from "../../../model/cluster/volume.ts";
+import { clearAbandonmentFields, type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isDesiredAlive } from "../../../model/task/task.ts";
@@ -42,7 +42,7 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
   }
   for (const name of names) {
     const stored = draft.volume(volumeId(to, name));
-    const copy = { ...(stored && withoutAbandonment(stored)), ...createCopy(draft, node, name, now) };
+    const copy = { ...(stored && clearAbandonmentFields(stored)), ...createCopy(draft, node, name, now) };
     // `isChosen` prevents this record from being deleted until a task has used the copy. Otherwise a node report from
     // before the switch, which does not list the volume, would delete it.
     draft.put("volume", { ...copy, meta: stored?.meta ?? copy.meta, content: "data", isChosen: true });

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { getItemKey } from "../../../model/task/assignment.ts";
-import { drainOlderNodeMs, drainTimeoutMs } from "../../../model/task/drain.ts";
+import { drainTimeoutMs, olderNodeDrainDelayMs } from "../../../model/task/drain.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { DataPlaneSync } from "../../../worker/io/network/data-plane-sync.ts";
 import { replyTo } from "../../../worker/io/session/reply.ts";
@@ -119,7 +119,7 @@ test("waits a fixed time for an older node that cannot confirm drains", async ()
   const { run, send, countDraining, w2 } = createCluster();
   w2.queryClient.open([]);
   run("scale web 2");
-  await send(drainOlderNodeMs - 1);
+  await send(olderNodeDrainDelayMs - 1);
   expect(countDraining()).toBe(1);
   await vi.advanceTimersByTimeAsync(10);
   expect([countDraining(), w2.requests]).toEqual([0, 0]);

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../base/id.ts";
-import { type DrainRequest, drainOlderNodeMs, drainTimeoutMs, drainTopic } from "../../../model/task/drain.ts";
+import { type DrainRequest, drainTimeoutMs, drainTopic, olderNodeDrainDelayMs } from "../../../model/task/drain.ts";
 import type { Assigner } from "../../assign/assigner.ts";
 import type { Drain } from "../../assign/drain.ts";
 import type { AppliedChange } from "../../store/state.ts";
@@ -140,7 +140,7 @@ function getAge({ startedAt }: PendingDrain): number {
 }
 
 function hasLegacyDelayElapsed(pending: PendingDrain): boolean {
-  return getAge(pending) >= drainOlderNodeMs;
+  return getAge(pending) >= olderNodeDrainDelayMs;
 }
 
 function takeFirstBatch(waitingDrains: readonly PendingDrain[]): readonly PendingDrain[] {

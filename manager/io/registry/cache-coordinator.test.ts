@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
-import { type CacheResponse, type CacheStep, cacheTimes } from "../../../model/registry/cache.ts";
+import { type CacheResponse, type CacheStep, imageCacheTimeouts } from "../../../model/registry/cache.ts";
 import { TestRegistry } from "../../../test/cluster/harness/registry.ts";
 import { findGarbage } from "../../images/garbage.ts";
 import { joinCommand, nodeStatus, TestLeader } from "../../plan/scenario/leader.ts";
@@ -76,7 +76,7 @@ test("ignores a request for another node's task", async () => {
 test("gives the download lease to another task when the lease expires", async () => {
   addNode("w2");
   expect([await claim("w1"), await claim("w2")]).toEqual(["getManifests", "wait"]);
-  vi.advanceTimersByTime(cacheTimes.leaseMs);
+  vi.advanceTimersByTime(imageCacheTimeouts.leaseMs);
   expect([await claim("w2"), await claim("w1")]).toEqual(["getManifests", "wait"]);
 });
 
@@ -102,7 +102,7 @@ test("lets Docker Engine pull directly for a while after a failed download", asy
   await claim("w1");
   await send("w1", { step: "release", hasFailed: true });
   expect(await claim("w2")).toBe("useEngine");
-  vi.advanceTimersByTime(cacheTimes.failureMs);
+  vi.advanceTimersByTime(imageCacheTimeouts.failureMs);
   expect(await claim("w2")).toBe("getManifests");
 });
 

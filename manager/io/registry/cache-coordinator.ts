@@ -15,7 +15,7 @@ import {
   type CacheRequest,
   type CacheResponse,
   cacheRequestBytesMax,
-  cacheTimes,
+  imageCacheTimeouts,
   isImageCacheOn,
 } from "../../../model/registry/cache.ts";
 import { describeImage, type ManifestDocument } from "../../../model/registry/manifest.ts";
@@ -116,8 +116,8 @@ export class ImageCacheCoordinator {
     if (response.action !== "wait" || lease === undefined) return response;
     // Wait until the current lease ends, but do not grant the lease here. The worker must ask again, so a worker that
     // has disconnected in the meantime never receives the lease.
-    await withTimeout(cacheTimes.pollMs, signal, (limited) => abortable(lease.ended.promise, limited)).catch(() =>
-      signal.throwIfAborted(),
+    await withTimeout(imageCacheTimeouts.pollMs, signal, (limited) => abortable(lease.ended.promise, limited)).catch(
+      () => signal.throwIfAborted(),
     );
     return response;
   }
@@ -138,7 +138,7 @@ export class ImageCacheCoordinator {
 
   /** Takes or extends the lease, unless another task has it. Returns the current lease. */
   #acquire({ taskId, node, wanted }: Claimant): Lease {
-    const until = this.#port.clock.monotonic() + cacheTimes.leaseMs;
+    const until = this.#port.clock.monotonic() + imageCacheTimeouts.leaseMs;
     const key = getLeaseKey(wanted);
     const lease = this.#leases.get(key) ?? { taskId, nodeId: node.id, until, ended: Promise.withResolvers<void>() };
     if (lease.taskId === taskId) lease.until = until;
@@ -149,7 +149,8 @@ export class ImageCacheCoordinator {
   #release({ taskId, wanted }: Claimant, hasFailed: boolean): void {
     const lease = this.#leases.get(getLeaseKey(wanted));
     if (lease?.taskId !== taskId) return;
-    if (hasFailed) this.#failedUntil.set(getFailureKey(wanted), this.#port.clock.monotonic() + cacheTimes.failureMs);
+    if (hasFailed)
+      this.#failedUntil.set(getFailureKey(wanted), this.#port.clock.monotonic() + imageCacheTimeouts.failureMs);
     this.#leases.delete(getLeaseKey(wanted));
     lease.ended.resolve();
   }

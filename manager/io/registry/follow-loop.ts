@@ -7,7 +7,13 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { sanitizeText } from "../../../model/parse/node-message.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
-import { followAuthor, getFollowInterval, isBusy, recordCheck, type TagCheck } from "../../../model/service/follow.ts";
+import {
+  automaticUpdateAuthor,
+  blocksAutomaticUpdate,
+  getFollowInterval,
+  recordTagCheck,
+  type TagCheck,
+} from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { CommittedChange } from "../../api/backend.ts";
 
@@ -85,7 +91,7 @@ async function followService(port: FollowPort, id: ServiceId, intervalMs: number
     const service = port.view().service(id);
     if (service === undefined) return;
     delayMs = retryMs;
-    if (isBusy(service) || port.view().cluster()?.schedulesSuspendedAt !== undefined) continue;
+    if (blocksAutomaticUpdate(service) || port.view().cluster()?.schedulesSuspendedAt !== undefined) continue;
     const reason = await checkAndUpdate(port, service, signal);
     failures = reason === undefined ? 0 : failures + 1;
     delayMs = getDelay(intervalMs, failures, reason) * (0.9 + 0.2 * port.random.fraction());
@@ -114,9 +120,12 @@ async function checkAndUpdate(port: FollowPort, service: Service, signal: AbortS
 }
 
 async function submitCheck(port: FollowPort, service: Service, check: TagCheck, signal: AbortSignal): Promise<void> {
-  if (check.kind !== "moved" && recordCheck(service, check, 0) === service.follow) return;
+  if (check.kind !== "moved" && recordTagCheck(service, check, 0) === service.follow) return;
   const command = { id: service.id, image: service.spec.TaskTemplate.ContainerSpec.Image, check };
-  await port.submit({ kind: "followTag", ...command, ...(check.kind === "moved" && { by: followAuthor }) }, signal);
+  await port.submit(
+    { kind: "followTag", ...command, ...(check.kind === "moved" && { by: automaticUpdateAuthor }) },
+    signal,
+  );
 }
 
 /**

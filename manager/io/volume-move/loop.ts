@@ -5,7 +5,7 @@ import type { Change } from "../../../model/cluster/view.ts";
 import { holdsData, type Volume } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isMoveActive } from "../../../model/volume/move.ts";
-import { movesOnDrain } from "../../../model/volume/move-labels.ts";
+import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -55,7 +55,7 @@ export class MoveLoop {
   }
 
   #isRelevant({ table, row }: Change): boolean {
-    if (table === "service") return row?.move !== undefined || (row !== undefined && movesOnDrain(row.spec));
+    if (table === "service") return row?.move !== undefined || (row !== undefined && movesVolumesOnDrain(row.spec));
     if (table === "volume" && row?.supersededAt !== undefined) return true;
     if (table !== "node" && table !== "volume") return false;
     const view = this.#port.view();

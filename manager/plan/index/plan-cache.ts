@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
-import { movesOnDrain } from "../../../model/volume/move-labels.ts";
+import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { PlanErrors } from "../fault/plan-errors.ts";
@@ -113,7 +113,11 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       clusterIndex.changeService(write.before, write.after);
       // If the label for moving volumes on drain has changed, retry all pending tasks, because that label allows tasks
       // to start on a drained node.
-      if (write.before && write.after && movesOnDrain(write.before.spec) !== movesOnDrain(write.after.spec))
+      if (
+        write.before &&
+        write.after &&
+        movesVolumesOnDrain(write.before.spec) !== movesVolumesOnDrain(write.after.spec)
+      )
         clusterIndex.queue.wake("all");
       clusterIndex.queue.wakeVolumeUsers();
       return;

@@ -35,7 +35,7 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   const { rebalance: status, spec } = service;
   if (service.removedAt !== undefined) return noActions;
   if (status?.state === "running") return continueRebalance(service, status, context);
-  if (!getServiceSettings(spec).isRebalancedAlone || getRebalanceBlocker(service) !== undefined) return noActions;
+  if (!getServiceSettings(spec).isAutoRebalanced || getRebalanceBlocker(service) !== undefined) return noActions;
   if (!isUneven(service, context)) return noActions;
   const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceCooldownMs;
   if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };

@@ -122,7 +122,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const upToDateTasks = live.filter((task) => !old.includes(task));
   const survivor = upToDateTasks.find((task) => task.status.state === "running") ?? upToDateTasks[0];
   if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
-  const obstacle = getServiceSettings(service.spec).isAllNeeded
+  const obstacle = getServiceSettings(service.spec).requiresAllReplicas
     ? undefined
     : old.find((task) => blocksSchedulingOf(task, survivor));
   if (obstacle !== undefined) {

@@ -3,7 +3,7 @@ import { toPrintable } from "../../../base/printable.ts";
 import type { RunRequest, TargetRequest } from "../../backup/api.ts";
 import type { TargetSettings } from "../../backup/command.ts";
 import type { JobReport, Snapshot } from "../../backup/job.ts";
-import { isPlainName } from "../../backup/policy.ts";
+import { isSafeRepositoryName } from "../../backup/policy.ts";
 import { parseRetention } from "../../backup/retention.ts";
 import {
   type ClusterStatePolicy,
@@ -59,7 +59,7 @@ export function parseTargetRequest(json: unknown): TargetRequest {
 
 /** Returns the name of a new target. Throws BAD_REQUEST. */
 export function parseTargetName({ Name = "" }: TargetRequest): string {
-  if (isPlainName(Name)) return Name;
+  if (isSafeRepositoryName(Name)) return Name;
   throw badRequest('invalid Name: use 1 to 63 letters, digits, "_", "." and "-", and start with a letter or digit');
 }
 
@@ -72,9 +72,14 @@ export function applyTargetRequest(request: TargetRequest, before: TargetSetting
   if (!/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/.test(key))
     throw badRequest("invalid Key: specify an age secret key, which starts with AGE-SECRET-KEY-1");
   const kind = getTargetKind(url);
-  const kept = before !== undefined && getTargetKind(before.url) === kind ? before.credentials : {};
+  const existingCredentials = before !== undefined && getTargetKind(before.url) === kind ? before.credentials : {};
   const clusterState = parseClusterState(request, before?.clusterState);
-  return { url, key, credentials: parseCredentials(request, kind, kept), ...(clusterState && { clusterState }) };
+  return {
+    url,
+    key,
+    credentials: parseCredentials(request, kind, existingCredentials),
+    ...(clusterState && { clusterState }),
+  };
 }
 
 const host = String.raw`(?:[a-zA-Z0-9][\w.-]*|\[[0-9a-fA-F:]+\])`;
@@ -90,8 +95,9 @@ const urlPatterns: readonly RegExp[] = [
 function parseUrl(input: string): string {
   const url = input.replace(/\/$/, "");
   if (urlPatterns.some((pattern) => pattern.test(url)) && !/[/:]\.\.?(\/|$)/.test(url)) return url;
-  const forms = "s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH or /DIRECTORY";
-  throw badRequest(`invalid URL: use ${forms}, without a password, spaces or ".."`);
+  const supportedUrlFormats =
+    "s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH or /DIRECTORY";
+  throw badRequest(`invalid URL: use ${supportedUrlFormats}, without a password, spaces or ".."`);
 }
 
 const credentialRules = [
@@ -103,9 +109,13 @@ const credentialRules = [
   { name: "KnownHosts", field: "knownHosts", kind: "sftp", isRequired: true, pattern: /\S \S{1,64} \S/ },
 ] as const;
 
-function parseCredentials({ Credentials = {} }: TargetRequest, kind: TargetKind, kept: TargetCredentials) {
+function parseCredentials(
+  { Credentials = {} }: TargetRequest,
+  kind: TargetKind,
+  existingCredentials: TargetCredentials,
+) {
   const entries = credentialRules.flatMap((rule) => {
-    const value = Credentials[rule.name] ?? kept[rule.field] ?? "";
+    const value = Credentials[rule.name] ?? existingCredentials[rule.field] ?? "";
     const subject = `Credentials.${rule.name}`;
     if (value === "" && rule.kind === kind && rule.isRequired)
       throw badRequest(`${subject} is required for an ${kind.toUpperCase()} target`);
@@ -138,12 +148,12 @@ const runRequest = objectSchema<RunRequest>(
 /** Throws BAD_REQUEST if the request has a field that is not in `accepted`. */
 export function parseRunRequest(json: unknown, accepted: readonly (keyof RunRequest)[]): RunRequest {
   const request = readDocument(runRequest, json);
-  const unexpected = Object.keys(request).find((field) => !accepted.some((name) => name === field));
-  if (unexpected !== undefined) throw badRequest(`${unexpected} does not apply to this operation: remove it`);
+  const unexpectedField = Object.keys(request).find((field) => !accepted.some((name) => name === field));
+  if (unexpectedField !== undefined) throw badRequest(`${unexpectedField} does not apply to this operation: remove it`);
   return request;
 }
 
-function truncated(maxLength: number): Field<string> {
+function truncatedString(maxLength: number): Field<string> {
   return { ...text, read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, maxLength)) };
 }
 
@@ -162,14 +172,14 @@ const snapshotId: Field<string> = {
 const jobReport = objectSchema<JobReport>(
   {
     state: choice("running", "complete", "failed"),
-    error: truncated(1_000),
-    message: truncated(300),
+    error: truncatedString(1_000),
+    message: truncatedString(300),
     bytes: count,
     totalBytes: count,
     addedBytes: keepZero(count),
     pausedMs: keepZero(count),
     snapshotIds: list(snapshotId, 1_000),
-    previousVolumes: list(truncated(255), 1_000),
+    previousVolumes: list(truncatedString(255), 1_000),
   },
   { defaults: { state: "failed" } },
 );
@@ -179,7 +189,7 @@ export function parseJobReport(json: unknown): JobReport {
 }
 
 const snapshot = objectSchema<Snapshot>(
-  { id: snapshotId, tags: list(truncated(1_000), 100) },
+  { id: snapshotId, tags: list(truncatedString(1_000), 100) },
   { defaults: { id: "", tags: [] } },
 );
 const snapshotList = objectSchema<{ readonly snapshots: readonly Snapshot[] }>(

@@ -33,8 +33,8 @@ export class SandboxResolvers {
    * network namespace already exists. For a container that is still starting, the engine creates the namespace later.
    */
   async expect(sandbox: string, ready: Promise<void>): Promise<void> {
-    const applied = ready.then(() => this.apply());
-    if (isNamespace(sandbox)) await applied;
+    const resolversApplied = ready.then(() => this.apply());
+    if (isNamespace(sandbox)) await resolversApplied;
   }
 
   /**

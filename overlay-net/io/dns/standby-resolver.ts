@@ -22,7 +22,7 @@ export interface StandbyResolver {
 }
 
 /** DNS records do not depend on the MTU. */
-const anyMtu = 1_500;
+const placeholderMtu = 1_500;
 
 /**
  * Redirects the queries of the tasks in `assignments` to this process. Tasks that start later keep using skeind's
@@ -33,10 +33,10 @@ export async function startStandbyResolver(
   stateDir: string,
   assignments: Assignments,
 ): Promise<StandbyResolver | undefined> {
-  const initial = computeDesiredState(assignments, anyMtu);
-  const clients = initial?.tasks.flatMap(({ gatewayAddress }) => gatewayAddress || []) ?? [];
-  if (initial === undefined || clients.length === 0) return undefined;
-  let desired: DesiredDataPlane = initial;
+  const initialState = computeDesiredState(assignments, placeholderMtu);
+  const clients = initialState?.tasks.flatMap(({ gatewayAddress }) => gatewayAddress || []) ?? [];
+  if (initialState === undefined || clients.length === 0) return undefined;
+  let desired: DesiredDataPlane = initialState;
   let zone = buildZone(desired);
   const store = new AttachmentStore(stateDir);
   const resolver = new Resolver({
@@ -54,7 +54,7 @@ export async function startStandbyResolver(
   return {
     update(changed) {
       // The assignments are briefly missing while a stopping worker moves its state from one file to another.
-      desired = computeDesiredState(changed, anyMtu) ?? desired;
+      desired = computeDesiredState(changed, placeholderMtu) ?? desired;
       zone = buildZone(desired);
     },
     stopRedirecting: () => host.nft(script`flush chain ${getStandbyTable(port)} redirect_queries`),

@@ -55,10 +55,10 @@ export async function queryUpstream(
   const replies = new Map<DnsOutcome, Uint8Array>();
   await withTimeout(totalTimeoutMs, signal, (deadline) => runQueries(request, { host, scheduler, replies }, deadline));
   signal.throwIfAborted();
-  const best = replies.get("answer") ?? replies.get("denial") ?? replies.get("failure");
+  const bestReply = replies.get("answer") ?? replies.get("denial") ?? replies.get("failure");
   const { head, datagramMax } = request.query;
-  const isBounded = request.protocol === "udp" && datagramMax !== undefined;
-  return best !== undefined && isBounded ? truncateResponse(best, { head, datagramMax }) : best;
+  const hasSizeLimit = request.protocol === "udp" && datagramMax !== undefined;
+  return bestReply !== undefined && hasSizeLimit ? truncateResponse(bestReply, { head, datagramMax }) : bestReply;
 }
 
 export function readNameservers(options: UpstreamOptions): { host: ResolvConf; servers: readonly string[] } {
@@ -89,7 +89,7 @@ async function runQueries(
   { host, scheduler, replies }: QueryContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const finished = new AbortController();
+  const finishController = new AbortController();
   const runningQueries: Promise<void>[] = [];
   let progress = Promise.withResolvers<void>();
   const queryServer = async (server: string): Promise<void> => {
@@ -98,9 +98,9 @@ async function runQueries(
       request,
       server,
       host,
-      finished.signal,
+      finishController.signal,
     ).catch(() => undefined);
-    if (finished.signal.aborted) return;
+    if (finishController.signal.aborted) return;
     const outcome = reply === undefined ? "failure" : classifyResponse(reply, protocol);
     if (reply !== undefined && !replies.has(outcome)) replies.set(outcome, reply);
     scheduler.recordOutcome(server, outcome, performance.now());
@@ -111,12 +111,12 @@ async function runQueries(
     runningQueries.push(...step.ask.map(queryServer));
     if (step.isOver) break;
     const { promise } = progress;
-    const wake = step.wakeInMs ?? totalTimeoutMs;
-    await withTimeout(wake, signal, (deadline) => abortable(promise, deadline)).catch(() => {}); // Ignore the timeout, which only means that it is time for the next step.
+    const wakeInMs = step.wakeInMs ?? totalTimeoutMs;
+    await withTimeout(wakeInMs, signal, (deadline) => abortable(promise, deadline)).catch(() => {}); // Ignore the timeout, which only means that it is time for the next step.
     progress = Promise.withResolvers();
   }
   scheduler.end(performance.now());
-  finished.abort();
+  finishController.abort();
   await Promise.all(runningQueries);
 }
 

@@ -19,8 +19,8 @@ import { getTestEndpoint } from "./test-endpoint.ts";
  */
 
 /** Returns the destination that is DNATed to the peer's test endpoint. */
-export function getPublishedEndpoint(meshPool: string, slice: number): Destination {
-  return { ...getTestEndpoint(meshPool, slice), host: getProbeAddress(meshPool, slice) };
+export function getPublishedEndpoint(meshPool: string, nodeIndex: number): Destination {
+  return { ...getTestEndpoint(meshPool, nodeIndex), host: getProbeAddress(meshPool, nodeIndex) };
 }
 
 /**
@@ -28,13 +28,13 @@ export function getPublishedEndpoint(meshPool: string, slice: number): Destinati
  * ports. The rules are removed when `cleanup` is disposed.
  */
 export async function publishTestEndpoints(
-  { meshPool, slice, dataPathAddress }: SelfItem,
+  { meshPool, slice: nodeIndex, dataPathAddress }: SelfItem,
   peers: readonly PeerItem[],
   cleanup: AsyncDisposableStack,
 ): Promise<void> {
   if (peers.length === 0) return;
   const endpointToken = (index: number) => token.address(getTestEndpoint(meshPool, index).host);
-  const [client, mesh] = [endpointToken(slice), script`"${linkNames.mesh}"`];
+  const [client, mesh] = [endpointToken(nodeIndex), script`"${linkNames.mesh}"`];
   const targets = peers.map(
     (peer) => script`${token.address(getProbeAddress(meshPool, peer.slice))} : ${endpointToken(peer.slice)}`,
   );
@@ -44,7 +44,7 @@ export async function publishTestEndpoints(
   );
   // Use the same source address as real IPv4 requests. If the node's data path address is IPv6, those requests come
   // from the relay, whose source address is the node's mesh address.
-  const source = token.address(isIpv4(dataPathAddress) ? dataPathAddress : getNodeGateway(meshPool, slice));
+  const source = token.address(isIpv4(dataPathAddress) ? dataPathAddress : getNodeGateway(meshPool, nodeIndex));
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const table = await createProcessTable(stack, script`ip skein-doctor-client`, [
     script`chain publish { type nat hook prerouting priority -110; ip saddr ${client} dnat to ip daddr map { ${joinScripts(targets, ", ")} }; }`,

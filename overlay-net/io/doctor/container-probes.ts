@@ -12,37 +12,38 @@ export async function probeContainers(
   store: AttachmentStore,
   desired: () => DesiredDataPlane | undefined,
 ): Promise<readonly ProbeResult[]> {
-  const probes = sample(findCallers(store, desired()), maxProbedContainers).flatMap(({ task, sandbox, services }) =>
-    sample(services, 1).map(async ({ name, virtualIp }) => {
-      const results = await Promise.all([
-        runProbe({ kind: "serviceName", subject: `the name ${name} (queried from task ${task})` }, async () => {
-          if ((await countAddresses(name, engineResolver, sandbox)) === 0) throw new Error("no address");
-        }),
-        // Tries several connections, because one may be sent to a task that is shutting down.
-        runProbe(
-          { kind: "virtualIp", subject: `the virtual IP ${virtualIp} of ${name} (probed from task ${task})` },
-          () =>
-            Promise.any([1, 2, 3].map(() => checkReachable(virtualIp, sandbox))).catch(({ errors }: AggregateError) =>
-              Promise.reject(errors[0]),
-            ),
-        ),
-      ]);
-      const stillExists = findCallers(store, desired()).some(
-        (caller) => caller.sandbox === sandbox && caller.services.some((service) => service.virtualIp === virtualIp),
-      );
-      return stillExists ? results : [];
-    }),
+  const probes = sample(findProbeClients(store, desired()), maxProbedContainers).flatMap(
+    ({ task, sandbox, services }) =>
+      sample(services, 1).map(async ({ name, virtualIp }) => {
+        const results = await Promise.all([
+          runProbe({ kind: "serviceName", subject: `the name ${name} (queried from task ${task})` }, async () => {
+            if ((await countAddresses(name, engineResolver, sandbox)) === 0) throw new Error("no address");
+          }),
+          // Tries several connections, because one may be sent to a task that is shutting down.
+          runProbe(
+            { kind: "virtualIp", subject: `the virtual IP ${virtualIp} of ${name} (probed from task ${task})` },
+            () =>
+              Promise.any([1, 2, 3].map(() => checkReachable(virtualIp, sandbox))).catch(({ errors }: AggregateError) =>
+                Promise.reject(errors[0]),
+              ),
+          ),
+        ]);
+        const stillExists = findProbeClients(store, desired()).some(
+          (caller) => caller.sandbox === sandbox && caller.services.some((service) => service.virtualIp === virtualIp),
+        );
+        return stillExists ? results : [];
+      }),
   );
   return (await Promise.all(probes)).flat();
 }
 
-interface Caller {
+interface ProbeClient {
   readonly task: string;
   readonly sandbox: string;
   readonly services: readonly { readonly name: string; readonly virtualIp: string }[];
 }
 
-function findCallers(store: AttachmentStore, desired: DesiredDataPlane | undefined): readonly Caller[] {
+function findProbeClients(store: AttachmentStore, desired: DesiredDataPlane | undefined): readonly ProbeClient[] {
   return [...(desired?.networks.values() ?? [])].flatMap((network) => {
     const tasks = new Map(
       network.services.flatMap(({ backends }) => backends.map(({ address, names }) => [address, names[0]])),

@@ -19,10 +19,10 @@ import { probeConntrackTable } from "./conntrack-probe.ts";
 import { probeContainers } from "./container-probes.ts";
 import { probeEgress } from "./egress-probes.ts";
 import { probeNeighbourTables } from "./neighbour-probes.ts";
-import { checkArrivals, probeMesh, probeWireguard, sendToPorts } from "./peer-probes.ts";
+import { checkUdpProbeArrivals, probeMesh, probeWireguard, sendUdpPortProbes } from "./peer-probes.ts";
 import { connectTo, countAddresses, runProbe } from "./probes.ts";
 import { getTestEndpoint, openTestEndpoint, type TestEndpoint } from "./test-endpoint.ts";
-import { type RequireArrival, watchArrivals } from "./udp-ports.ts";
+import { type ProbeArrivalCheck, watchProbeArrivals } from "./udp-ports.ts";
 
 export interface DoctorOptions extends Pick<UpstreamOptions, "isSkeinResolver"> {
   readonly resolvConf?: string;
@@ -40,7 +40,7 @@ const runTimeoutMs = 90_000;
 
 interface Run {
   readonly endpoint: TestEndpoint;
-  readonly requireArrival: RequireArrival;
+  readonly requireArrival: ProbeArrivalCheck;
   peers: readonly PeerItem[];
 }
 
@@ -77,7 +77,7 @@ export class Doctor {
     if (run === undefined) throw new Error("its skeind restarted during the check");
     if (step.step === "probe") return await this.#probe(step, desired, run);
     const results = await Promise.all(
-      run.peers.flatMap((peer) => checkArrivals(desired.self, peer, run.requireArrival)),
+      run.peers.flatMap((peer) => checkUdpProbeArrivals(desired.self, peer, run.requireArrival)),
     );
     await this.#cleanUpRun();
     return results;
@@ -87,7 +87,7 @@ export class Doctor {
     await this.#cleanUpRun();
     this.#cleanup.use(setTimeout(() => void this.close(), runTimeoutMs));
     const endpoint = await openTestEndpoint(this.#options, self, this.#cleanup);
-    this.#run = { endpoint, requireArrival: await watchArrivals(self.dataPathAddress, this.#cleanup), peers: [] };
+    this.#run = { endpoint, requireArrival: await watchProbeArrivals(self.dataPathAddress, this.#cleanup), peers: [] };
   }
 
   async #probe(step: ProbeStep, desired: DesiredDataPlane, run: Run): Promise<readonly ProbeResult[]> {
@@ -106,7 +106,7 @@ export class Doctor {
           ),
         ),
       ...run.peers.flatMap((peer) => [
-        ...sendToPorts(self, peer),
+        ...sendUdpPortProbes(self, peer),
         probeWireguard(self, peer, wireguard),
         probeMesh(self, peer, run.endpoint),
       ]),

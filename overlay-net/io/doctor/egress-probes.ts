@@ -37,7 +37,7 @@ async function probeTarget(target: Destination, namespace: string, family: IpFam
   const { host: name, port } = target;
   const subject = joinHostPort(name, port);
   let host = name;
-  const overIpv4 = isIpv6(name)
+  const ipv4Probe = isIpv6(name)
     ? undefined
     : runProbe({ kind: "hostEgress", subject }, async () => {
         host = await resolveAddress(name, 4);
@@ -45,11 +45,11 @@ async function probeTarget(target: Destination, namespace: string, family: IpFam
       });
   // An IPv6 node may have no IPv4 connectivity. IPv4 and IPv6 are tried in parallel to stay within the leader's
   // timeout.
-  const overIpv6 =
+  const ipv6Probe =
     isIpv6(name) || (family === 6 && !isIpv4(name))
       ? runProbe({ kind: "hostEgress", subject }, async () => connectTo({ host: await resolveAddress(name, 6), port }))
       : undefined;
-  const [ipv4Result, ipv6Result] = await Promise.all([overIpv4, overIpv6]);
+  const [ipv4Result, ipv6Result] = await Promise.all([ipv4Probe, ipv6Probe]);
   if (ipv4Result !== undefined && ipv4Result.failure === undefined)
     return await runProbe({ kind: "taskEgress", subject }, () => connectTo({ host, port }, namespace));
   if (ipv6Result !== undefined && ipv6Result.failure === undefined)
@@ -64,6 +64,6 @@ async function resolveAddress(name: string, family: IpFamily): Promise<string> {
 }
 
 function isRemoteAddress(address: string): boolean {
-  const isOwn = Object.values(networkInterfaces()).some((rows) => rows?.some((row) => row.address === address));
-  return isIpv4(address) && !address.startsWith("127.") && !isOwn;
+  const isHostAddress = Object.values(networkInterfaces()).some((rows) => rows?.some((row) => row.address === address));
+  return isIpv4(address) && !address.startsWith("127.") && !isHostAddress;
 }

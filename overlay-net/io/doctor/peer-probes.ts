@@ -5,12 +5,15 @@ import { getTunnelAddress, getVxlanSource, type VxlanSender } from "../../wiregu
 import { getPublishedEndpoint } from "./client-path.ts";
 import { checkReachable, connectTo, exchangeDatagram, runProbe } from "./probes.ts";
 import { getTestEndpoint, type TestEndpoint } from "./test-endpoint.ts";
-import { type RequireArrival, sendProbeDatagrams } from "./udp-ports.ts";
+import { type ProbeArrivalCheck, sendProbeDatagrams } from "./udp-ports.ts";
 
 /** The combined size of the IPv4 and UDP headers. */
 const headerBytes = 28;
 
-export function sendToPorts(self: VxlanSender, { nodeId, dataPathAddress }: PeerItem): readonly Promise<ProbeResult>[] {
+export function sendUdpPortProbes(
+  self: VxlanSender,
+  { nodeId, dataPathAddress }: PeerItem,
+): readonly Promise<ProbeResult>[] {
   return getProbePorts(self).map(([purpose, port]) =>
     runProbe({ kind: `send${purpose}`, peer: nodeId, subject: `${port}` }, () =>
       sendProbeDatagrams(getVxlanSource(self, false), { host: dataPathAddress, port }),
@@ -18,10 +21,10 @@ export function sendToPorts(self: VxlanSender, { nodeId, dataPathAddress }: Peer
   );
 }
 
-export function checkArrivals(
+export function checkUdpProbeArrivals(
   self: SelfItem,
   peer: PeerItem,
-  requireArrival: RequireArrival,
+  requireArrival: ProbeArrivalCheck,
 ): readonly Promise<ProbeResult>[] {
   return getProbePorts(self).map(([purpose, port]) => {
     const from = (purpose === "Encrypted" && peer.wireguard?.translatedTo) || peer.dataPathAddress;
@@ -62,16 +65,16 @@ export async function probeMesh(
   { mtu, namespace }: Pick<TestEndpoint, "mtu" | "namespace">,
 ): Promise<readonly ProbeResult[]> {
   const endpoint = getTestEndpoint(meshPool, slice);
-  const published = getPublishedEndpoint(meshPool, slice);
+  const publishedEndpoint = getPublishedEndpoint(meshPool, slice);
   const connectOverTcpAndUdp = (to: Destination, from?: string): Promise<unknown> =>
     Promise.all([connectTo(to, from), exchangeDatagram(Buffer.alloc(1), { ...to, namespace: from })]);
   const probe = { kind: "mesh", peer, subject: endpoint.host } as const;
   const [direct, forwarded] = await Promise.all([
     runProbe(probe, () => connectOverTcpAndUdp(endpoint)),
-    runProbe(probe, () => connectOverTcpAndUdp(published, namespace)),
+    runProbe(probe, () => connectOverTcpAndUdp(publishedEndpoint, namespace)),
   ]);
-  const isClientsOnly = direct.failure === undefined && forwarded.failure !== undefined;
-  const mesh = isClientsOnly ? { ...probe, failure: probeFailures.clientsOnly } : direct;
+  const affectsOnlyExternalClients = direct.failure === undefined && forwarded.failure !== undefined;
+  const mesh = affectsOnlyExternalClients ? { ...probe, failure: probeFailures.clientsOnly } : direct;
   if (mesh.failure !== undefined) return [mesh];
   return [
     mesh,

@@ -10,7 +10,7 @@ import { openBoundSocket, runInNamespace } from "../kernel/ffi.ts";
 
 /** Long enough for the kernel to send three SYNs. */
 const probeTimeoutMs = 3_500;
-const datagramTries = 7;
+const maxDatagramAttempts = 7;
 
 /** Runs a probe and converts any error into the result's `failure`. */
 export async function runProbe(
@@ -81,14 +81,14 @@ export async function exchangeDatagram(
     socket.send(message, (error) => error && reject(error));
     timer = setTimeout(
       () => (triesLeft > 1 ? send(triesLeft - 1) : reject(new Error(probeFailures.silent))),
-      withinMs / datagramTries,
+      withinMs / maxDatagramAttempts,
     );
   };
   try {
     socket
       .on("error", reject)
       .on("message", resolve)
-      .on("connect", () => send(datagramTries))
+      .on("connect", () => send(maxDatagramAttempts))
       .connect(port, host);
     return await promise;
   } finally {

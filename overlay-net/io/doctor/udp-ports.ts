@@ -36,9 +36,12 @@ export async function sendProbeDatagrams(from: string, { host, port }: Destinati
 }
 
 /** Resolves if a probe datagram from one of the source addresses has reached the port, and rejects otherwise. */
-export type RequireArrival = (sources: readonly string[], port: number) => Promise<void>;
+export type ProbeArrivalCheck = (sources: readonly string[], port: number) => Promise<void>;
 
-export async function watchArrivals(localAddress: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {
+export async function watchProbeArrivals(
+  localAddress: string,
+  cleanup: AsyncDisposableStack,
+): Promise<ProbeArrivalCheck> {
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const [family, type] = isIpv4(localAddress) ? [script`ip`, script`ipv4_addr`] : [script`ip6`, script`ipv6_addr`];
   const recordSenders = (set: Script, hook: Script): readonly Script[] => [

@@ -87,7 +87,7 @@ export class Endpoints implements EndpointHandler {
     return this.#dependencies.removeUnusedOverlays();
   }
 
-  networkAt(address: string): ReturnType<EndpointHandler["networkAt"]> {
+  findNetworkByAddress(address: string): ReturnType<EndpointHandler["findNetworkByAddress"]> {
     return findEngineNetwork(address, this.#dependencies.assignments());
   }
 

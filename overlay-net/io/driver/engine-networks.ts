@@ -4,7 +4,7 @@ import { managedLabel } from "../../../model/labels/attachment.ts";
 import { driverName, networkOption } from "../../container-networking.ts";
 
 /** A network in an Engine API response. `Containers` lists the running containers by id. */
-interface EngineNetworkRow {
+interface EngineNetworkResponse {
   readonly Id: string;
   readonly Options?: Readonly<Record<string, string>>;
   readonly IPAM?: { readonly Config?: readonly { readonly Subnet?: string; readonly Gateway?: string }[] };
@@ -25,12 +25,12 @@ const swarmFilter = { label: [managedLabel, networkOption.network] };
 export async function* listEngineNetworks(
   socketPath: string,
   filter: object = driverFilter,
-): AsyncGenerator<EngineNetworkRow> {
+): AsyncGenerator<EngineNetworkResponse> {
   using engine = connect(socketPath);
   const query = { filters: JSON.stringify(filter) };
-  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkRow[]; // The cast follows the Docker Engine API schema.
+  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkResponse[]; // The cast follows the Docker Engine API schema.
   for (const { Id } of rows) {
-    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkRow), Id }; // The cast follows the Docker Engine API schema.
+    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkResponse), Id }; // The cast follows the Docker Engine API schema.
   }
 }
 

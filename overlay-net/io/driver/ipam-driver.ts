@@ -38,11 +38,11 @@ function requestAddress(
   if (address === "")
     throw badRequest("no address was allocated; use docker run --network to attach a container to a swarm network");
   const options = Options as { readonly RequestAddressType?: string } | null; // The cast matches the options format that libnetwork sends.
-  const forGateway = options?.RequestAddressType !== undefined;
+  const isGatewayRequest = options?.RequestAddressType !== undefined;
   // Mesh addresses get a /32 prefix because traffic between them is routed. On the gateway network, the only direct
   // neighbour of a task is its node.
   return {
-    Address: `${address}/${getFamily(address) === 4 && isMesh(address) && !forGateway ? 32 : prefix}`,
+    Address: `${address}/${getFamily(address) === 4 && isMesh(address) && !isGatewayRequest ? 32 : prefix}`,
     Data: {},
   };
 }

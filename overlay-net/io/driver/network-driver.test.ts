@@ -45,7 +45,7 @@ const methods = createNetworkDriver(store, {
   added: async () => void recorded.push([...store.endpoints.values()].flatMap(({ sandbox }) => sandbox ?? [])),
   remove: noop,
   networkRemoved: noop,
-  networkAt: (address) => findEngineNetwork(address, assignments),
+  findNetworkByAddress: (address) => findEngineNetwork(address, assignments),
   gatewayOf: ({ gateway = "10.0.9.1/24" }) => gateway,
   resolver: () => "10.200.3.1",
 });

@@ -23,7 +23,7 @@ export interface EndpointHandler {
   /** Called after the engine removes a network. */
   networkRemoved(network: NetworkRecord): Promise<void>;
   /** Returns the definition of the Docker network that contains the address, according to the latest assignments. */
-  networkAt(address: string): EngineNetworkInfo | undefined;
+  findNetworkByAddress(address: string): EngineNetworkInfo | undefined;
   /** Returns the gateway address of an overlay network with its prefix length, or "" if the address is unknown. */
   gatewayOf(network: OverlayRecord): string;
   /** Returns the address of the DNS server for containers. */
@@ -210,11 +210,11 @@ function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, ha
 function buildRoutes(endpoint: EndpointRecord, network: NetworkRecord, handler: EndpointHandler): object {
   if (network.kind === "overlay") return buildOverlayRoutes(endpoint, network, handler);
   const { gateway } = network;
-  const toGateway = { Destination: `${gateway}/32`, RouteType: connected };
-  if (endpoint.isAside) return { ...noGateway, StaticRoutes: [toGateway] };
-  if (!endpoint.isOverride) return { StaticRoutes: [toGateway], Gateway: gateway };
+  const routeToGateway = { Destination: `${gateway}/32`, RouteType: connected };
+  if (endpoint.isAside) return { ...noGateway, StaticRoutes: [routeToGateway] };
+  if (!endpoint.isOverride) return { StaticRoutes: [routeToGateway], Gateway: gateway };
   // Two /1 routes take precedence over the container's existing default route.
-  return { ...noGateway, StaticRoutes: [toGateway, ...routesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")] };
+  return { ...noGateway, StaticRoutes: [routeToGateway, ...routesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")] };
 }
 
 /**
@@ -222,7 +222,7 @@ function buildRoutes(endpoint: EndpointRecord, network: NetworkRecord, handler: 
  * restored. The engine never announces a network twice, so the record is built from the assignments.
  */
 function recoverNetworkRecord(handler: EndpointHandler, { NetworkID }: PluginRequest, address: string): NetworkRecord {
-  const network = handler.networkAt(address);
+  const network = handler.findNetworkByAddress(address);
   if (network !== undefined) return buildNetworkRecord(network);
   const reason = `unknown network ${NetworkID}: remove it from the engine so that Skein can recreate it`;
   throw new SkeinError("PRECONDITION", { reason });

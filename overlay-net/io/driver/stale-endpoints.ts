@@ -20,11 +20,11 @@ export async function removeStaleEndpoints(
   for (const [id, endpoint] of store.endpoints) {
     if (endpoint.sandbox === undefined) continue; // The container has not joined the network yet, so it has no interface.
     const network = store.network(endpoint.network);
-    const alive =
+    const hasInterface =
       network?.kind === "overlay"
         ? (ports.get(network.network)?.has(linkNames.port(id)) ?? false)
         : host.has(linkNames.gateway(id));
-    if (!alive) store.dropEndpoint(id);
+    if (!hasInterface) store.dropEndpoint(id);
   }
   // Removes only interfaces that are still on the host. An interface inside a container is in use, even if its record
   // was lost.

@@ -34,15 +34,15 @@ export class Ipv6Forwarding {
   enable(): void {
     if (read("all/forwarding") !== "0") return;
     writeFileSync(this.#marker, "");
-    const nonForwarding = readdirSync(sysctlDirectory).filter(
+    const nonForwardingInterfaces = readdirSync(sysctlDirectory).filter(
       (name) => name === "default" || (name !== "all" && read(`${name}/forwarding`) === "0"),
     );
-    const advertised = nonForwarding.filter((name) => read(`${name}/accept_ra`) === "1");
+    const interfacesAcceptingRa = nonForwardingInterfaces.filter((name) => read(`${name}/accept_ra`) === "1");
     // With accept_ra=2, an interface keeps the routes from router advertisements when forwarding is enabled.
-    for (const name of advertised) write(`${name}/accept_ra`, "2");
+    for (const name of interfacesAcceptingRa) write(`${name}/accept_ra`, "2");
     write("all/forwarding", "1");
-    for (const name of nonForwarding) write(`${name}/forwarding`, "0");
-    for (const name of advertised) write(`${name}/accept_ra`, "1");
+    for (const name of nonForwardingInterfaces) write(`${name}/forwarding`, "0");
+    for (const name of interfacesAcceptingRa) write(`${name}/accept_ra`, "1");
   }
 
   /** Disables forwarding, unless another process has also enabled it. */

@@ -54,11 +54,11 @@ export class ChangeWatch {
       sysctls ||= message !== "lost" && isRpFilterChange(message);
     });
     const rules = await this.#host.ruleChanges();
-    const legacy = runInNamespace(this.#namespace, readLegacyRules);
-    const isSame = isEqual(legacy, this.#legacyRules);
+    const legacyRules = runInNamespace(this.#namespace, readLegacyRules);
+    const isSame = isEqual(legacyRules, this.#legacyRules);
     const before = this.#rules;
     this.#rules = rules;
-    this.#legacyRules = legacy;
+    this.#legacyRules = legacyRules;
     return {
       network,
       rules: !isSame || rules.foreign !== before?.foreign,

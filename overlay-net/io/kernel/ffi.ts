@@ -119,7 +119,7 @@ export function checkResult(call: string, result: number): number {
 }
 
 const ownNamespace = lazy(() => openSync("/proc/self/ns/net", "r"));
-const networkNamespace = 0x40000000;
+const networkNamespaceFlag = 0x40000000;
 
 /**
  * Runs a synchronous job inside a network namespace. Sockets opened by the job stay in that namespace. Only the main
@@ -129,34 +129,34 @@ export function runInNamespace<Result>(namespace: string | undefined, job: () =>
   if (namespace === undefined) return job();
   const target = openSync(namespace, "r");
   try {
-    return switchNamespace(() => checkResult(`setns ${namespace}`, libc().setns(target, networkNamespace)), job);
+    return switchNamespace(() => checkResult(`setns ${namespace}`, libc().setns(target, networkNamespaceFlag)), job);
   } finally {
     closeSync(target);
   }
 }
 
-const bindMount = 0x1000;
+const bindMountFlag = 0x1000;
 
 /**
  * Creates a network namespace, runs `prepare` in it, and mounts it on a file. On failure, the namespace is discarded.
  */
 export function createNamespace(path: string, prepare: () => void): void {
   switchNamespace(
-    () => checkResult("unshare", libc().unshare(networkNamespace)),
+    () => checkResult("unshare", libc().unshare(networkNamespaceFlag)),
     () => {
       prepare();
-      checkResult(`mount ${path}`, libc().mount("/proc/thread-self/ns/net", path, null, bindMount, null));
+      checkResult(`mount ${path}`, libc().mount("/proc/thread-self/ns/net", path, null, bindMountFlag, null));
     },
   );
 }
 
 function switchNamespace<Result>(enter: () => void, job: () => Result): Result {
-  const original = ownNamespace();
+  const originalNamespace = ownNamespace();
   enter();
   try {
     return job();
   } finally {
-    if (libc().setns(original, networkNamespace) !== 0) process.abort(); // Continuing after this failure would run all later code in the wrong network namespace.
+    if (libc().setns(originalNamespace, networkNamespaceFlag) !== 0) process.abort(); // Continuing after this failure would run all later code in the wrong network namespace.
   }
 }
 
@@ -186,8 +186,8 @@ export function unmount(path: string): void {
   checkResult(`umount ${path}`, libc().unmount(path, detachFlag));
 }
 
-const closeOnExec = 0o2000000;
-const nonBlocking = 0o4000;
+const closeOnExecFlag = 0o2000000;
+const nonBlockingFlag = 0o4000;
 const families = { inet: 2, netlink: 16 } as const;
 const kinds = { stream: 1, datagram: 2, raw: 3 } as const;
 
@@ -202,7 +202,7 @@ function setOption(socket: number, [level, name]: readonly [number, number]): vo
  * for netfilter.
  */
 export function openNetlinkSocket(protocol: 0 | 4 | 12): number {
-  const socket = checkResult("socket", libc().socket(families.netlink, kinds.raw | closeOnExec, protocol));
+  const socket = checkResult("socket", libc().socket(families.netlink, kinds.raw | closeOnExecFlag, protocol));
   setOption(socket, options.explainErrors);
   return socket;
 }
@@ -218,7 +218,10 @@ export function subscribe(socket: number, groups: number): void {
 
 /** Opens a bound IPv4 socket in the current namespace for Node.js to use. Binds to all addresses by default. */
 export function openBoundSocket(kind: "stream" | "datagram", port: number, host: readonly number[] = []): number {
-  const socket = checkResult("socket", libc().socket(families.inet, kinds[kind] | closeOnExec | nonBlocking, 0));
+  const socket = checkResult(
+    "socket",
+    libc().socket(families.inet, kinds[kind] | closeOnExecFlag | nonBlockingFlag, 0),
+  );
   const address = new Uint8Array(16);
   const view = new DataView(address.buffer);
   view.setUint16(0, families.inet, true);
@@ -257,7 +260,7 @@ const legacyOptions = { info: 64, entries: 65 } as const;
  * after the request was built.
  */
 export function queryLegacyTable(option: keyof typeof legacyOptions, request: Uint8Array): Uint8Array | undefined {
-  const socket = checkResult("socket", libc().socket(families.inet, kinds.datagram | closeOnExec, 0));
+  const socket = checkResult("socket", libc().socket(families.inet, kinds.datagram | closeOnExecFlag, 0));
   try {
     const [answer, size] = [request.slice(), new Uint8Array(4)];
     new DataView(size.buffer).setUint32(0, answer.length, true);
@@ -338,7 +341,7 @@ export function closeAsync(socket: number): Promise<void> {
  */
 const placeholders: NftContext[] = [];
 /** libnftables 0.9.8 to 1.0.0 opens no socket if a context is created with any non-zero flag. */
-const withoutSocket = 1;
+const noSocketFlag = 1;
 
 /** Creates a libnftables context in the current namespace. No other libnftables call may be running. */
 export function createNft(): NftContext {
@@ -386,5 +389,5 @@ export function runNft(context: NftContext, commands: string): Promise<string> {
 export async function freeNft(context: NftContext): Promise<void> {
   const { create, free, hasSharedState } = nftables();
   await new Promise((resolve) => free.async(context, resolve));
-  if (hasSharedState) placeholders.push(create(withoutSocket));
+  if (hasSharedState) placeholders.push(create(noSocketFlag));
 }

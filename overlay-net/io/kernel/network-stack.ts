@@ -20,13 +20,13 @@ import {
 import {
   dumpRequests,
   type Link,
-  type NeighbourRow,
+  type NeighbourEntry,
   parseLink,
   parseNeighbour,
   parseRoute,
   parseRule,
-  type RouteRow,
-  type RuleRow,
+  type RouteEntry,
+  type RuleEntry,
 } from "../../netlink/observed.ts";
 import { SequenceNumbers } from "../../netlink/sequence-numbers.ts";
 import { concatBytes, type Message, parseError, parseMessages } from "../../netlink/wire.ts";
@@ -127,23 +127,23 @@ export class NetworkStack {
     return (await this.#list(dumpRequests.links)).map(parseLink);
   }
 
-  async routes(family: IpFamily = 4): Promise<readonly RouteRow[]> {
+  async routes(family: IpFamily = 4): Promise<readonly RouteEntry[]> {
     const rows = await this.#list((sequence) => dumpRequests.routes(family, sequence));
     // Filter by IP family. If the kernel has no IPv6 support, it responds to an IPv6 request with the routes of all
     // other families.
     return rows.filter((body) => body[0] === kernelFamily[family]).map(parseRoute);
   }
 
-  async rules(family: IpFamily = 4): Promise<readonly RuleRow[]> {
+  async rules(family: IpFamily = 4): Promise<readonly RuleEntry[]> {
     return (await this.#list((sequence) => dumpRequests.rules(family, sequence))).map(parseRule);
   }
 
-  async neighbours(): Promise<readonly NeighbourRow[]> {
+  async neighbours(): Promise<readonly NeighbourEntry[]> {
     return (await this.#list(dumpRequests.neighbours)).map(parseNeighbour);
   }
 
   /** The forwarding tables of bridges and VXLANs. */
-  async forwarding(): Promise<readonly NeighbourRow[]> {
+  async forwarding(): Promise<readonly NeighbourEntry[]> {
     return (await this.#list(dumpRequests.forwarding)).map(parseNeighbour);
   }
 
@@ -225,18 +225,18 @@ export class NetworkStack {
   async #applyBatch(changes: readonly KernelChange[]): Promise<readonly KernelError[]> {
     const indices = new Map<string, number>();
     for (const name of new Set(changes.flatMap(getRequiredLinks))) indices.set(name, await this.#getLinkIndex(name));
-    const opened: { close(): void }[] = [];
-    const numbers = {
+    const namespaceFiles: { close(): void }[] = [];
+    const handles = {
       indexOf: (name: string): number => indices.get(name) ?? 0,
-      descriptorOf: (path: string): number => {
+      getDescriptor: (path: string): number => {
         const file = openNamespace(path);
-        opened.push(file);
+        namespaceFiles.push(file);
         return file.descriptor;
       },
     };
     try {
       const from = this.#sequences.take(changes.length);
-      const messages = changes.map((change, at) => encodeChange(change, from + at, numbers));
+      const messages = changes.map((change, at) => encodeChange(change, from + at, handles));
       const socket = this.#routeSocket();
       await send(socket, concatBytes(messages));
       // The kernel acknowledges each change separately.
@@ -253,7 +253,7 @@ export class NetworkStack {
       }
       return failures;
     } finally {
-      for (const file of opened) file.close();
+      for (const file of namespaceFiles) file.close();
     }
   }
 

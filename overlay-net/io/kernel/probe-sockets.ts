@@ -5,17 +5,17 @@ import { bigEndian16, concatBytes, encodeString, encodeUint32 } from "../../netl
 import { checkResult, closeSocket, libc } from "./ffi.ts";
 
 /** SOCK_DGRAM, SOCK_NONBLOCK and SOCK_CLOEXEC. */
-const datagram = 2 | 0o4000 | 0o2000000;
+const datagramSocketType = 2 | 0o4000 | 0o2000000;
 const packetFamily = 17;
 /** The socket option level and number of IP_MTU_DISCOVER and IPV6_MTU_DISCOVER. */
-const discovery = { 4: [0, 10], 6: [41, 23] } as const;
+const mtuDiscoveryOption = { 4: [0, 10], 6: [41, 23] } as const;
 /** IP_PMTUDISC_PROBE: sets Don't Fragment and ignores the kernel's cached path MTU. */
 const pmtuProbeMode = 3;
 const linkIndexIoctl = 0x8933;
 
 /** Opens a UDP socket that is bound to the address and never fragments its packets. */
 export function openDontFragmentSocket(address: string): number {
-  const [level, option] = discovery[getFamily(address)];
+  const [level, option] = mtuDiscoveryOption[getFamily(address)];
   return openSocket(kernelFamily[getFamily(address)], (socket) => {
     checkResult("setsockopt", libc().setOption(socket, level, option, encodeUint32(pmtuProbeMode), 4));
     return encodeSocketAddress(address, 0);
@@ -33,14 +33,14 @@ export function sendDatagram(socket: number, bytes: Uint8Array, address: string,
  * runs.
  */
 export function openCaptureSocket(link: string, address: string): number {
-  const instruction = (code: number, value: number, skipUnless = 0): Uint8Array =>
+  const encodeBpfInstruction = (code: number, value: number, skipUnless = 0): Uint8Array =>
     Uint8Array.of(code, 0, 0, skipUnless, ...encodeUint32(value));
   const [load, jumpIfEqual, keep] = [0x20, 0x15, 0x06];
   const filter = [
-    instruction(load, 16),
-    instruction(jumpIfEqual, parseAddress(address), 1),
-    instruction(keep, 40),
-    instruction(keep, 0),
+    encodeBpfInstruction(load, 16),
+    encodeBpfInstruction(jumpIfEqual, parseAddress(address), 1),
+    encodeBpfInstruction(keep, 40),
+    encodeBpfInstruction(keep, 0),
   ];
   return openSocket(packetFamily, (socket) => {
     checkResult(
@@ -56,7 +56,7 @@ export function openCaptureSocket(link: string, address: string): number {
 
 /** Opens a socket and binds it to the address that `prepare` returns. */
 function openSocket(family: number, prepare: (socket: number) => Uint8Array): number {
-  const socket = checkResult("socket", libc().socket(family, datagram, 0));
+  const socket = checkResult("socket", libc().socket(family, datagramSocketType, 0));
   try {
     const address = prepare(socket);
     checkResult("bind", libc().bind(socket, address, address.length));

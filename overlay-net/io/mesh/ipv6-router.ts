@@ -2,12 +2,18 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { formatAddress6 } from "../../../base/ip/ipv6.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
-import { getDirectIpv6Ports, getNodeAddress6, planMeshRemoval6, planMeshSetup6, routesIpv6 } from "../../mesh/ipv6.ts";
+import {
+  getDirectIpv6Ports,
+  getNodeAddress6,
+  needsIpv6Routing,
+  planMeshRemoval6,
+  planMeshSetup6,
+} from "../../mesh/ipv6.ts";
 import { observeMesh } from "../../mesh/links.ts";
 import { deleteTable } from "../../nft/builders.ts";
 import { buildHostRules6, hostTable6 } from "../../nft/host-rules6.ts";
 import { joinScripts } from "../../nft/script.ts";
-import { isStaleOnHost6 } from "../../nft/udp-flow.ts";
+import { createStaleHostFlowFilter6 } from "../../nft/udp-flow.ts";
 import { allowForwarding, disallowForwarding } from "../host/forward-rules.ts";
 import { Ipv6Forwarding } from "../host/ipv6-forwarding.ts";
 import { getIpv6Sysctls, setSysctls } from "../host/sysctl.ts";
@@ -43,7 +49,7 @@ export class Ipv6Router {
 
   /** The mesh0 interface must already exist. */
   async apply(desired: DesiredDataPlane): Promise<void> {
-    if (!routesIpv6(desired)) return this.remove();
+    if (!needsIpv6Routing(desired)) return this.remove();
     if (!this.#isUsed) writeFileSync(this.#marker, "");
     this.#isUsed = true;
     await this.#applyLinks(desired);
@@ -58,7 +64,7 @@ export class Ipv6Router {
     this.#isAllowed = true;
     const udp = getDirectIpv6Ports(desired.ports).filter(({ protocol }) => protocol === "udp");
     if (this.#udpPorts === JSON.stringify(udp)) return;
-    await deleteFlows(this.#host, isStaleOnHost6(udp, new Set(listHostAddresses6())), 6);
+    await deleteFlows(this.#host, createStaleHostFlowFilter6(udp, new Set(listHostAddresses6())), 6);
     this.#udpPorts = JSON.stringify(udp);
   }
 
@@ -76,7 +82,7 @@ export class Ipv6Router {
     this.#forwarding.release();
     await this.#host.nft(joinScripts(deleteTable(hostTable6), "\n"));
     await this.invalidate(true);
-    await deleteFlows(this.#host, isStaleOnHost6([], new Set()), 6);
+    await deleteFlows(this.#host, createStaleHostFlowFilter6([], new Set()), 6);
     setSysctls(getIpv6Sysctls(linkNames.mesh, false));
     await this.#host.applyIgnoringMissing(planMeshRemoval6(await this.#host.rules(6)));
     await disallowForwarding(6);
@@ -92,16 +98,16 @@ export class Ipv6Router {
     if (this.#links === inputs) return;
     setSysctls({ ...getIpv6Sysctls(linkNames.mesh, true), "net/ipv6/fwmark_reflect": "1" });
     const links = await host.links();
-    const observed = observeMesh(links, await host.routes(6), await host.rules(6));
+    const observedMesh = observeMesh(links, await host.routes(6), await host.rules(6));
     const hasAddress = listHostAddresses6().includes(getNodeAddress6(desired.self));
-    await host.change(planMeshSetup6(desired, { ...observed, hasAddress, neighbours: await host.neighbours() }));
+    await host.change(planMeshSetup6(desired, { ...observedMesh, hasAddress, neighbours: await host.neighbours() }));
     this.#bridges = links.filter(({ kind }) => kind === "bridge").map((link) => link.index);
     this.#links = inputs;
   }
 }
 
-const linkLocal = "20";
-const tentative = 0x40;
+const linkLocalScope = "20";
+const tentativeFlag = 0x40;
 
 /**
  * Returns the host's usable IPv6 addresses, excluding link-local addresses. Unlike os.networkInterfaces(), this
@@ -112,7 +118,7 @@ export function listHostAddresses6(): readonly string[] {
     .split("\n")
     .flatMap((line) => {
       const [digits = "", , , scope, flags = ""] = line.split(" ");
-      const isUsable = digits !== "" && scope !== linkLocal && (Number.parseInt(flags, 16) & tentative) === 0;
+      const isUsable = digits !== "" && scope !== linkLocalScope && (Number.parseInt(flags, 16) & tentativeFlag) === 0;
       return isUsable ? [formatAddress6(BigInt(`0x${digits}`))] : [];
     });
 }

@@ -4,7 +4,7 @@ import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import { diffPeerTable, observePeerTable } from "../../links/peer-table.ts";
-import { routesIpv6 } from "../../mesh/ipv6.ts";
+import { needsIpv6Routing } from "../../mesh/ipv6.ts";
 import { legacyMac, legacyTable, planLegacyRoutingRemoval } from "../../mesh/legacy-reply-path.ts";
 import {
   getMeshPeers,
@@ -25,7 +25,7 @@ import {
 } from "../../nft/host-rules.ts";
 import { joinScripts } from "../../nft/script.ts";
 import { buildEarlyTunnelRules, isOverIpv6, type Tunnels } from "../../nft/tunnel-rules.ts";
-import { isStaleOnHost } from "../../nft/udp-flow.ts";
+import { createStaleHostFlowFilter } from "../../nft/udp-flow.ts";
 import { enableForwarding } from "../host/ip-forward.ts";
 import { kernelHasIpv6 } from "../host/ipv6-forwarding.ts";
 import { getIpv6Sysctls, meshSysctls, setSysctls } from "../host/sysctl.ts";
@@ -138,7 +138,7 @@ export class Mesh {
     const { host } = this.#options;
     await this.#setUp(desired, mtu);
     enableForwarding();
-    setSysctls({ ...meshSysctls, ...getIpv6Sysctls(linkNames.mesh, routesIpv6(desired)) });
+    setSysctls({ ...meshSysctls, ...getIpv6Sysctls(linkNames.mesh, needsIpv6Routing(desired)) });
     const found = await host.peers();
     // IPv6 neighbours are managed by Ipv6Router.
     const neighbours = found.neighbours.filter(
@@ -173,9 +173,10 @@ export class Mesh {
       if (this.#rules !== undefined && this.#inputs === inputs) return;
       const fixedRules = buildFixedHostRules(desired, attached);
       const before = this.#rules;
-      const isChanged = before?.fixedRules === fixedRules && (await this.#changeRules(before.desired, desired));
+      const wasUpdatedIncrementally =
+        before?.fixedRules === fixedRules && (await this.#changeRules(before.desired, desired));
       // Also replace the tables if `invalidate()` was called during the incremental update.
-      if (!isChanged || this.#rules !== before) {
+      if (!wasUpdatedIncrementally || this.#rules !== before) {
         this.#rules = undefined;
         await this.#options.host.nft(buildHostRules(desired, attached));
         this.#senderFilter = buildEarlyTunnelRules({ ...desired, attached });
@@ -185,7 +186,7 @@ export class Mesh {
     });
     const udpPorts = JSON.stringify(desired.ports.filter((port) => port.protocol === "udp"));
     if (this.#udpPorts === udpPorts) return;
-    await deleteFlows(this.#options.host, isStaleOnHost(desired, listHostAddresses()));
+    await deleteFlows(this.#options.host, createStaleHostFlowFilter(desired, listHostAddresses()));
     this.#udpPorts = udpPorts;
   }
 

@@ -8,7 +8,7 @@ import {
   getBackendNodeIndexes,
   getProbeAddress,
   LivenessTracker,
-  withoutUnresponsive,
+  withoutUnresponsiveBackends,
 } from "../../mesh/liveness.ts";
 
 export interface ProberOptions {
@@ -46,7 +46,7 @@ export class Prober {
     this.#unresponsive = this.#nodes.silent;
     this.#schedule();
     this.#proxyListener?.(findUnresponsiveProxyBackends(desired, this.#unresponsive));
-    return withoutUnresponsive(desired, this.#unresponsive);
+    return withoutUnresponsiveBackends(desired, this.#unresponsive);
   }
 
   /**
@@ -123,11 +123,11 @@ export class Prober {
 
   #reportChanges(): void {
     const { silent } = this.#nodes;
-    const failed = [...silent].filter((nodeIndex) => !this.#unresponsive.has(nodeIndex));
+    const newlyUnresponsive = [...silent].filter((nodeIndex) => !this.#unresponsive.has(nodeIndex));
     const recovered = [...this.#unresponsive].filter((nodeIndex) => !silent.has(nodeIndex));
-    if (failed.length + recovered.length === 0) return;
+    if (newlyUnresponsive.length + recovered.length === 0) return;
     this.#unresponsive = silent;
-    for (const nodeIndex of failed)
+    for (const nodeIndex of newlyUnresponsive)
       this.#logNode(
         nodeIndex,
         "is not responding on the routing mesh; routing requests to tasks on other nodes instead",

@@ -62,16 +62,16 @@ export class MeshReachabilityMonitor {
     { self, peers }: Pick<DesiredDataPlane, "self" | "peers">,
     managers: readonly PeerItem[],
   ): Promise<void> {
-    const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
+    const doesAnyPeerRespond = async (nodes: readonly PeerItem[]): Promise<boolean> =>
       (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
     // If this node is the only manager, it is always considered reachable. Its probes may go unanswered simply because
     // all other nodes are down.
-    if (managers.length === 0 || (await anyResponds(managers))) {
+    if (managers.length === 0 || (await doesAnyPeerRespond(managers))) {
       [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + healthyIntervalMs];
       return this.#report("managers");
     }
     this.#dueAt = 0;
-    this.#hasWorkerResponded ||= await anyResponds(this.#nextWorkerBatch(peers));
+    this.#hasWorkerResponded ||= await doesAnyPeerRespond(this.#nextWorkerBatch(peers));
     this.#failedRounds += 1;
     if (this.#failedRounds < maxFailedRounds) return;
     this.#report(this.#hasWorkerResponded ? "workers" : "none");

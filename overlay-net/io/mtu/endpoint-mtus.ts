@@ -12,7 +12,7 @@ import type { Overlays } from "../overlay/overlays.ts";
 import type { Underlay } from "./underlay.ts";
 
 /** A container's veth pair and its desired MTU. */
-interface SizedEndpoint {
+interface EndpointWithMtu {
   readonly id: string;
   readonly mtu: number;
   /** The container's network namespace. Undefined until the container joins the network. */
@@ -70,7 +70,7 @@ export class EndpointMtus {
     )) {
       await inNamespace(overlay, async (stack, links) => {
         for (const endpoint of group) {
-          if (await resize(endpoint, stack, links)) this.#knownMtus.set(endpoint.id, endpoint.mtu);
+          if (await setEndpointMtu(endpoint, stack, links)) this.#knownMtus.set(endpoint.id, endpoint.mtu);
           else isComplete = false;
         }
       });
@@ -78,7 +78,7 @@ export class EndpointMtus {
     if (isComplete) this.#lastVerified = desired;
   }
 
-  #findOutdatedEndpoints(self: SelfItem): readonly SizedEndpoint[] {
+  #findOutdatedEndpoints(self: SelfItem): readonly EndpointWithMtu[] {
     const pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress);
     return [...this.#store.endpoints].flatMap(([id, { network: networkId, sandbox }]) => {
       const network = this.#store.network(networkId);
@@ -100,8 +100,8 @@ export class EndpointMtus {
  * the container yet. The end outside the container is changed last, because later checks read only that end and must
  * not mistake a half-updated pair for an up-to-date one.
  */
-async function resize(
-  { id, mtu, sandbox, overlay }: SizedEndpoint,
+async function setEndpointMtu(
+  { id, mtu, sandbox, overlay }: EndpointWithMtu,
   outerStack: NetworkStack,
   links: readonly Link[],
 ): Promise<boolean> {

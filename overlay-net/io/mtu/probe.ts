@@ -40,7 +40,7 @@ export async function probePathMtus(request: ProbeRequest, signal: AbortSignal):
   const responses = new ProbeResponses(request);
   const found = new Map<number, number>();
   const searches = request.peers.map(async (peer) => {
-    const mtu = await search(peer, request, responses, signal);
+    const mtu = await measurePathMtu(peer, request, responses, signal);
     if (mtu !== undefined) found.set(peer.slice, mtu);
   });
   await Promise.allSettled(searches); // All searches must finish before the socket is closed.
@@ -49,7 +49,7 @@ export async function probePathMtus(request: ProbeRequest, signal: AbortSignal):
   return found;
 }
 
-async function search(
+async function measurePathMtu(
   peer: PeerItem,
   request: ProbeRequest,
   responses: ProbeResponses,

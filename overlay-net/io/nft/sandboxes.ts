@@ -2,7 +2,7 @@ import { mkdirSync, watch } from "node:fs";
 import { basename, dirname } from "node:path";
 import { AdaptiveDebounce } from "../../../base/adaptive-debounce.ts";
 import { wait } from "../../../base/io/wait.ts";
-import { isStaleInContainer, onlyAddsBackends, removesBackend } from "../../nft/udp-flow.ts";
+import { createStaleContainerFlowFilter, onlyAddsBackends, removesBackend } from "../../nft/udp-flow.ts";
 import { deleteVipTable6, getFamilies, type VirtualService, vipTable6 } from "../../nft/vip-rules.ts";
 import { isNamespace } from "../host/namespace.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
@@ -152,7 +152,7 @@ export class Sandboxes {
     if (!mayHaveRules && !this.#appliedRules.has(sandbox))
       this.#appliedRules.set(sandbox, { services: [], isNew: true });
     const before = this.#starting.get(sandbox) ?? Promise.resolve();
-    const started: Promise<void> = before
+    const rulesWritten: Promise<void> = before
       .then(() =>
         waitForNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceTimeoutMs)])),
       )
@@ -162,9 +162,9 @@ export class Sandboxes {
           this.#options.log(`failed to write load balancing rules for the container at ${sandbox}`, error);
       })
       .finally(() => {
-        if (this.#starting.get(sandbox) === started) this.#starting.delete(sandbox);
+        if (this.#starting.get(sandbox) === rulesWritten) this.#starting.delete(sandbox);
       });
-    this.#starting.set(sandbox, started);
+    this.#starting.set(sandbox, rulesWritten);
   }
 
   /** Resolves when the rules of a starting container are in place. Resolves immediately for other containers. */
@@ -236,7 +236,8 @@ export class Sandboxes {
 async function deleteStaleFlows(stack: NetworkStack, services: readonly VirtualService[]): Promise<void> {
   for (const family of getFamilies(services)) {
     const flows = await stack.udpFlows(family);
-    if (flows.length > 0) for (const flow of flows.filter(isStaleInContainer(services))) await stack.deleteFlow(flow);
+    if (flows.length > 0)
+      for (const flow of flows.filter(createStaleContainerFlowFilter(services))) await stack.deleteFlow(flow);
   }
 }
 

@@ -92,10 +92,10 @@ export class Overlay {
   setMappings(mappings: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
     this.#mappings = [mappings, network, self];
     return this.#queue.run(async () => {
-      const newest = this.#mappings ?? [mappings, network, self];
-      if (!isNamespace(this.path) || (newest[0].length === 0 && this.#uplink === undefined)) return;
+      const latestArguments = this.#mappings ?? [mappings, network, self];
+      if (!isNamespace(this.path) || (latestArguments[0].length === 0 && this.#uplink === undefined)) return;
       this.#uplink ??= new Uplink({ ...this.#context, own: this.#getStack(), namespace: this.path });
-      await this.#uplink.set(...newest);
+      await this.#uplink.set(...latestArguments);
     });
   }
 
@@ -138,7 +138,7 @@ export class Overlay {
 
   async #ensure(settings: OverlaySettings, self: SelfItem): Promise<void> {
     const isBehindNat = await this.#context.source.isBehindNat(self.dataPathAddress);
-    const serialized = JSON.stringify([
+    const serializedSettings = JSON.stringify([
       settings.vni,
       settings.mtu,
       self.dataPathAddress,
@@ -146,7 +146,7 @@ export class Overlay {
       self.slice,
       isBehindNat,
     ]);
-    if (this.#appliedSettings === serialized && isNamespace(this.path)) return;
+    if (this.#appliedSettings === serializedSettings && isNamespace(this.path)) return;
     if (!isNamespace(this.path)) await this.#close(); // If another process has removed the namespace, any open connections refer to the old namespace and must be closed.
     this.#clearCache();
     const namespace = await ensureNamespace(this.#directory, this.#name);
@@ -157,18 +157,18 @@ export class Overlay {
     await underlay.change(setup.host);
     await stack.change(setup.after);
     if (settings.ipv6 !== undefined) setSysctls(getIpv6Sysctls(linkNames.bridge, true), namespace);
-    this.#appliedSettings = serialized;
+    this.#appliedSettings = serializedSettings;
   }
 
   async #setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
-    const serialized = JSON.stringify(remotes);
-    if (this.#table !== undefined && this.#remotes === serialized) return;
+    const serializedRemotes = JSON.stringify(remotes);
+    if (this.#table !== undefined && this.#remotes === serializedRemotes) return;
     const peers = getOverlayPeers(remotes);
     const change = diffPeerTable(this.#table ?? (await this.#readTable()), peers, overlayLinks);
     this.#table = undefined; // The kernel state is unknown until the change has succeeded.
     await this.#getStack().change(change);
     this.#table = buildPeerTable(peers, overlayLinks);
-    this.#remotes = serialized;
+    this.#remotes = serializedRemotes;
   }
 
   async #readTable(): Promise<PeerTable> {

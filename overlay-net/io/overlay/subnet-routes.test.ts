@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { deriveMac } from "../../../base/ip/ipv4.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
-import { routingThreshold } from "../../links/subnet-routes.ts";
+import { minContainersForRouting } from "../../links/subnet-routes.ts";
 import { AttachmentStore } from "../driver/attachment-store.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { Overlay } from "./overlay.ts";
@@ -75,9 +75,9 @@ function countEntriesAfterCalls(): number {
 }
 
 test("needs only two ARP entries per container on a large network", async () => {
-  await routes.apply(withContainers(routingThreshold - 1));
+  await routes.apply(withContainers(minContainersForRouting - 1));
   expect(countEntriesAfterCalls()).toBe(6 * 5);
-  await routes.apply(withContainers(routingThreshold));
+  await routes.apply(withContainers(minContainersForRouting));
   expect(errors).toEqual([]);
   expect(countEntriesAfterCalls()).toBe(6 * 2);
   expect(sh("overlay", "cat /proc/sys/net/netfilter/nf_conntrack_count").trim()).toBe("0");

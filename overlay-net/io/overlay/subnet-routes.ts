@@ -1,7 +1,7 @@
 import { deriveMac } from "../../../base/ip/ipv4.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
-import { planContainerRoutes, routingThreshold } from "../../links/subnet-routes.ts";
+import { minContainersForRouting, planContainerRoutes } from "../../links/subnet-routes.ts";
 import type { AttachmentStore, OverlayRecord } from "../driver/attachment-store.ts";
 import { isNamespace } from "../host/namespace.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
@@ -36,12 +36,12 @@ export class SubnetRoutes {
     const { store } = this.#options;
     for (const [id, { sandbox }] of this.#attempts)
       if (store.endpoint(id)?.sandbox !== sandbox) this.#attempts.delete(id);
-    const running = [...store.endpoints].filter(([, { sandbox }]) => sandbox !== undefined);
-    for (const [networkId, endpoints] of Map.groupBy(running, ([, { network }]) => network)) {
+    const runningEndpoints = [...store.endpoints].filter(([, { sandbox }]) => sandbox !== undefined);
+    for (const [networkId, endpoints] of Map.groupBy(runningEndpoints, ([, { network }]) => network)) {
       const network = store.network(networkId);
       if (network?.kind !== "overlay") continue;
       const remotes = desired.networks.get(network.network)?.remotes.length ?? 0;
-      if (endpoints.length + remotes < routingThreshold) continue;
+      if (endpoints.length + remotes < minContainersForRouting) continue;
       for (const [id] of endpoints.filter(([, { sandbox }]) => (onlySandbox ?? sandbox) === sandbox))
         await this.#route(id, network);
     }

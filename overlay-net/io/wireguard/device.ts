@@ -61,14 +61,14 @@ export class WireguardDevice {
   }
 
   /** Creates or repairs the device and applies the configuration. */
-  async ensure(config: WireguardConfig, slice: number): Promise<void> {
+  async ensure(config: WireguardConfig, nodeIndex: number): Promise<void> {
     const stack = await this.namespace();
     if (!(await stack.links()).some(({ name }) => name === link)) await this.#create();
     await this.#configure(config);
     // This route exists only while the device is up and has its address.
     if ((await stack.routes()).some(({ to }) => to === `${getTunnelAddress(0)}/16`)) return;
     await stack.change([
-      { do: "addAddress", link, address: `${getTunnelAddress(slice)}/16` },
+      { do: "addAddress", link, address: `${getTunnelAddress(nodeIndex)}/16` },
       { do: "up", link },
     ]);
   }

@@ -137,7 +137,7 @@ export class Encryption {
           : buildWireguardPeers(peers, {
               port,
               translatedTo,
-              presharedKeyWith: createPresharedKeyDeriver(key, secret),
+              getPresharedKey: createPresharedKeyDeriver(key, secret),
             });
       await this.#device.ensure({ privateKey: key.privateKey, port, peers: peerConfigs }, self.slice);
       this.#failure = undefined;
@@ -151,16 +151,20 @@ export class Encryption {
   }
 
   async #mayRotate({ self, peers }: DesiredDataPlane, generation: number): Promise<boolean> {
-    const isOld = this.#key !== undefined && this.#key.generation !== generation;
+    const isKeyOutdated = this.#key !== undefined && this.#key.generation !== generation;
     const now = performance.now();
     this.#rotationEligibleAt =
-      isOld && isNextToRotate(self.slice, peers, generation) ? (this.#rotationEligibleAt ?? now) : undefined;
+      isKeyOutdated && isNextToRotate(self.slice, peers, generation) ? (this.#rotationEligibleAt ?? now) : undefined;
     const waitedMs = now - (this.#rotationEligibleAt ?? now);
     if (waitedMs < rotationDelayMs.least) return false;
-    const rotated = new Set(peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey));
+    const rotatedPublicKeys = new Set(
+      peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey),
+    );
     const observed = await this.#device.observe().catch(() => undefined); // If the device cannot be read, rotate anyway, because a broken device has no packets that could be lost.
-    const isWaiting = observed?.peers.some(({ publicKey, hasHandshake }) => rotated.has(publicKey) && !hasHandshake);
-    return !isWaiting || waitedMs >= rotationDelayMs.most;
+    const hasPendingHandshake = observed?.peers.some(
+      ({ publicKey, hasHandshake }) => rotatedPublicKeys.has(publicKey) && !hasHandshake,
+    );
+    return !hasPendingHandshake || waitedMs >= rotationDelayMs.most;
   }
 
   #recordFailure(error: unknown): void {

@@ -38,8 +38,8 @@ export function readKeyPair(directory: string): KeyPair | undefined {
  * a leader.
  */
 export function persistSecret(directory: string, assigned: string): string | undefined {
-  const stored = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
-  if (assigned === "" || assigned === stored) return stored;
+  const storedSecret = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
+  if (assigned === "" || assigned === storedSecret) return storedSecret;
   store(directory, "secret", assigned);
   return assigned;
 }

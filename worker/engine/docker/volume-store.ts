@@ -3,7 +3,7 @@ import { lstat, opendir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
-import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
+import { isAnonymousVolumeName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
@@ -97,7 +97,7 @@ export class DockerVolumeStore implements VolumeStore {
   async #list(): Promise<readonly ListedVolume[]> {
     const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
     const namedVolumes = (Volumes ?? []).filter(
-      ({ Name, Labels }) => !isAnonymousName(Name) && Labels?.[stagingLabel] === undefined,
+      ({ Name, Labels }) => !isAnonymousVolumeName(Name) && Labels?.[stagingLabel] === undefined,
     );
     this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getVolumeDirectory(volume)]));
     return namedVolumes;
@@ -155,7 +155,7 @@ class VolumeEvents {
   async #read(stream: AsyncIterable<Buffer>): Promise<void> {
     for await (const line of parseJsonLines(stream)) {
       const { Type, Action, Actor } = line as EventResponse;
-      if (Type === "volume" && !isAnonymousName(Actor.ID)) this.#volumes.add(Actor.ID);
+      if (Type === "volume" && !isAnonymousVolumeName(Actor.ID)) this.#volumes.add(Actor.ID);
       if (Type === "container" && (Action === "start" || Action === "die")) this.#hasContainerEvents = true;
       this.#onEvent();
     }

@@ -5,7 +5,12 @@ import { hasOwnProxy, RegistryClient } from "../../../base/io/registry-client.ts
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { getEngineImageName } from "../../../model/image/engine-name.ts";
 import { type ImagePlatform, isDigest } from "../../../model/image/image.ts";
-import { type CacheRequest, type CacheResponse, type CacheStep, cacheTimes } from "../../../model/registry/cache.ts";
+import {
+  type CacheRequest,
+  type CacheResponse,
+  type CacheStep,
+  imageCacheTimeouts,
+} from "../../../model/registry/cache.ts";
 import { parseRegistryReference } from "../../../model/registry/reference.ts";
 import { listRegistryOrigins } from "../../../model/registry/settings.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
@@ -166,7 +171,7 @@ export class ImageCache {
       const leaseRenewalTimer = setInterval(() => {
         store.keepBlobs(downloaded);
         send({ step: "renew" }).catch(() => undefined); // After a leader change, the next renewal succeeds.
-      }, cacheTimes.renewMs);
+      }, imageCacheTimeouts.renewMs);
       try {
         response = await downloadImage({
           ...{ digest, platforms, registry, downloaded, blobs: store.blobs, call: send },

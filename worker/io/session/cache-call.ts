@@ -3,12 +3,12 @@ import { SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { type CacheRequest, type CacheResponse, cacheTimes } from "../../../model/registry/cache.ts";
+import { type CacheRequest, type CacheResponse, imageCacheTimeouts } from "../../../model/registry/cache.ts";
 import { fromServiceError, getRedirect, isServiceError } from "../../../proto/grpc-error.ts";
 import { dispatcher } from "../../../proto/rpc.ts";
 
 /** Long enough for the leader to hold a long-poll request, plus a leader election. */
-const timeoutMs = cacheTimes.pollMs + 15_000;
+const timeoutMs = imageCacheTimeouts.pollMs + 15_000;
 const retryMs = 250;
 const leaderChangeCodes: readonly grpc.status[] = [grpc.status.UNAVAILABLE, grpc.status.CANCELLED];
 

@@ -3,7 +3,7 @@ import type { NodeId } from "../../../../base/id.ts";
 import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
-import { findCurrentEntries } from "../../../../model/node/rejoin.ts";
+import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
 import { parseVolumeUsage } from "../../../../model/parse/volume-message.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import { createUserLookup, findMountingTasks, getAvailability, listCopies } from "../../../volume/copies.ts";
@@ -93,7 +93,7 @@ function requireCopies(manager: ManagerBackend, name: string): readonly Volume[]
  * with the same hostname.
  */
 function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
-  const members = new Set(findCurrentEntries(view.nodes(), node).map(({ id }) => id));
+  const members = new Set(findNodesByHostname(view.nodes(), node).map(({ id }) => id));
   return members.size === 0
     ? filterCopiesOnNode(view, copies, node)
     : copies.filter(({ nodeId }) => members.has(nodeId));
