@@ -32,7 +32,7 @@ test("delivers messages of any size intact and in order", () => {
   expect(sender.isIdle).toBe(true);
 });
 
-test("lets an urgent message overtake a partly sent background message", () => {
+test("delivers an urgent message ahead of a partly sent background message", () => {
   const { sender, drain } = createPair();
   const [reply, report] = [randomBytes(3 * fragmentBytes), randomBytes(2 * fragmentBytes)];
   sender.send(reply, "background");

@@ -11,7 +11,7 @@ describe("labels", () => {
   const parse = (...options: readonly string[]) =>
     parseBackupPolicy(serviceSpec("db", ["volume=shop_data:/data", "skein.backup.to=offsite", ...options]));
 
-  test("pauses by default, and dumps when there is a command", () => {
+  test("uses pause mode by default, and dump mode when a backup command is set", () => {
     expect([parse()?.mode, parse("skein.backup.command=pg_dumpall")?.mode]).toEqual(["pause", "command"]);
   });
 
@@ -61,7 +61,7 @@ describe("targets", () => {
     [{ Key: "hunter2" }, "invalid Key"],
     [{ ClusterKeep: "7d" }, "requires ClusterSchedule"],
     [{ ClusterSchedule: "never" }, "ClusterSchedule"],
-  ])("rejects %j without repeating a secret", (change, message) => {
+  ])("rejects %j without including a secret in the error", (change, message) => {
     const apply = () => applyTargetRequest({ ...s3, ...change }, undefined);
     expect(apply).toThrow(message);
     expect(apply).not.toThrow("hunter2");
@@ -78,7 +78,7 @@ describe("targets", () => {
   });
 });
 
-test("rejects a snapshot ID from a node that restic could read as an option", () => {
+test("rejects a node's snapshot ID if restic could mistake it for an option", () => {
   expect(() => parseJobReport({ state: "complete", snapshotIds: ["--help"] })).toThrow("not a snapshot ID");
   expect(() => parseSnapshotList({ snapshots: [{ id: "latest" }] })).toThrow("not a snapshot ID");
 });
@@ -119,7 +119,7 @@ describe("snapshots", () => {
     expect(snapshots.flatMap(({ tags }) => tags).join("")).not.toContain(",");
   });
 
-  test("removes expired and partial backups, and nothing that this cluster did not write", () => {
+  test("removes expired and incomplete backups, but keeps the backups of other clusters", () => {
     const options = { clusterId: "c", service: "db", keep: parseRetention("1l", ""), inUse: new Set<string>(), now };
     expect(selectExpiredSnapshots(snapshots, options)).toEqual(["old/x", "old/y", "half/x", "half/y"]);
     expect(selectExpiredSnapshots(snapshots, { ...options, keep: undefined })).toEqual(["half/x", "half/y"]);

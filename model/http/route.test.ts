@@ -129,7 +129,7 @@ test.each([
   ["auth", `ann:$2y$13$${"a".repeat(53)}`, "too expensive"],
   ["tls", "-----BEGIN CERTIFICATE-----hunter2", "private key"],
   ["maintenance", "hunter2".repeat(2_001), "larger than 14000 bytes"],
-] as const)("rejects invalid %s content without quoting it (%#)", (use, content, message) => {
+] as const)("rejects invalid %s content without including it in the error (%#)", (use, content, message) => {
   expect(check(use, content)).toContain(message);
   expect(check(use, content)).not.toContain("hunter2");
 });

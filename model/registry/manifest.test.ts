@@ -9,7 +9,7 @@ const toDocument = (fields: object): ManifestDocument => {
   return { digest: digestOf(1), size: text.length, text };
 };
 
-test("lists a repeated layer once", () => {
+test("lists a layer only once when the manifest repeats it", () => {
   const { blobs } = describeImage(digestOf(1), [toDocument({ config: blob, layers: [blob, blob] })], platform);
   expect(blobs.map(({ digest }) => digest)).toEqual([digestOf(1), digestOf(2)]);
 });
@@ -26,7 +26,7 @@ test.each([
   expect(() => describeImage(digestOf(1), [document], platform)).toThrow(message);
 });
 
-test("selects every variant of a platform, and no attestations", () => {
+test("selects every variant of a platform, and skips attestation manifests", () => {
   const platforms = [platform, { ...platform, variant: "v3" }, { os: "unknown", architecture: "unknown" }];
   const index = toDocument({ manifests: platforms.map((one, at) => ({ digest: digestOf(at + 2), platform: one })) });
   expect(selectManifests(index, [platform])).toEqual([digestOf(2), digestOf(3)]);

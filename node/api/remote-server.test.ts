@@ -154,7 +154,7 @@ describe("over TLS", () => {
   test.each([
     ["with Upgrade", "POST /exec/e1/start", "Connection: Upgrade\r\nUpgrade: tcp\r\n", "101 UPGRADED"],
     ["without Upgrade, as old clients do", "POST /containers/c1/attach", "", "200 OK"],
-  ])("keeps streaming output after a hijacked connection's input ends: %s", async (_, line, upgrade, status) => {
+  ])("keeps streaming output after the client closes its side of a hijacked connection: %s", async (_, line, upgrade, status) => {
     const port = await endpoint.listen({});
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
     const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, allowHalfOpen: true });
@@ -178,7 +178,7 @@ test("reports an error and suggests a fix when it cannot listen on the address",
 });
 
 describe("on loopback without TLS", () => {
-  test("treats every client as an admin, unless it sends a bearer token", async () => {
+  test("treats every client as an admin unless the client sends a bearer token", async () => {
     const port = await endpoint.listen();
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") }, { role: "view" });
     expect(await requestWithoutTls(port, "/images/search")).toMatchObject({ status: 200 });

@@ -49,7 +49,7 @@ test("sends no request while the certificate is not due for renewal", async () =
   expect(requests).toEqual([]);
 });
 
-test("renews the certificate in time after the root CA changes", async () => {
+test("renews the certificate within the rotation window after the root CA changes", async () => {
   respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "second", spreadMs: 60_000 });
   await vi.advanceTimersByTimeAsync(29_000);
@@ -72,7 +72,7 @@ test("renews again when the root CAs change during a request", async () => {
   expect(identity.root).toBe("third");
 });
 
-test("prefers the leader's root CAs to those of a lagging manager", async () => {
+test("uses the root CAs from the leader instead of outdated root CAs from a lagging manager", async () => {
   respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "outdated", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);

@@ -63,7 +63,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
     expect(lines).toEqual([]);
   });
 
-  test("fails on a missing `nft` command only before the node joins a swarm", async () => {
+  test("treats a missing `nft` command as fatal only if the node has not joined a swarm yet", async () => {
     installCommands("ip");
     vi.stubEnv("PATH", directory);
     const reason =

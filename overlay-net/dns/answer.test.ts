@@ -44,7 +44,7 @@ describe("DNS responses", () => {
     expect(respond(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
   });
 
-  test("echoes the question and returns no records for other record types", () => {
+  test("returns an empty response that includes the question for other record types", () => {
     expect(respond("100.1.0.10.in-addr.arpa", "PTR").answers).toMatchObject([{ type: "PTR", data: "web.app", ttl: 5 }]);
     const empty = respond("Web", "AAAA");
     expect(empty).toMatchObject({ id: 7, type: "response", answers: [], questions: [{ name: "Web", type: "AAAA" }] });

@@ -23,7 +23,7 @@ test("evicts the busiest client's oldest request when the limiter is full", () =
   expect(limiter.count).toBe(4);
 });
 
-test("admits every client's first request without exceeding its limits", () => {
+test("accepts every client's first request without exceeding the total limit", () => {
   const move = fc.record({ client: fc.constantFrom("a", "b", "c", "d"), leaves: fc.boolean() });
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {

@@ -82,7 +82,7 @@ describe("nameserver selection", () => {
     expect(simulateQuery(servers)).toEqual(expected);
   });
 
-  test("returns the answer when any fast nameserver has it", () => {
+  test("returns an answer if any nameserver that responds quickly can resolve the name", () => {
     const reply = fc.option(
       fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.constantFrom<DnsOutcome>("answer", "denial", "failure")),
     );

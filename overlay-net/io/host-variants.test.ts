@@ -148,7 +148,7 @@ describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", { tim
 
   test("carries overlay and mesh traffic", expectTraffic);
 
-  test("carries traffic when node 2's packets keep their private source address", async () => {
+  test("carries traffic when node 2's packets arrive with its private source address", async () => {
     await cluster.at.router.sh(`nft 'flush chain ip nat outbound
       table ip nat { chain direct { type filter hook prerouting priority -300; ip saddr 10.99.2.2 udp dport 4789 notrack; }; }'`);
     await expectTraffic();

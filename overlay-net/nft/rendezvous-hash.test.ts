@@ -10,7 +10,7 @@ test("distributes clients about evenly across backends", () => {
   expect(Math.max(...counts)).toBeLessThan(42);
 });
 
-test("moves only the clients of a removed backend", () => {
+test("reassigns only the clients of a backend that was removed", () => {
   const owners = assignBuckets(backends).map((owner) => backends[owner]);
   const removed = backends[3];
   const remaining = backends.filter((backend) => backend !== removed).reverse();

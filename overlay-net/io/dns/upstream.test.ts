@@ -82,7 +82,7 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
     for (const socket of [first, second]) socket.close();
   });
 
-  test("tries a nameserver last once it is known to be unresponsive", async () => {
+  test("queries a nameserver last after it has been found unresponsive", async () => {
     const queried: string[] = [];
     const noted = (address: string, reply?: Buffer) =>
       nameserver(address, () => {

@@ -49,7 +49,7 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", {
     expect(sh(host, `cat ${all}`)).toBe("0");
   });
 
-  test.each(["before", "after"])("stays enabled when an administrator also enables it (%s Skein does)", (when) => {
+  test.each(["before", "after"])("leaves IPv6 forwarding on when an administrator also enables it (%s Skein does)", (when) => {
     if (when === "before") sh(host, `echo 1 >${all}; echo 0 >${all.replace("all", "default")}`);
     onHost((forwarding) => forwarding.enable());
     expect(onHost((forwarding) => forwarding.isEnabledOnlyBySkein)).toBe(when === "after");

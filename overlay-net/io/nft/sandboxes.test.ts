@@ -17,7 +17,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("delays rule updates only for added tasks", async () => {
+test("delays a rule update only if it just adds tasks", async () => {
   let services: readonly VirtualService[] = [];
   const serve = async (count: number): Promise<number> => {
     const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
