@@ -87,7 +87,8 @@ export class FragmentSender {
 /** Reassembles fragments into encoded session messages. */
 export class FragmentReceiver {
   readonly #messageBytesMax: number;
-  readonly #partialMessages = Object.values(lanes).map(() => ({ parts: [] as Uint8Array[], bytes: 0 })); // The cast gives the empty array its element type.
+  // The cast gives the empty array its element type.
+  readonly #partialMessages = Object.values(lanes).map(() => ({ parts: [] as Uint8Array[], bytes: 0 }));
 
   constructor(messageBytesMax: number) {
     this.#messageBytesMax = messageBytesMax;

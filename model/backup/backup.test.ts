@@ -11,7 +11,7 @@ describe("labels", () => {
   const parse = (...options: readonly string[]) =>
     parseBackupPolicy(serviceSpec("db", ["volume=shop_data:/data", "skein.backup.to=offsite", ...options]));
 
-  test("uses pause mode by default, and dump mode when a backup command is set", () => {
+  test("uses pause mode by default, and command mode when a backup command is set", () => {
     expect([parse()?.mode, parse("skein.backup.command=pg_dumpall")?.mode]).toEqual(["pause", "command"]);
   });
 

@@ -24,7 +24,8 @@ export type Retention = readonly { readonly unit: Unit; readonly count: number }
 export function parseRetention(text: string, subject: string): Retention {
   const rules = text.split("/").map((part) => {
     const [, count, unit] = /^([1-9]\d{0,3})([lhdwmy])$/.exec(part.trim()) ?? [];
-    if (count !== undefined) return { unit: unit as Unit, count: Number(count) }; // The cast is safe because the regular expression matches only valid units.
+    // The cast is safe because the regular expression matches only valid units.
+    if (count !== undefined) return { unit: unit as Unit, count: Number(count) };
     const units = "l (last), h (hourly), d (daily), w (weekly), m (monthly) and y (yearly)";
     throw invalid(`${subject}: "${text}" is not a retention policy such as 7d/4w/6m; the units are ${units}`);
   });

@@ -57,7 +57,8 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
     // Uses the schema's key order instead of the client's, so that equivalent specs serialize identically.
     const result: Record<string, unknown> = {};
     for (const name of names) if (name in providedValue) result[name] = providedValue[name];
-    return result as Value; // The cast is safe: the defaults cover the required fields, and every other field was validated by its parser.
+    // The cast is safe: the defaults cover the required fields, and every other field was validated by its parser.
+    return result as Value;
   };
   return { expected: "an object", expectedPlural: "objects", read };
 }

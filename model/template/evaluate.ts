@@ -83,7 +83,8 @@ function getField(subject: Value, name: string): Value {
   if (typeof subject !== "object" || !Object.hasOwn(subject, name)) {
     throw new TemplateError(`can't evaluate field ${name}: no such field is available to tasks`);
   }
-  return (subject as Readonly<Record<string, Value>>)[name]; // The cast is safe because every object that is not a map is a struct.
+  // The cast is safe because every object that is not a map is a struct.
+  return (subject as Readonly<Record<string, Value>>)[name];
 }
 
 /**

@@ -16,7 +16,8 @@ export function verifyClientCertificate(
   now: Instant,
 ): string | undefined {
   const { subject } = leaf.toLegacyObject();
-  const usages = leaf.keyUsage as readonly string[] | undefined; // Undefined if the certificate does not restrict its usage.
+  // Undefined if the certificate does not restrict its usage.
+  const usages = leaf.keyUsage as readonly string[] | undefined;
   const allowsClientAuth = usages === undefined || usages.includes(clientAuthOid) || usages.includes(anyUsageOid);
   if (!allowsClientAuth || !isValid(leaf, now) || parseIdentity(subject) !== undefined) return undefined;
   const isSignedByTrustedCa = authorities.some(

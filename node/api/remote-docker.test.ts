@@ -39,7 +39,8 @@ async function waitForExit(child: ChildProcess, input = ""): Promise<CommandResu
   child.stdout?.on("data", (part) => (output.out += String(part)));
   child.stderr?.on("data", (part) => (output.err += String(part)));
   child.stdin?.end(input);
-  const [code] = (await once(child, "close")) as [number | null]; // The cast matches the arguments of Node's "close" event.
+  // The cast matches the arguments of Node's "close" event.
+  const [code] = (await once(child, "close")) as [number | null];
   return { code, ...output };
 }
 

@@ -48,7 +48,8 @@ test("limits connections per caller without affecting other callers", async () =
   const port = await endpoint.listen();
   for (const token of ["skein_1", "skein_2"]) endpoint.grant(token, { kind: "token", digest: sha256(token) });
   const sockets = Array.from({ length: 4 }, () => connect({ host: "127.0.0.1", port }));
-  const [first, second, third, fourth] = sockets as [Socket, Socket, Socket, Socket]; // The cast is safe because the array has four sockets.
+  // The cast is safe because the array has four sockets.
+  const [first, second, third, fourth] = sockets as [Socket, Socket, Socket, Socket];
   for (const socket of [first, second, first]) expect(await sendRequest(socket, "skein_1")).toContain("200 OK");
   expect(await sendRequest(third, "skein_1")).toMatch(/503 .*connection list for skein_1 is full \(2\)/s);
   expect(await sendRequest(fourth, "skein_2")).toContain("200 OK");

@@ -24,7 +24,8 @@ interface Reply {
 
 async function readResponse(reply: IncomingMessage): Promise<Reply> {
   const parts: Buffer[] = [];
-  for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // The chunks are Buffers, because no encoding is set.
+  // The chunks are Buffers, because no encoding is set.
+  for await (const part of reply) parts.push(Buffer.from(part as Uint8Array));
   return { status: reply.statusCode ?? 0, text: Buffer.concat(parts).toString(), headers: reply.headers };
 }
 
@@ -154,20 +155,23 @@ describe("over TLS", () => {
   test.each([
     ["with Upgrade", "POST /exec/e1/start", "Connection: Upgrade\r\nUpgrade: tcp\r\n", "101 UPGRADED"],
     ["without Upgrade, as old clients do", "POST /containers/c1/attach", "", "200 OK"],
-  ])("keeps streaming output after the client closes its side of a hijacked connection: %s", async (_, line, upgrade, status) => {
-    const port = await endpoint.listen({});
-    endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
-    const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, allowHalfOpen: true });
-    const headers = `Host: x\r\n${upgrade}Authorization: Bearer skein_1\r\nContent-Length: 2`;
-    socket.write(`${line} HTTP/1.1\r\n${headers}\r\n\r\n{}`);
-    let text = "";
-    for await (const part of socket) {
-      text += String(part);
-      if (text.endsWith("body:{};")) socket.end("input");
-    }
-    expect(text).toContain(status);
-    expect(text).toMatch(/body:\{\};inputafter the end$/);
-  });
+  ])(
+    "keeps streaming output after the client closes its side of a hijacked connection: %s",
+    async (_, line, upgrade, status) => {
+      const port = await endpoint.listen({});
+      endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
+      const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, allowHalfOpen: true });
+      const headers = `Host: x\r\n${upgrade}Authorization: Bearer skein_1\r\nContent-Length: 2`;
+      socket.write(`${line} HTTP/1.1\r\n${headers}\r\n\r\n{}`);
+      let text = "";
+      for await (const part of socket) {
+        text += String(part);
+        if (text.endsWith("body:{};")) socket.end("input");
+      }
+      expect(text).toContain(status);
+      expect(text).toMatch(/body:\{\};inputafter the end$/);
+    },
+  );
 });
 
 test("reports an error and suggests a fix when it cannot listen on the address", async () => {

@@ -31,7 +31,8 @@ export class MemoryCredentials {
   /** Reads a stored entry. Returns undefined after a reboot, which clears the tmpfs. */
   read<Name extends keyof Entries>(name: Name): Entries[Name] | undefined {
     try {
-      return JSON.parse(readFileSync(this.#getPath(name), "utf8")) as Entries[Name]; // The cast is safe because only write() creates this file.
+      // The cast is safe because only write() creates this file.
+      return JSON.parse(readFileSync(this.#getPath(name), "utf8")) as Entries[Name];
     } catch (error) {
       if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
       throw error;

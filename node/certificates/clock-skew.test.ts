@@ -22,7 +22,8 @@ beforeAll(async () => {
   });
   manager.listen(0, "127.0.0.1");
   await once(manager, "listening");
-  address = `127.0.0.1:${(manager.address() as AddressInfo).port}`; // The cast is safe because the server listens on a TCP port, not on a Unix socket.
+  // The cast is safe because the server listens on a TCP port, not on a Unix socket.
+  address = `127.0.0.1:${(manager.address() as AddressInfo).port}`;
 });
 afterAll(() => manager.close());
 

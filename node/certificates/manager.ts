@@ -100,7 +100,8 @@ export class CertificateManager {
    */
   async install(issued: IssuedIdentity, newRaft?: RaftIdentity): Promise<void> {
     const { identity, signal } = this.#options;
-    signal.throwIfAborted(); // Do not write after the node has stopped, because the identity file may already belong to a new swarm membership.
+    // Do not write after the node has stopped, because the identity file may already belong to a new swarm membership.
+    signal.throwIfAborted();
     await identity.update(({ raft: currentRaft, ...rest }) => {
       const raft = issued.role === "manager" ? (newRaft ?? currentRaft) : undefined;
       const managers = issued.managers.length > 0 ? issued.managers : rest.managers;

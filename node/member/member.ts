@@ -146,7 +146,8 @@ export class Member {
     if (this.#worker !== worker) await this.#worker?.stop(); // If the worker instance has changed, an autolock change restarted the worker concurrently. Stop the new instance too.
     if (handOver) await this.#manager?.transferLeadership();
     await this.#manager?.stop();
-    await this.#identity.idle(); // Wait for pending identity writes, because the caller may write or remove the identity file next.
+    // Wait for pending identity writes, because the caller may write or remove the identity file next.
+    await this.#identity.idle();
   }
 
   /** Permanently stops and removes this node's containers. The node's role no longer changes afterwards. */

@@ -82,7 +82,8 @@ export function isLocked(identity: Identity | LockedIdentity): identity is Locke
 /** Decrypts the identity. Returns undefined if it is locked with a different key. */
 export function unlockIdentity({ locked, ...publicFields }: LockedIdentity, unlockKey: string): Identity | undefined {
   const text = unseal(locked.sealed, unlockKey, "a manager's disk");
-  return text === undefined ? undefined : { ...publicFields, ...(JSON.parse(text) as SealedFields) }; // The cast is safe because toStoredIdentity() wrote this JSON.
+  // The cast is safe because toStoredIdentity() wrote this JSON.
+  return text === undefined ? undefined : { ...publicFields, ...(JSON.parse(text) as SealedFields) };
 }
 
 function toStoredIdentity(identity: Identity): Identity | LockedIdentity {
@@ -187,7 +188,8 @@ export async function removeState(stateDir: string): Promise<void> {
   // Also remove the temporary identity file that a crash may have left behind, because it contains a private key.
   for (const path of [removedRaft, raft, quorumAlert, ...workerPaths, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
-  await rmdir(images).catch(() => undefined); // The directory may be missing, or may be the mount point of a separate disk.
+  // The directory may be missing, or may be the mount point of a separate disk.
+  await rmdir(images).catch(() => undefined);
   // Sync the directory, because otherwise a power loss could bring the identity file back.
   if (existsSync(stateDir)) await syncDirectory(stateDir);
 }

@@ -40,7 +40,8 @@ async function move(stateDir: string, storage: WorkerStorage): Promise<void> {
   const current = await detectStorage(worker);
   for (const path of [previous, next]) await rm(path, { recursive: true, force: true });
   if (current === storage || (current === undefined && storage === "disk")) {
-    if (storage === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // Recreate the in-memory directory, which no longer exists after a reboot.
+    // Recreate the in-memory directory, which no longer exists after a reboot.
+    if (storage === "memory") await mkdir(memory, { recursive: true, mode: 0o700 });
     return;
   }
   if (storage === "memory") {

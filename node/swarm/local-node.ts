@@ -224,7 +224,8 @@ export class SwarmNode implements NodeBackend {
     this.#requireNotInSwarm();
     const { prepareRestore, startRestored } = await import("./restore.ts");
     const preparedRestore = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
-    this.#requireNotInSwarm(); // Check again that the node is not in a swarm, because uploading the backup may have taken a long time.
+    // Check again that the node is not in a swarm, because uploading the backup may have taken a long time.
+    this.#requireNotInSwarm();
     await this.#changeMembership(signal, () => startRestored(preparedRestore, this.#options));
     await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
     return preparedRestore.result;
@@ -292,7 +293,8 @@ export class SwarmNode implements NodeBackend {
       log: this.#options.log,
       signal,
     });
-    if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {}); // The node left the swarm while the key was being checked.
+    // The node left the swarm while the key was being checked.
+    if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {});
     await this.#run(unlockedIdentity, () => containers.stop()).catch((error: unknown) => this.#failFatally(error));
   }
 

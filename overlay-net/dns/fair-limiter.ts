@@ -33,7 +33,8 @@ export class FairLimiter {
     if (this.#count >= this.#options.totalMax && !this.#evictFromBusiestClient(clientSlotCount)) return undefined;
     const slots = this.#slots.get(client) ?? new Set();
     this.#slots.set(client, slots);
-    const revoke = (): void => onRevoke(); // The callback is wrapped so that each slot is a distinct entry in the set, even if callers pass the same callback.
+    // The callback is wrapped so that each slot is a distinct entry in the set, even if callers pass the same callback.
+    const revoke = (): void => onRevoke();
     slots.add(revoke);
     this.#count += 1;
     return () => this.#release(client, revoke);

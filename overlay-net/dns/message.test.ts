@@ -54,7 +54,8 @@ test("never returns a mismatched response to arbitrary input", () => {
         if (answer === undefined) continue;
         expect([...answer.subarray(0, 2)]).toEqual([...message.subarray(0, 2)]);
         expect(question === undefined || isResponseTo(question, answer)).toBe(true);
-        expect(parseQuery(answer)).toBeUndefined(); // A DNS response must never trigger another response, or two resolvers could respond to each other forever.
+        // A DNS response must never trigger another response, or two resolvers could respond to each other forever.
+        expect(parseQuery(answer)).toBeUndefined();
         expect(() => decode(Buffer.from(answer))).not.toThrow();
       }
     }),

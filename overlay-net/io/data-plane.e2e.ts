@@ -289,7 +289,8 @@ test("drops no requests when the node agents restart under load", async () => {
   const responses = await answered(31);
   await cluster.inTask("rr1", "touch /stop");
   await named;
-  expect(tally(responses)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]); // An output line with only "got" would indicate a failed request.
+  // An output line with only "got" would indicate a failed request.
+  expect(tally(responses)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]);
   // Containers started before the restart still receive updates.
   const tasks = base.tasks.map((task): PlannedTask => (task.name === "web2" ? { ...task, ready: false } : task));
   await cluster.apply({ ...base, tasks });
@@ -374,11 +375,13 @@ test("resolves external names when the only working nameserver is slow", async (
 });
 
 test("fails external DNS queries from internal networks immediately without forwarding them", async () => {
-  await cluster.onHost("w1", `echo nameserver ${client} >/etc/resolv.conf`); // The upstream nameserver resolves every name, so a forwarded query would succeed.
+  // The upstream nameserver resolves every name, so a forwarded query would succeed.
+  await cluster.onHost("w1", `echo nameserver ${client} >/etc/resolv.conf`);
   const lookup = (task: string, name: string) => cluster.inTask(task, `nslookup -type=a ${name} 2>&1 || :`);
   expect(parseAddresses(await lookup("rr1", "x.example"))).toEqual([hostAddresses.w1]);
   expect(parseAddresses(await lookup("alone", "web"))).toEqual(["10.0.2.100"]);
-  expect(await lookup("alone", "x.example")).toContain("NXDOMAIN"); // Expect NXDOMAIN, because any other error would make musl wait for five seconds.
+  // Expect NXDOMAIN, because any other error would make musl wait for five seconds.
+  expect(await lookup("alone", "x.example")).toContain("NXDOMAIN");
 });
 
 test("removes all state when the node leaves the swarm", async () => {

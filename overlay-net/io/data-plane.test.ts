@@ -61,7 +61,8 @@ const items: readonly AssignmentItem[] = [
 
 test.runIf(isRoot)("responds to DNS queries immediately after a restart", async () => {
   await new AttachmentStore(directory).setSelf(self);
-  writeFileSync(join(directory, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
+  // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
+  writeFileSync(join(directory, "netns"), "");
   const dataPlane = createDataPlane({ stateDir: directory, pluginDir: join(directory, "plugins"), log: () => {} });
   await dataPlane.start();
   try {
@@ -82,7 +83,8 @@ test.runIf(isRoot)("forwards external queries from a container on both an intern
   writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
   const upstream = createSocket("udp4").bind(53, "127.0.0.75");
   upstream.on("message", (packet, { port, address }) => {
-    upstream.send(encode({ ...decode(packet), type: "response", flags: 5, additionals: [] }), port, address); // Responds with REFUSED.
+    // Responds with REFUSED.
+    upstream.send(encode({ ...decode(packet), type: "response", flags: 5, additionals: [] }), port, address);
   });
   const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
   const query = async (): Promise<unknown> => {
@@ -110,7 +112,8 @@ test("logs an invalid assignment only once, even when other assignments change",
   const logged: string[] = [];
   const stateDir = join(directory, "other");
   mkdirSync(stateDir);
-  writeFileSync(join(stateDir, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails.
+  // Creates a file in place of the directory, so that every reconcile fails.
+  writeFileSync(join(stateDir, "netns"), "");
   const log = (message: string): void => void logged.push(message);
   const dataPlane = createDataPlane({ stateDir, pluginDir: join(directory, "plugins"), log });
   const peer = { kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "here" } as const;
@@ -120,7 +123,8 @@ test("logs an invalid assignment only once, even when other assignments change",
   }
   await dataPlane.stop();
   const fault = 'ignoring peer n2 in the data plane: "here" is not a valid host address';
-  expect(logged).toEqual([fault, fault]); // The error is logged a second time, because the item was valid between the two failures.
+  // The error is logged a second time, because the item was valid between the two failures.
+  expect(logged).toEqual([fault, fault]);
 });
 
 test("delays a DNS response until the starting container's rules are written", async () => {

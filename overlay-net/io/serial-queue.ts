@@ -11,7 +11,8 @@ export class SerialQueue {
   async run<Result>(job: () => Promise<Result>): Promise<Result> {
     this.#jobs += 1;
     const result = this.#tail.then(job);
-    this.#tail = result.catch(() => {}); // The failure is reported to the caller of this job. The next job starts regardless.
+    // The failure is reported to the caller of this job. The next job starts regardless.
+    this.#tail = result.catch(() => {});
     try {
       return await result;
     } finally {

@@ -28,7 +28,8 @@ export function chooseMeshPool(networks: readonly string[]): string {
 export function allocateNodeIndex(isTaken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
     let upperBound = (block + 1) * nodesPerBlock - 1;
-    if (isTaken(upperBound)) continue; // Skip this block if its last index is taken. Gaps in the block are used only after all other blocks are full.
+    // Skip this block if its last index is taken. Gaps in the block are used only after all other blocks are full.
+    if (isTaken(upperBound)) continue;
     let lowerBound = block * nodesPerBlock - (block === 0 ? 0 : 1);
     while (upperBound - lowerBound > 1) {
       const middle = (lowerBound + upperBound) >>> 1;

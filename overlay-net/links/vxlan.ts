@@ -12,7 +12,8 @@ export interface Vxlan {
 /** Returns whether the interface exists and has these settings, ignoring the MTU. */
 export function matchesVxlanSettings(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
   const data = link?.vxlan;
-  const reportedLocalAddress = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel does not report the local address if it is a wildcard address.
+  // The kernel does not report the local address if it is a wildcard address.
+  const reportedLocalAddress = local === "0.0.0.0" || local === "::" ? "" : local;
   return data?.vni === vni && data.local === reportedLocalAddress && data.port === port;
 }
 

@@ -140,7 +140,8 @@ function filterBackends<Item extends { readonly backends: readonly { readonly ad
   getNodeIndex: NodeIndexLookup,
   silent: ReadonlySet<number>,
 ): Item {
-  const backends = item.backends.filter(({ address }) => !silent.has(getNodeIndex(address) ?? 0)); // Local addresses map to index 0, which no node has, so they are never removed.
+  // Local addresses map to index 0, which no node has, so they are never removed.
+  const backends = item.backends.filter(({ address }) => !silent.has(getNodeIndex(address) ?? 0));
   return backends.length === 0 || backends.length === item.backends.length ? item : { ...item, backends };
 }
 

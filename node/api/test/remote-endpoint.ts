@@ -69,7 +69,8 @@ export class RemoteEndpoint {
     const listen: FakeEndpoint["api"]["listen"] = async (socket, callerOf) => {
       const server = await base.api.listen(socket, callerOf);
       this.servers.push(server);
-      resolve((server.address() as AddressInfo).port); // The cast is safe because the server listens on a TCP port, not on a Unix socket.
+      // The cast is safe because the server listens on a TCP port, not on a Unix socket.
+      resolve((server.address() as AddressInfo).port);
       return server;
     };
     const host = { kind: "tcp", address, port: requestedPort } as const;

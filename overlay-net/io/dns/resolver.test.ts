@@ -144,13 +144,15 @@ describe.runIf(isRoot)("over TCP", () => {
     const streams = [await tcp(task), await tcp(task), await tcp(task)];
     for (const stream of streams) stream.write(questions);
     const otherClient = await udp(neighbour);
-    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(otherClient, "web"); // These queries take long enough for the resolver to stop reading from the stream.
+    // These queries take long enough for the resolver to stop reading from the stream.
+    for (let count = 0; count < 2_000; count += 1) await queryResponseCode(otherClient, "web");
     expect(process.memoryUsage().rss - before).toBeLessThan(100_000_000);
     for (const stream of streams) {
       const sizes: number[] = [];
       for await (const chunk of stream as AsyncIterable<Buffer>) sizes.push(chunk.length);
       const sum = sizes.reduce((total, size) => total + size);
-      expect(sum).toBeGreaterThan(limits.dnsConnectionBytesMax); // The client receives every response that the resolver sent.
+      // The client receives every response that the resolver sent.
+      expect(sum).toBeGreaterThan(limits.dnsConnectionBytesMax);
       expect(sum).toBeLessThan(limits.dnsConnectionBytesMax + 20_000);
     }
   });

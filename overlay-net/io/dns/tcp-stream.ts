@@ -37,7 +37,8 @@ async function serveQueries(stream: Stream, handleQuery: QueryHandler): Promise<
       await writeAll(stream, frameMessage(reply));
       bytes += reply.length;
       if (bytes > limits.dnsConnectionBytesMax) return;
-      await turn(); // Yield to the event loop so that other clients are served, because one chunk can contain thousands of queries.
+      // Yield to the event loop so that other clients are served, because one chunk can contain thousands of queries.
+      await turn();
     }
   }
 }

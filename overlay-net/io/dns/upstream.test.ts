@@ -78,7 +78,8 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
       await nameserver("127.0.0.77", () => response),
     ];
     expect(await sendQuery(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(response);
-    expect(await sendQuery(["127.0.0.76"], "udp")).toEqual(errorResponse(code)); // The client receives this error response if no nameserver returns a better response.
+    // The client receives this error response if no nameserver returns a better response.
+    expect(await sendQuery(["127.0.0.76"], "udp")).toEqual(errorResponse(code));
     for (const socket of [first, second]) socket.close();
   });
 
@@ -165,7 +166,8 @@ test.runIf(isRoot).each(["udp", "tcp"] as const)(
     await expect(queried).rejects.toThrow("aborted by the test");
     silent.close();
     server.close();
-    await Promise.all([once(silent, "close"), once(server, "close")]); // The server does not close while a connection is open.
+    // The server does not close while a connection is open.
+    await Promise.all([once(silent, "close"), once(server, "close")]);
   },
 );
 

@@ -112,7 +112,8 @@ async function runQueries(
     if (step.isOver) break;
     const { promise } = progress;
     const wakeInMs = step.wakeInMs ?? totalTimeoutMs;
-    await withTimeout(wakeInMs, signal, (deadline) => abortable(promise, deadline)).catch(() => {}); // Ignore the timeout, which only means that it is time for the next step.
+    // Ignore the timeout, which only means that it is time for the next step.
+    await withTimeout(wakeInMs, signal, (deadline) => abortable(promise, deadline)).catch(() => {});
     progress = Promise.withResolvers();
   }
   scheduler.end(performance.now());

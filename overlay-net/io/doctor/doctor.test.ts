@@ -20,6 +20,7 @@ test.each<[Pick<DesiredNetwork, "mtu" | "ipv6">, number]>([
     services: [],
     ...overrides,
   };
-  const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane; // The function under test reads no other fields, so a partial object is enough.
+  // The function under test reads no other fields, so a partial object is enough.
+  const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane;
   expect(findOversizedNetworks(desired, 1_350)).toHaveLength(count);
 });

@@ -102,7 +102,8 @@ export async function exchangeDatagram(
  * zone, which has no addresses.
  */
 export async function countAddresses(name: string, server: string, namespace?: string): Promise<number> {
-  const header = Buffer.concat([randomBytes(2), Buffer.of(1, 0, 0, 1)], headerBytes); // Sets "recursion desired" and a question count of 1.
+  // Sets "recursion desired" and a question count of 1.
+  const header = Buffer.concat([randomBytes(2), Buffer.of(1, 0, 0, 1)], headerBytes);
   const labels = (name.match(/[^.]+/g) ?? []).flatMap((label) => [Buffer.of(label.length), Buffer.from(label)]);
   const query = Buffer.concat([header, ...labels, Buffer.of(0, 0, recordTypes.A, 0, 1)]);
   return (await exchangeDatagram(query, { host: server, port: 53, namespace })).readUInt16BE(6);

@@ -61,7 +61,8 @@ export async function watchProbeArrivals(
     const hasSender = async (set: Script): Promise<boolean> => {
       const lookups = sources.map((from) => {
         const element = script`${isIpv4(from) ? token.address(from) : token.address6(from)} . ${token.port(port)}`;
-        return stack.nft(script`get element ${table} ${set} { ${element} }`); // This command fails if the set does not contain the element.
+        // This command fails if the set does not contain the element.
+        return stack.nft(script`get element ${table} ${set} { ${element} }`);
       });
       return (await Promise.allSettled(lookups)).some(({ status }) => status === "fulfilled");
     };

@@ -31,7 +31,8 @@ test("keeps network records after a power loss even if endpoint records are lost
   await store.setNetwork("engine-app", app);
   store.setEndpoint("e1", endpoint);
   expect(new AttachmentStore(directory).getEndpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
-  truncateSync(join(directory, "attachments.json")); // Simulates a power loss, which can damage a file that was renamed but not synced.
+  // Simulates a power loss, which can damage a file that was renamed but not synced.
+  truncateSync(join(directory, "attachments.json"));
   const after = new AttachmentStore(directory);
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
 });

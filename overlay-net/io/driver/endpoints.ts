@@ -41,7 +41,8 @@ export class Endpoints implements EndpointHandler {
   async add(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void> {
     const self = this.#requireSelf();
     const mtu = this.#dependencies.mtus.recordNewEndpoint(endpointId, network, self);
-    await this.#removeLink(linkNames.container(endpointId)); // Removes any interface left over from an earlier attempt that the engine abandoned.
+    // Removes any interface left over from an earlier attempt that the engine abandoned.
+    await this.#removeLink(linkNames.container(endpointId));
     if (network.kind === "gateway") {
       await this.#dependencies.host.change(
         planGatewayEndpoint({ endpointId, address: endpoint.address, mtu }, network.slice),

@@ -28,9 +28,11 @@ export async function* listEngineNetworks(
 ): AsyncGenerator<EngineNetworkResponse> {
   using engine = connect(socketPath);
   const query = { filters: JSON.stringify(filter) };
-  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkResponse[]; // The cast follows the Docker Engine API schema.
+  // The cast follows the Docker Engine API schema.
+  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkResponse[];
   for (const { Id } of rows) {
-    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkResponse), Id }; // The cast follows the Docker Engine API schema.
+    // The cast follows the Docker Engine API schema.
+    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkResponse), Id };
   }
 }
 

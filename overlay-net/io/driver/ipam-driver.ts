@@ -37,7 +37,8 @@ function requestAddress(
   const address = asString(Address);
   if (address === "")
     throw badRequest("no address was allocated; use docker run --network to attach a container to a swarm network");
-  const options = Options as { readonly RequestAddressType?: string } | null; // The cast matches the options format that libnetwork sends.
+  // The cast matches the options format that libnetwork sends.
+  const options = Options as { readonly RequestAddressType?: string } | null;
   const isGatewayRequest = options?.RequestAddressType !== undefined;
   // Mesh addresses get a /32 prefix because traffic between them is routed. On the gateway network, the only direct
   // neighbour of a task is its node.

@@ -71,7 +71,8 @@ test("recovers a lost network record when the first container joins the network"
 
 test("does not sync to disk when a container joins a known network", async () => {
   await store.setNetwork("engine-known", { kind: "overlay", network: asId("n-app"), vni: 4_097 });
-  const written = (): number => statSync(join(directory, "networks.json")).ino; // Returns the file's inode number, which changes on each write because the file is replaced.
+  // Returns the file's inode number, which changes on each write because the file is replaced.
+  const written = (): number => statSync(join(directory, "networks.json")).ino;
   const before = written();
   await createEndpoint("engine-known", "10.0.1.11/24");
   expect(written()).toBe(before);

@@ -166,7 +166,8 @@ async function readBody(request: IncomingMessage): Promise<string> {
 
 async function dispatch(methods: PluginServerOptions["methods"], path: string, body: string): Promise<unknown> {
   const method = methods[path];
-  if (method === undefined) return {}; // Some calls in the protocol are optional, and an empty response is valid for them.
+  // Some calls in the protocol are optional, and an empty response is valid for them.
+  if (method === undefined) return {};
   if (callsWithoutBody.has(path)) return await method({});
   if (body.trim() === "") throw new SkeinError("UNAVAILABLE", { reason: retryableDriverError });
   return await method(JSON.parse(body) as Record<string, unknown>); // Plugin requests are always JSON objects.

@@ -18,7 +18,8 @@ export async function removeStaleEndpoints(
     await Promise.all(overlays.existing.map(async (id) => [id, await overlays.get(id).linkNames()] as const)),
   );
   for (const [id, endpoint] of store.endpoints) {
-    if (endpoint.sandbox === undefined) continue; // The container has not joined the network yet, so it has no interface.
+    // The container has not joined the network yet, so it has no interface.
+    if (endpoint.sandbox === undefined) continue;
     const network = store.network(endpoint.network);
     const hasInterface =
       network?.kind === "overlay"

@@ -49,12 +49,15 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", {
     expect(sh(host, `cat ${all}`)).toBe("0");
   });
 
-  test.each(["before", "after"])("leaves IPv6 forwarding on when an administrator also enables it (%s Skein does)", (when) => {
-    if (when === "before") sh(host, `echo 1 >${all}; echo 0 >${all.replace("all", "default")}`);
-    onHost((forwarding) => forwarding.enable());
-    expect(onHost((forwarding) => forwarding.isEnabledOnlyBySkein)).toBe(when === "after");
-    if (when === "after") sh(host, `echo 1 >${all}`);
-    onHost((forwarding) => forwarding.release());
-    expect(sh(host, `cat ${all}`)).toBe("1");
-  });
+  test.each(["before", "after"])(
+    "leaves IPv6 forwarding on when an administrator also enables it (%s Skein does)",
+    (when) => {
+      if (when === "before") sh(host, `echo 1 >${all}; echo 0 >${all.replace("all", "default")}`);
+      onHost((forwarding) => forwarding.enable());
+      expect(onHost((forwarding) => forwarding.isEnabledOnlyBySkein)).toBe(when === "after");
+      if (when === "after") sh(host, `echo 1 >${all}`);
+      onHost((forwarding) => forwarding.release());
+      expect(sh(host, `cat ${all}`)).toBe("1");
+    },
+  );
 });

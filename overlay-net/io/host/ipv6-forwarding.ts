@@ -65,7 +65,8 @@ function ignoreMissing<Value>(access: () => Value): Value | undefined {
   try {
     return access();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined; // The cast is safe because node:fs throws an ErrnoException.
+    // The cast is safe because node:fs throws an ErrnoException.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
 }

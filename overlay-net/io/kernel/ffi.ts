@@ -156,7 +156,8 @@ function switchNamespace<Result>(enter: () => void, job: () => Result): Result {
   try {
     return job();
   } finally {
-    if (libc().setns(originalNamespace, networkNamespaceFlag) !== 0) process.abort(); // Continuing after this failure would run all later code in the wrong network namespace.
+    // Continuing after this failure would run all later code in the wrong network namespace.
+    if (libc().setns(originalNamespace, networkNamespaceFlag) !== 0) process.abort();
   }
 }
 

@@ -244,7 +244,8 @@ export class NetworkStack {
       for (let pending = changes.length; pending > 0; ) {
         for (const message of parseMessages(await this.#receiveResponse(socket))) {
           const change = changes[message.sequence - from];
-          if (message.type !== errorType || change === undefined) continue; // Skip responses that are left over from an earlier call that failed halfway.
+          // Skip responses that are left over from an earlier call that failed halfway.
+          if (message.type !== errorType || change === undefined) continue;
           pending -= 1;
           this.#port = message.port;
           const error = parseError(message);

@@ -6,5 +6,6 @@ test("does not pass the socket of a libnftables context on to child processes", 
   const context = createNft();
   const inherited = execFileSync("ls", ["/proc/self/fd"], { encoding: "utf8" });
   await freeNft(context);
-  expect(inherited.trim().split("\n")).toEqual(["0", "1", "2", "3"]); // File descriptor 3 is the directory that ls is reading.
+  // File descriptor 3 is the directory that ls is reading.
+  expect(inherited.trim().split("\n")).toEqual(["0", "1", "2", "3"]);
 });

@@ -22,7 +22,8 @@ export async function createProcessTable(
     await stack.nft(joinScripts(defineTable(table, [script`flags owner;`, ...body]), "\n"));
     return { release: async () => {} };
   } catch {
-    await stack.nft(replaceTable(table, body)); // If the first attempt failed because of an error in `body`, this call throws that error.
+    // If the first attempt failed because of an error in `body`, this call throws that error.
+    await stack.nft(replaceTable(table, body));
     return { release: () => stack.nft(joinScripts(deleteTable(table), "\n")) };
   }
 }

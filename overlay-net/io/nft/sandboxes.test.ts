@@ -32,7 +32,8 @@ test("delays a rule update only if it just adds tasks", async () => {
     await serve(count);
     await vi.advanceTimersByTimeAsync(100);
   }
-  expect(nft).toHaveBeenCalledTimes(5); // Five seconds pass, during which the debounce delays are 250 ms, 500 ms, 1 s and 2 s.
+  // Five seconds pass, during which the debounce delays are 250 ms, 500 ms, 1 s and 2 s.
+  expect(nft).toHaveBeenCalledTimes(5);
   await vi.advanceTimersByTimeAsync(2_000);
   expect(nft).toHaveBeenCalledTimes(6);
   expect(await serve(50)).toBe(6);
@@ -51,7 +52,8 @@ test("batches more new tasks per update when the node has more containers", asyn
     await vi.advanceTimersByTimeAsync(100);
   }
   await vi.advanceTimersByTimeAsync(100);
-  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // Expect three updates per container: immediately, after two seconds and after four seconds.
+  // Expect three updates per container: immediately, after two seconds and after four seconds.
+  expect(nft).toHaveBeenCalledTimes(3 * ten.length);
   expect(nft.mock.lastCall?.[0]).toContain("10.0.1.49");
   await sandboxes.stop();
 });

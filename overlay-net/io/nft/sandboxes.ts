@@ -244,7 +244,8 @@ async function deleteStaleFlows(stack: NetworkStack, services: readonly VirtualS
 /** Resolves when a network namespace is mounted at the path; rejects with the signal's reason. */
 async function waitForNamespace(path: string, signal: AbortSignal): Promise<void> {
   const directory = dirname(path);
-  mkdirSync(directory, { recursive: true }); // The engine does not create this directory until its first container starts.
+  // The engine does not create this directory until its first container starts.
+  mkdirSync(directory, { recursive: true });
   const events = watch(directory);
   try {
     const created = new Promise<void>((resolve, reject) => {
@@ -254,7 +255,8 @@ async function waitForNamespace(path: string, signal: AbortSignal): Promise<void
       events.on("error", reject);
       signal.addEventListener("abort", () => reject(signal.reason), { once: true });
     });
-    created.catch(() => {}); // Avoid an unhandled rejection, because this promise is never awaited if the namespace already exists.
+    // Avoid an unhandled rejection, because this promise is never awaited if the namespace already exists.
+    created.catch(() => {});
     if (!isNamespace(path)) await created;
     // Polls until the namespace is mounted. The engine mounts it after creating the file, and a mount raises no file
     // system event.

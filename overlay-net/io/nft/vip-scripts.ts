@@ -7,7 +7,8 @@ type Services = readonly VirtualService[];
 
 /** Returns whether this host's nftables version supports the incremental table layout in vip-table.ts. */
 export async function detectVipTableSupport(): Promise<boolean> {
-  return supportsVipTable(await run(["nft", "--version"]).catch(() => "")); // If the version is unknown, the layout in vip-rules.ts is used, which works with every version.
+  // If the version is unknown, the layout in vip-rules.ts is used, which works with every version.
+  return supportsVipTable(await run(["nft", "--version"]).catch(() => ""));
 }
 
 /**

@@ -147,7 +147,8 @@ export class Overlay {
       isBehindNat,
     ]);
     if (this.#appliedSettings === serializedSettings && isNamespace(this.path)) return;
-    if (!isNamespace(this.path)) await this.#close(); // If another process has removed the namespace, any open connections refer to the old namespace and must be closed.
+    // If another process has removed the namespace, any open connections refer to the old namespace and must be closed.
+    if (!isNamespace(this.path)) await this.#close();
     this.#clearCache();
     const namespace = await ensureNamespace(this.#directory, this.#name);
     const stack = this.#getStack();

@@ -52,7 +52,8 @@ export class NamespaceCluster {
   static async start(options: ClusterOptions = {}): Promise<NamespaceCluster> {
     const names = ["router", "client", "gatewayTask", "node1", "node2", "task1", "task2"] as const;
     const entries = await Promise.all(names.map(async (name) => [name, await Namespace.create()] as const));
-    const cluster = new NamespaceCluster(Object.fromEntries(entries) as Namespaces, options); // The cast is safe because there is an entry for every name.
+    // The cast is safe because there is an entry for every name.
+    const cluster = new NamespaceCluster(Object.fromEntries(entries) as Namespaces, options);
     await cluster.#connect();
     await options.prepare?.(cluster);
     await Promise.all(indices.map((index) => cluster.startNode(index, options.agent)));

@@ -80,7 +80,8 @@ export class WireguardDevice {
   async remove(): Promise<void> {
     // Deletes the device first, because wireguard-go keeps the namespace alive.
     if (isNamespace(this.#path)) await (await this.namespace()).applyIgnoringMissing([{ do: "deleteLink", link }]);
-    await this.#options.host.applyIgnoringMissing([{ do: "deleteLink", link }]); // An interrupted creation may have left the device on the host.
+    // An interrupted creation may have left the device on the host.
+    await this.#options.host.applyIgnoringMissing([{ do: "deleteLink", link }]);
     await this.close();
     await removeNamespace(this.#path);
   }
@@ -122,7 +123,8 @@ export class WireguardDevice {
   }
 
   #wg(namespace: string | undefined, ...args: readonly string[]): Promise<string> {
-    return runInNamespace(namespace, () => run(["timeout", "20", "wg", ...args])); // Without the timeout, wg would wait forever for a hung wireguard-go.
+    // Without the timeout, wg would wait forever for a hung wireguard-go.
+    return runInNamespace(namespace, () => run(["timeout", "20", "wg", ...args]));
   }
 }
 

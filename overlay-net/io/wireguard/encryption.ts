@@ -160,7 +160,8 @@ export class Encryption {
     const rotatedPublicKeys = new Set(
       peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey),
     );
-    const observed = await this.#device.observe().catch(() => undefined); // If the device cannot be read, rotate anyway, because a broken device has no packets that could be lost.
+    // If the device cannot be read, rotate anyway, because a broken device has no packets that could be lost.
+    const observed = await this.#device.observe().catch(() => undefined);
     const hasPendingHandshake = observed?.peers.some(
       ({ publicKey, hasHandshake }) => rotatedPublicKeys.has(publicKey) && !hasHandshake,
     );

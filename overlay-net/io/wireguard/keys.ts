@@ -26,7 +26,8 @@ export function createKeyPair(directory: string, generation: number): KeyPair {
 
 export function readKeyPair(directory: string): KeyPair | undefined {
   try {
-    return JSON.parse(readFileSync(`${directory}/key.json`, "utf8")) as KeyPair; // The cast is safe because only createKeyPair writes this file.
+    // The cast is safe because only createKeyPair writes this file.
+    return JSON.parse(readFileSync(`${directory}/key.json`, "utf8")) as KeyPair;
   } catch {
     return undefined; // No key has been created yet, or the host has rebooted.
   }
