@@ -1,3 +1,4 @@
+import { getErrorMessage } from "../../../base/error.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import { driverName } from "../../container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../../desired-state.ts";
@@ -9,7 +10,7 @@ import { buildStandbyRules, getStandbyTable, standbyPorts } from "../../nft/reso
 import { script } from "../../nft/script.ts";
 import { AttachmentStore } from "../driver/attachment-store.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
-import { createProcessTable } from "../nft/process-table.ts";
+import { createOwnedTable } from "../nft/process-table.ts";
 import { Resolver } from "./resolver.ts";
 
 /** Answers the UDP DNS queries of this node's tasks from a separate process, while skeind restarts. */
@@ -50,7 +51,18 @@ export async function startStandbyResolver(
   });
   const host = new NetworkStack();
   const port = await resolver.listen(zone.self, standbyPorts);
-  const table = await createProcessTable(host, getStandbyTable(port), buildStandbyRules(zone.self, port, clients));
+  const close = async (): Promise<void> => {
+    await resolver.close();
+    await host.close();
+  };
+  try {
+    // skeind does not manage this table. If the table survived a crash, the tasks would have no DNS until a reboot.
+    await createOwnedTable(host, getStandbyTable(port), buildStandbyRules(zone.self, port, clients));
+  } catch (error) {
+    await close();
+    const requirement = "the standby resolver needs Linux 5.12 and nftables 0.9.9";
+    throw new Error(`failed to redirect DNS queries (${requirement}): ${getErrorMessage(error)}`);
+  }
   return {
     update(changed) {
       // The assignments are briefly missing while a stopping worker moves its state from one file to another.
@@ -58,11 +70,7 @@ export async function startStandbyResolver(
       zone = buildZone(desired);
     },
     stopRedirecting: () => host.nft(script`flush chain ${getStandbyTable(port)} redirect_queries`),
-    async close() {
-      await table.release();
-      await resolver.close();
-      await host.close();
-    },
+    close,
   };
 }
 

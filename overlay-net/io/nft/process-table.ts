@@ -19,11 +19,16 @@ export async function createProcessTable(
   body: readonly Script[],
 ): Promise<ProcessTable> {
   try {
-    await stack.nft(joinScripts(defineTable(table, [script`flags owner;`, ...body]), "\n"));
+    await createOwnedTable(stack, table, body);
     return { release: async () => {} };
   } catch {
     // If the first attempt failed because of an error in `body`, this call throws that error.
     await stack.nft(replaceTable(table, body));
     return { release: () => stack.nft(joinScripts(deleteTable(table), "\n")) };
   }
+}
+
+/** Like `createProcessTable`, but throws if the `owner` flag is not supported, so the table never survives a crash. */
+export function createOwnedTable(stack: NetworkStack, table: Script, body: readonly Script[]): Promise<void> {
+  return stack.nft(joinScripts(defineTable(table, [script`flags owner;`, ...body]), "\n"));
 }
