@@ -22,6 +22,8 @@ export interface AddressRequest {
   /** The cluster's reachable managers. Empty for a new cluster. */
   readonly managers: readonly Destination[];
   readonly subnet: Subnet | undefined;
+  /** The cluster's data path port. Encrypted traffic uses the next port. */
+  readonly dataPort: number;
 }
 
 export interface AddressPlan {
@@ -59,7 +61,7 @@ export function parseDestination(text: string): Destination {
  * new cluster, the first manager uses the highest-ranked of its addresses that all other hosts can reach.
  */
 export async function chooseAddresses(request: AddressRequest): Promise<AddressPlan> {
-  const { machines, newManagers, managers, subnet } = request;
+  const { machines, newManagers, managers, subnet, dataPort } = request;
   const founder = managers.length === 0 ? machines[0] : undefined;
   const joiners = machines.filter((machine) => machine !== founder);
   const targets = founder === undefined ? managers : listCandidates(founder, subnet).map(toControlPort);
@@ -80,7 +82,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
 
   for (const machine of joiners) {
     const blocked = (founder === undefined ? managers : [best]).filter((target) => !reaches(machine, target));
-    problems.push(...blocked.map((target) => describeBlocked(machine, target, founder)));
+    problems.push(...blocked.map((target) => describeBlocked(machine, target, founder, dataPort)));
     if (blocked.length > 0) continue;
     const source = probes.get(machine)?.get(best.address)?.source ?? "";
     const address = subnet === undefined || subnet.contains(source) ? source : listCandidates(machine, subnet)[0];
@@ -102,7 +104,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
     );
     return others
       .filter(([, address]) => (results.get(address)?.result ?? "blocked") === "blocked")
-      .map(([machine, address]) => describeBlocked(from, toControlPort(address), machine));
+      .map(([machine, address]) => describeBlocked(from, toControlPort(address), machine, dataPort));
   });
   return { addresses, problems: [...problems, ...(await Promise.all(peerProblems)).flat()] };
 }
@@ -135,14 +137,14 @@ async function probe(
   return new Map(rows.map(([address = "", , result = "", source = ""]) => [address, { result, source }]));
 }
 
-function describeBlocked(from: Machine, target: Destination, to: Machine | undefined): string {
+function describeBlocked(from: Machine, target: Destination, to: Machine | undefined, dataPort: number): string {
   const commands: Readonly<Record<string, string>> = {
     ufw: `ufw allow from SUBNET to any port ${target.port} proto tcp`,
     firewalld: "firewall-cmd --permanent --zone=trusted --add-source=SUBNET",
   };
   const command = commands[to?.facts.firewall ?? ""];
   const hint = command === undefined ? "" : `. ${to?.host.name} runs ${to?.facts.firewall}: \`${command}\``;
-  return `${from.host.name}: failed to connect to the manager at ${formatDestination(target)}. Allow ${target.port}/tcp, 4789/udp and 4790/udp between the nodes${hint}`;
+  return `${from.host.name}: failed to connect to the manager at ${formatDestination(target)}. Allow ${target.port}/tcp, ${dataPort}/udp and ${dataPort + 1}/udp between the nodes${hint}`;
 }
 
 function describeNoAddress({ host }: Machine, subnet: Subnet | undefined): string {

@@ -86,6 +86,7 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
     newManagers: new Set(newcomers.filter(isNewManager)),
     managers: listManagerAddresses(nodes),
     subnet,
+    dataPort,
   });
   const publicAddress = [...addresses.values()].find(isPublic);
   const isEncrypted =

@@ -98,6 +98,13 @@ test("adds a public address to an unencrypted cluster only with --encrypt=false"
   expect(notes).toEqual([expect.stringContaining("without encryption"), expect.stringContaining("odd number")]);
 });
 
+test("names the cluster's own data path ports when a manager is unreachable", async () => {
+  const fleet = new FakeFleet("m1 a");
+  fleet.dataPathPort = 4791;
+  fleet.blocked.add("a 10.0.0.1");
+  await expect(join(fleet, "a", { cluster: fleet.maintenance().api })).rejects.toThrow("4791/udp and 4792/udp");
+});
+
 test("rejects a host behind NAT, and a new manager that another host cannot reach", async () => {
   const fleet = new FakeFleet("a b c");
   fleet.blocked.add("c 10.0.0.2");

@@ -139,6 +139,15 @@ describe("upgrade", () => {
     await expect(upgrade(fleet, { target: "previous" })).rejects.toThrow("m2: the previous build cannot read");
   });
 
+  test("does not roll a skipped node back to the build from before an earlier upgrade", async () => {
+    const fleet = new FakeFleet("m1 m2 m3 w1");
+    await upgrade(fleet);
+    await upgrade(fleet, { target: catalogOf("newer"), skip: ["w1"] });
+    await expect(upgrade(fleet, { target: "previous" })).rejects.toThrow(/Found 1 problem:\n.*Pass --skip w1/);
+    await upgrade(fleet, { target: "previous", skip: ["w1"] });
+    expect(listBuilds(fleet)).toBe("new new new new");
+  });
+
   test("changes nothing in a dry run", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     await upgrade(fleet, { isDryRun: true });
@@ -206,6 +215,14 @@ describe("reboot", () => {
     expect(fleet.hasLostQuorum).toBe(false);
   });
 
+  test("leaves the rebooted node out of the hint when the services do not recover", async () => {
+    const fleet = new FakeFleet("m1 w1 w2");
+    const getStatus = () => ({ DesiredTasks: 1, RunningTasks: fleet.events.length === 0 ? 1 : 0 });
+    fleet.respond = (route) =>
+      route === "GET /services" ? [{ ID: "s", Spec: { Name: "web" }, ServiceStatus: getStatus() }] : undefined;
+    await expect(reboot(fleet, ["w1", "w2"])).rejects.toThrow(/web runs 0 of 1[\s\S]*`skein machine reboot w2`/);
+  });
+
   test("rejects a manager when another manager is unreachable", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.server("m3").isOff = true;
@@ -235,6 +252,15 @@ describe("rm", () => {
       undefined,
       expect.arrayContaining([expect.stringContaining("odd number")]),
     ]);
+  });
+
+  test("does not drain the last node that can run a service when several nodes are removed", async () => {
+    const fleet = new FakeFleet("m1 w1 w2");
+    const stuck = { ServiceID: "s", ServiceName: "web", Tasks: 1, Moves: [], Reasons: [] };
+    fleet.respond = (route) =>
+      route === "GET /skein/v1/nodes/w2/outage" && fleet.events.length > 0 ? { Services: [stuck] } : undefined;
+    await expect(remove(fleet, ["w1", "w2"])).rejects.toThrow("w2: no other node can run its tasks of web");
+    expect(fleet.events.join(", ")).toBe("drain w1, leave w1, delete w1");
   });
 
   test("needs --force for an unreachable host, and removes that manager first", async () => {

@@ -1,7 +1,13 @@
 import type { Node } from "../../model/api/responses.ts";
 import { throwIfProblems } from "./checks.ts";
 import { describeUnhealthy, isManager, listNodes, updateNode } from "./cluster.ts";
-import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
+import {
+  countRunningTasks,
+  findImmovableServices,
+  type RunningCounts,
+  waitForServices,
+  waitUntilDrained,
+} from "./drain.ts";
 import { type Lock, withLock } from "./lock.ts";
 import {
   connectManagers,
@@ -59,16 +65,30 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
       const remaining = members.slice(index).map(({ name }) => name);
-      await withHint(
+      const running = await withHint(
         () =>
           `To continue, run \`skein machine reboot ${remaining.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
         () => rebootNode(request, cluster, lock, member),
       );
+      // The node is back in service, so a command that includes it would reboot it again.
+      const next = remaining.slice(1).join(" ");
+      await withHint(
+        () =>
+          `${member.name} has rebooted. Repair the services${next === "" ? "" : `, and then run \`skein machine reboot ${next}\``}.`,
+        () => waitForServices(request, cluster, running),
+      );
+      session.log(`${member.name}: ready`);
     }
   });
 }
 
-async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, member: Member): Promise<void> {
+/** Returns the task counts that the services must reach again. */
+async function rebootNode(
+  request: RebootRequest,
+  cluster: NodeApi,
+  lock: Lock,
+  member: Member,
+): Promise<RunningCounts | "all"> {
   const { session, timeoutMs } = request;
   const { host, name } = member;
   const readBootId = async (): Promise<string> => (await host.run(scripts.readBootId)).trim();
@@ -110,8 +130,7 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
     Labels,
     Availability: availability,
   }));
-  await waitForServices(request, cluster, running);
-  session.log(`${name}: ready`);
+  return running;
 }
 
 /**

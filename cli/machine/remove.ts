@@ -1,5 +1,6 @@
 import type { Node } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import { CliError } from "../error.ts";
 import { throwIfProblems, withHostName } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
 import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
@@ -35,7 +36,7 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   throwIfProblems([
     ...problems,
     ...targets.flatMap(({ ID }, index) => checkRemoval(without(nodes, targets.slice(0, index)), ID) ?? []),
-    ...(force ? [] : risks.map((risk) => `${risk}. To remove the node anyway, pass --force`)),
+    ...(force ? [] : risks.map(withForceHint)),
   ]);
   const remaining = without(nodes, targets);
   session.log(`Removal order: ${targets.map(getNodeName).join(", ")}`);
@@ -66,6 +67,9 @@ async function removeNode(
 ): Promise<void> {
   const { session, timeoutMs } = request;
   const name = getNodeName(node);
+  // The first check assumed that tasks can move to the nodes that this command has removed since then.
+  const losses = request.force ? [] : await findLosses(cluster, node);
+  if (losses.length > 0) throw new CliError(losses.map(withForceHint).join("\n"));
   const running = await countRunningTasks(cluster);
   await lock.confirm();
   session.log(`${name}: draining`);
@@ -109,6 +113,10 @@ async function findLosses(api: NodeApi, node: Node): Promise<readonly string[]> 
       (service) => `no other node can run its tasks for service ${service}`,
     ),
   ]);
+}
+
+function withForceHint(risk: string): string {
+  return `${risk}. To remove the node anyway, pass --force`;
 }
 
 function without(nodes: readonly Node[], removed: readonly Node[]): readonly Node[] {

@@ -57,6 +57,7 @@ export function checkUpgrade(
   const restarts = members.filter((member) => needsInstallation(member, target));
   return [
     ...members.flatMap((member) => (target === "previous" ? checkRollback(member) : checkPackage(member, target))),
+    ...(target === "previous" ? restarts.flatMap((member) => checkWasUpgraded(member, members)) : []),
     ...restarts.flatMap(({ node }) => checkRestart(expected, node.ID, allowQuorumLoss) ?? []),
   ];
 }
@@ -89,6 +90,16 @@ function checkPackage(member: Member, catalog: Catalog): readonly string[] {
       unhealthy !== undefined && !isInterrupted && `the node is ${unhealthy}. Recover it, or pass --skip ${name}`,
     ]),
   ];
+}
+
+/** A node that the last upgrade left out still has the previous build of an earlier upgrade, which is too old. */
+function checkWasUpgraded({ name, facts }: Member, members: readonly Member[]): readonly string[] {
+  const isLeftOut = facts.build !== "" && members.some((other) => other.facts.previousBuild === facts.build);
+  return withHostName(name, [
+    isLeftOut &&
+      facts.previousBuild !== "" &&
+      `the node already has the build that other nodes return to, so a rollback would install the older build ${shortenBuild(facts.previousBuild)}. Pass --skip ${name}`,
+  ]);
 }
 
 export function checkRollback({ facts }: Machine): readonly string[] {

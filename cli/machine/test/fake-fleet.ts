@@ -46,6 +46,9 @@ export class FakeFleet {
   lease: { ID: string; Version: { Index: number }; Spec: { Labels: Record<string, string> } } | undefined;
   swarmLabels: Record<string, string> | null = null;
   unlockKey = "";
+  dataPathPort = 4789;
+  /** Overrides the response to a route such as "GET /services", unless it returns undefined. */
+  respond: (route: string) => unknown = () => undefined;
   hasLostQuorum = false;
   now = 0;
   /** Runs after each change. Throwing simulates an interrupted command. */
@@ -207,6 +210,8 @@ export class FakeFleet {
 
   #serveCluster(server: FakeServer, route: string, body: RequestBody): unknown {
     if (server.role !== "manager" || server.isLocked || !this.#hasQuorum()) throw new ApiError(503, "no leader");
+    const override = this.respond(route);
+    if (override !== undefined) return override;
     const [, name = ""] = /^\w+ \/nodes\/(\w+)/.exec(route) ?? [];
     if (name !== "") return this.#serveNode(this.server(name), route, body);
     if (route.includes(" /configs/")) return this.#serveLease(route, body);
@@ -215,6 +220,7 @@ export class FakeFleet {
       "GET /swarm": {
         JoinTokens: { Worker: "SWMTKN-worker", Manager: "SWMTKN-manager" },
         Spec: { Labels: this.swarmLabels },
+        DataPathPort: this.dataPathPort,
       },
       "GET /swarm/unlockkey": { UnlockKey: this.unlockKey },
       "POST /skein/v1/doctor": { Findings: [] },
