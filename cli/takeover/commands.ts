@@ -18,7 +18,15 @@ import { formatPlan } from "./report.ts";
 import { archivePath } from "./scripts.ts";
 import { removeSecretReader } from "./secrets.ts";
 import { readState, type State, writeState } from "./state.ts";
-import { getBackSteps, getFinishSteps, getStartSteps, readSwarm, recordSkein, recordSwarm } from "./steps.ts";
+import {
+  discardUnusedRecord,
+  getBackSteps,
+  getFinishSteps,
+  getStartSteps,
+  readSwarm,
+  recordSkein,
+  recordSwarm,
+} from "./steps.ts";
 import { findContainer } from "./switch.ts";
 import { connectMembers, identify, type Member, runSteps, type Step, type Takeover } from "./takeover.ts";
 
@@ -74,6 +82,7 @@ export const start = command({
   run: async (context, values, names) => {
     const takeover = await connect(context, values, names);
     await runLocked(takeover, "start", async () => {
+      await discardUnusedRecord(takeover);
       const { phase } = takeover.state;
       if (phase === "finishing" || phase === "finished") throw new CliError(describePhase(phase));
       if (phase === "skein") return;
@@ -110,7 +119,7 @@ export const back = command({
       const { phase } = takeover.state;
       if (phase === "finishing" || phase === "finished" || !takeover.hasState) throw new CliError(describePhase(phase));
       if (phase === "swarm") return await removeSecretReader(takeover);
-      if (phase !== "returning") await recordSkein(takeover);
+      await recordSkein(takeover);
       await withHint(
         () => describePhase("returning"),
         () => runSteps(takeover, getBackSteps(takeover)),

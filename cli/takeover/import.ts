@@ -1,7 +1,9 @@
+import { overlaps } from "../../base/ip/ipv4.ts";
 import type { Info, Network, SecretOrConfig, Service, Swarm } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { takeoverLabel } from "../../model/labels/takeover.ts";
 import type { DoctorReport } from "../../model/network/doctor.ts";
+import { requestsEncryption } from "../../model/network/encryption.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { CliError } from "../error.ts";
 import { describeUnhealthy, getNodeName, listNodes, sshLabel, updateNode } from "../machine/cluster.ts";
@@ -9,7 +11,7 @@ import { createNodeApi, ifFound } from "../machine/node-api.ts";
 import { getCliMessage, waitFor } from "../machine/session.ts";
 import { type Plan, ports } from "./plan.ts";
 import { readSecrets } from "./secrets.ts";
-import { getUserNetworks, type Snapshot } from "./snapshot.ts";
+import { getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
 import { getPublishedPorts, stopInSkein, toNetworkRequest, translateSpec } from "./specs.ts";
 import type { Member, Takeover } from "./takeover.ts";
 
@@ -90,6 +92,10 @@ export async function importObjects(
   const networks = await skein.get<readonly Network[]>("/networks");
   // The predefined networks have the same names in Skein.
   for (const { Id, Name } of snapshot.networks) ids[Id] = Name;
+  const ingress = networks.find(({ Ingress }) => Ingress);
+  const keepsIngress = ingress !== undefined && isSuitableIngress(ingress, snapshot);
+  if (ingress !== undefined && !keepsIngress)
+    await withSubject("the ingress network", () => skein.delete(`/networks/${ingress.Id}`));
   for (const network of getUserNetworks(snapshot)) {
     const old = networks.find(({ Name }) => Name === network.Name);
     ids[network.Id] = await withSubject(`network ${network.Name}`, async () => {
@@ -97,6 +103,13 @@ export async function importObjects(
       if (old !== undefined) await skein.delete(`/networks/${old.Id}`);
       return (await skein.post<{ Id: string }>("/networks/create", toNetworkRequest(network))).Id;
     });
+  }
+  if (!keepsIngress) {
+    // Skein chooses a subnet that the imported networks have left free.
+    const Options = hasEncryptedIngress(snapshot.networks) ? { encrypted: "" } : {};
+    const Name = snapshot.networks.find(({ Ingress }) => Ingress)?.Name ?? "ingress";
+    const request = { Name, Driver: "overlay", Ingress: true, Options };
+    await withSubject("the ingress network", () => skein.post("/networks/create", request));
   }
 
   const secrets = snapshot.secrets.map((secret, index) => ({
@@ -142,6 +155,20 @@ export async function abandonUnusedCopies({ skein, state, session }: Takeover, {
     else for (const { NodeID } of unused) await skein.post(`${path}/forget?node=${NodeID}`);
     for (const { Hostname } of unused) session.log(`Volume ${name}: Skein ignores the unused copy on ${Hostname}`);
   }
+}
+
+/**
+ * Skein's ingress network has the first subnet of the address pool. In a Swarm with an older or a custom ingress
+ * network, that subnet can belong to another network.
+ */
+function isSuitableIngress(ingress: Network, snapshot: Snapshot): boolean {
+  const needed = getUserNetworks(snapshot).flatMap(listIpv4Subnets);
+  const hasOverlap = listIpv4Subnets(ingress).some((own) => needed.some((other) => overlaps(own, other)));
+  return !hasOverlap && (hasEncryptedIngress([ingress]) || !hasEncryptedIngress(snapshot.networks));
+}
+
+function hasEncryptedIngress(networks: readonly Network[]): boolean {
+  return networks.some(({ Ingress, Options }) => Ingress && requestsEncryption(Options ?? {}));
 }
 
 async function withSubject<Result>(subject: string, work: () => Promise<Result>): Promise<Result> {

@@ -68,6 +68,41 @@ describe("createPlan", () => {
     expect(plan({ containers }, true)).toMatchObject({ problems: [], warnings: message });
   });
 
+  it.each([
+    ["none", "complete", 1, 1],
+    ["none", "failed", 1, 1],
+    ["on-failure", "complete", 1, 1],
+    ["on-failure", "failed", 1, 0],
+    ["any", "complete", 1, 0],
+    ["none", "complete", 0, 0],
+  ] as const)(
+    "with the restart condition %s, a %s task and %i replicas, finds %i problems",
+    (Condition, State, replicas, count) => {
+      const { TaskTemplate } = createService(1).Spec;
+      const service = createService(replicas, undefined, {
+        TaskTemplate: { ...TaskTemplate, RestartPolicy: { Condition } },
+      });
+      const tasks = [{ ServiceID: "s1", DesiredState: "shutdown", Status: { State } } as Task];
+      expect(plan({ services: [service], tasks }).problems).toEqual(
+        Array(count).fill(expect.stringContaining("would run it again")),
+      );
+    },
+  );
+
+  it("rejects an overlay network whose subnet contains a node's address", () => {
+    const Status = { State: "ready", Addr: "10.0.1.5" };
+    const node = { ID: "a", Spec: { Role: "worker", Availability: "active" }, Description: { Hostname: "w1" }, Status };
+    const networks = ["10.0.1.0/24", "10.0.2.0/24"].map((Subnet, index) => ({
+      Id: "n",
+      Name: `net${index}`,
+      Driver: "overlay",
+      IPAM: { Config: [{ Subnet }] },
+    }));
+    expect(plan({ nodes: [node as Node], networks: networks as unknown as Network[] }).problems).toEqual([
+      expect.stringContaining("network net0: its subnet contains the address 10.0.1.5 of node w1"),
+    ]);
+  });
+
   it("rejects a job only while it is running", () => {
     const services = [createService(0, undefined, { Mode: { ReplicatedJob: {} } })];
     expect(plan({ services }).problems).toEqual([]);

@@ -1,12 +1,14 @@
 import { SkeinError } from "../../base/error.ts";
-import type { SecretOrConfig, Service } from "../../model/api/responses.ts";
+import { isIpv4 } from "../../base/ip/address.ts";
+import { contains, parseAddress } from "../../base/ip/ipv4.ts";
+import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { findSpecError } from "../compose/convert/validate-spec.ts";
 import { withHostName as withName } from "../machine/checks.ts";
 import { describeUnhealthy, getNodeName } from "../machine/cluster.ts";
-import { getOrchestrator, getServiceName, getUserNetworks, type Snapshot } from "./snapshot.ts";
+import { getOrchestrator, getServiceName, getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
 import {
   getStages,
   isActive,
@@ -111,9 +113,22 @@ function checkNetworks(snapshot: Snapshot): readonly string[] {
   return getUserNetworks(snapshot).flatMap((network) =>
     withName(`network ${network.Name}`, [
       network.Driver === "overlay"
-        ? findError(() => validateNetworkSpec(parseNetworkSpec(toNetworkRequest(network))))
+        ? (findError(() => validateNetworkSpec(parseNetworkSpec(toNetworkRequest(network)))) ??
+          describeNodeOverlap(network, snapshot))
         : `only overlay networks can be taken over, but the driver is ${network.Driver}. Remove the network, and create it in Skein afterwards`,
     ]),
+  );
+}
+
+/** Swarm allocates subnets from 10.0.0.0/8 even if the hosts use them. Skein rejects such a subnet. */
+function describeNodeOverlap(network: Network, { nodes }: Snapshot): string | undefined {
+  const subnets = listIpv4Subnets(network);
+  const node = nodes.find(
+    ({ Status: { Addr = "" } }) => isIpv4(Addr) && subnets.some((subnet) => contains(subnet, parseAddress(Addr))),
+  );
+  return (
+    node &&
+    `its subnet contains the address ${node.Status.Addr} of node ${getNodeName(node)}. Recreate the network with another --subnet`
   );
 }
 
@@ -148,8 +163,20 @@ function checkService(service: Service, { tasks }: Snapshot): readonly (string |
       `the mount source ${renamed.Source} contains an ID that is different in Skein. Use a fixed name or {{.Node.Hostname}}`,
     port !== undefined &&
       `Skein needs the published port ${port.PublishedPort}/${port.Protocol}. Publish a different port`,
-    describePlacementProblem(record),
+    hasFinishedTask(
+      record,
+      tasks.filter(({ ServiceID }) => ServiceID === service.ID),
+    )
+      ? `a task has exited and is not restarted, but the takeover would run it again. ${spec.Mode.Global === undefined ? "Scale the service to 0" : "Remove the service"}`
+      : describePlacementProblem(record),
   ];
+}
+
+/** Detects one-time services, such as database migrations, which were the usual way to run a job before Docker 20.10. */
+function hasFinishedTask({ spec, running }: ServiceRecord, tasks: readonly Task[]): boolean {
+  const { Condition = "any" } = spec.TaskTemplate.RestartPolicy ?? {};
+  if (isJob(spec) || Condition === "any" || running >= (spec.Mode.Replicated?.Replicas ?? 1)) return false;
+  return tasks.some(({ Status: { State } }) => State === "complete" || (State === "failed" && Condition === "none"));
 }
 
 export function describePlacementProblem(record: ServiceRecord): string | undefined {

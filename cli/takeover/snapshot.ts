@@ -1,5 +1,7 @@
+import { parseSubnet, type Subnet } from "../../base/ip/ipv4.ts";
 import type { Cluster, Network, Node, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
+import { isSubnet } from "../../model/parse/network-spec.ts";
 import { lockName } from "../machine/lock.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 
@@ -75,6 +77,10 @@ export function getOrchestrator(container: Container): "Swarm" | "Skein" | undef
 /** Returns the networks that Skein has to create. Skein has its own ingress network and predefined networks. */
 export function getUserNetworks({ networks }: Pick<Snapshot, "networks">): readonly Network[] {
   return networks.filter(({ Name, Ingress }) => !Ingress && !["host", "bridge", "none"].includes(Name));
+}
+
+export function listIpv4Subnets({ IPAM }: Network): readonly Subnet[] {
+  return (IPAM.Config ?? []).flatMap(({ Subnet = "" }) => (isSubnet(Subnet) ? parseSubnet(Subnet) : []));
 }
 
 function getNetworkIds({ Spec }: Service): readonly string[] {

@@ -8,10 +8,11 @@ import { abandonUnusedCopies } from "./import.ts";
 import { createPlan, describePlacementProblem, type Plan } from "./plan.ts";
 import { scripts } from "./scripts.ts";
 import { readerName, readSnapshot, type Snapshot } from "./snapshot.ts";
-import { getPublishedPorts, hasNodeData, isRunning, type ServiceRecord } from "./specs.ts";
+import { getPublishedPorts, hasNodeData, isRunning, type ServiceRecord, switchLabel } from "./specs.ts";
 import { hashJson } from "./state.ts";
 import {
   getApi,
+  isSkeinActive,
   isSwarmPaused,
   listSwitched,
   restoreSpecs,
@@ -50,6 +51,19 @@ export async function recordSwarm(
   await takeover.save({ phase: "starting", services: plan.services });
 }
 
+/**
+ * Returns to the phase "swarm" if a switch was interrupted while Swarm had its original specs. Swarm has kept running
+ * since then, so a deployment or a rescheduled task may have outdated the stored specs and nodes.
+ */
+export async function discardUnusedRecord(takeover: Takeover): Promise<void> {
+  const { phase } = takeover.state;
+  if (phase !== "starting" && phase !== "returning") return;
+  const services = await takeover.swarm.get<readonly Service[]>("/services");
+  const isChanged = services.some(({ Spec }) => Spec.Labels?.[switchLabel] !== undefined);
+  if (isChanged || (await isSwarmPaused(takeover)) || (await isSkeinActive(takeover))) return;
+  await takeover.save({ phase: "swarm" });
+}
+
 export function getStartSteps(takeover: Takeover): readonly Step[] {
   return [
     {
@@ -80,6 +94,8 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
 /** Checks that Swarm can run the services again, and saves which nodes currently have each service's data. */
 export async function recordSkein(takeover: Takeover): Promise<void> {
   const { skein, swarm, state, session } = takeover;
+  // After an interruption, data can have moved only if Skein has kept running.
+  if (state.phase === "returning" && !(await isSkeinActive(takeover))) return;
   const [services, nodes, swarmServices] = await Promise.all([
     skein.get<readonly Service[]>("/services"),
     listNodes(skein),
@@ -175,12 +191,21 @@ async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceR
       const outdated = copies.find(
         ({ NodeID, Stale, Services }) => Stale && Services.includes(Name) && toSwarmId(NodeID) === slots[slot],
       );
-      if (outdated !== undefined && state.phase === "skein" && !(task !== undefined && isRunning(task)))
+      if (outdated !== undefined && state.phase !== "starting" && !(task !== undefined && isRunning(task)))
         problems.push(
           `service ${Name}: the copy of ${outdated.Name} on ${outdated.Hostname} is outdated. Start the service in Skein first`,
         );
     }
-    problems.push(...withName(`service ${Name}`, [describePlacementProblem({ ...record, slots })]));
+    const inactive = takeover.members.find(
+      ({ id }) => side === "Skein" && Object.values(slots).includes(id) && state.nodes[id]?.isActive === false,
+    );
+    problems.push(
+      ...withName(`service ${Name}`, [
+        describePlacementProblem({ ...record, slots }),
+        inactive &&
+          `its data is on ${inactive.hostname}, which is not active in Swarm. Move the data with \`skein service move\``,
+      ]),
+    );
     return { ...record, slots };
   });
   throwIfProblems(problems);

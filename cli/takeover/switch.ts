@@ -57,6 +57,12 @@ export async function stopSkein(takeover: Takeover): Promise<void> {
   await updateServices(skein, (spec) => (isStopped(spec) ? undefined : stopInSkein(spec, swarmPorts)));
 }
 
+/** Whether `startServices` has activated Skein's nodes, and `stopSkein` has not paused all of them since. */
+export async function isSkeinActive({ skein, state: { nodes, ids } }: Takeover): Promise<boolean> {
+  const switched = Object.entries(nodes).flatMap(([swarmId, { isActive }]) => (isActive ? [ids[swarmId]] : []));
+  return (await listNodes(skein)).some(({ ID, Spec }) => switched.includes(ID) && Spec.Availability === "active");
+}
+
 /** Whether `stopSwarm` has begun, and the nodes have not been reactivated since. */
 export async function isSwarmPaused({ swarm, state }: Takeover): Promise<boolean> {
   return (await listNodes(swarm)).some(({ ID, Spec }) => state.nodes[ID]?.isActive && Spec.Availability === "pause");
