@@ -48,7 +48,7 @@ test("answers DNS queries while skeind is down, and returns them to skeind when 
   try {
     await eventually("the standby resolver to start", hasStandbyTable);
     await createService("late");
-    await eventually("a record that was created after the start", () => canResolve(client, "late"));
+    await eventually("a record that was created after the start", () => canResolve(client, "tasks.late"));
     await lab.killAgent("w2");
     expect(await canResolve(client, "early")).toBe(true);
     expect(await canResolve(client, "tasks.late")).toBe(true);
