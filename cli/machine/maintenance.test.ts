@@ -125,7 +125,7 @@ describe("upgrade", () => {
       "m2: found no Skein package for arm64",
       "m3: version 0.3.0",
       "w1: the node has no SSH address",
-      "w2: the SSH address m1 leads",
+      "w2: the SSH address m1 belongs to a different host",
       "w3: invalid SSH address",
     ])
       expect(message).toContain(text);
@@ -259,7 +259,7 @@ describe("rm", () => {
     const stuck = { ServiceID: "s", ServiceName: "web", Tasks: 1, Moves: [], Reasons: [] };
     fleet.respond = (route) =>
       route === "GET /skein/v1/nodes/w2/outage" && fleet.events.length > 0 ? { Services: [stuck] } : undefined;
-    await expect(remove(fleet, ["w1", "w2"])).rejects.toThrow("w2: no other node can run its tasks of web");
+    await expect(remove(fleet, ["w1", "w2"])).rejects.toThrow("w2: no other node can run its tasks for service web");
     expect(fleet.events.join(", ")).toBe("drain w1, leave w1, delete w1");
   });
 
