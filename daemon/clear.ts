@@ -11,7 +11,7 @@ import type { Settings } from "./flags.ts";
 import { createProxyLoader, removeProxy } from "./proxy.ts";
 
 /** How long to wait for a starting engine to respond. */
-const engineMsMax = 30_000;
+const engineTimeoutMs = 30_000;
 const retryMs = 500;
 
 /**
@@ -49,7 +49,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: S
 }
 
 async function waitForEngine(engine: DockerEngine): Promise<void> {
-  const timeout = AbortSignal.timeout(engineMsMax);
+  const timeout = AbortSignal.timeout(engineTimeoutMs);
   for (;;) {
     try {
       return await engine.ping();

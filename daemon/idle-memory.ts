@@ -32,7 +32,7 @@ const maxGrowthRatio = 1.05;
  * leader. Forcing a garbage collection instead would pause the process.
  */
 export function createIdleMemoryCheck(memory: MemoryControl): () => void {
-  let reducedBytes = 0;
+  let bytesAfterLastRelease = 0;
   let checksLeft = 0;
   let idleChecks = 0;
   return () => {
@@ -40,8 +40,8 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
     idleChecks = isIdle ? idleChecks + 1 : 0;
     if (checksLeft === 0) {
       // The first release needs only one idle check, so that memory left over from startup is freed promptly.
-      if (idleChecks < (reducedBytes === 0 ? 1 : minIdleChecks)) return;
-      if (memory.residentBytes() <= reducedBytes * maxGrowthRatio) return;
+      if (idleChecks < (bytesAfterLastRelease === 0 ? 1 : minIdleChecks)) return;
+      if (memory.residentBytes() <= bytesAfterLastRelease * maxGrowthRatio) return;
       checksLeft = memorySaverCheckCount;
       memory.setSaverMode(true);
       return;
@@ -51,7 +51,7 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
     memory.setSaverMode(false);
     if (!isIdle) return;
     memory.trim();
-    reducedBytes = memory.residentBytes();
+    bytesAfterLastRelease = memory.residentBytes();
   };
 }
 

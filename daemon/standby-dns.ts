@@ -10,11 +10,11 @@ import { StateStore } from "../worker/io/state/store.ts";
 import type { Settings } from "./flags.ts";
 
 /** How long a new skeind process has to restore the data plane. If it took longer, the node would be marked as down. */
-const startupMs = 15_000;
+const startupTimeoutMs = 15_000;
 /**
  * The standby process exits after this time if skeind is never restarted, for example because the installation failed.
  */
-const lifetimeMsMax = 300_000;
+const maxLifetimeMs = 300_000;
 /**
  * How long to wait for pending queries before exiting. This is enough for a query that was forwarded to an external
  * nameserver.
@@ -42,14 +42,14 @@ export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Lo
   if (process.env["NOTIFY_SOCKET"] !== undefined) execFileSync("systemd-notify", ["--ready"]);
   if (resolver === undefined) return;
 
-  const latestEnd = performance.now() + lifetimeMsMax;
-  let end = latestEnd;
+  const lifetimeDeadline = performance.now() + maxLifetimeMs;
+  let end = lifetimeDeadline;
   let stateVersion = "";
   while (performance.now() < end) {
     await sleep(pollMs);
     const currentSocketVersion = getFileVersion(pluginSocket);
     if (currentSocketVersion !== socketVersion && currentSocketVersion !== "")
-      end = Math.min(latestEnd, performance.now() + startupMs);
+      end = Math.min(lifetimeDeadline, performance.now() + startupTimeoutMs);
     socketVersion = currentSocketVersion;
     const currentStateVersion = getDirectoryVersion(paths.worker);
     if (currentStateVersion !== stateVersion) resolver.update(await loadAssignments());

@@ -3,12 +3,12 @@ import { expect, test } from "vitest";
 import { realRandom } from "../base/io/real.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
 import { MemoryEngine } from "../worker/engine/test/memory.ts";
-import { createTlsReader, describe } from "./start-worker.ts";
+import { createTlsReader, describeNode } from "./start-worker.ts";
 
 test("reports the Skein version as an engine label", async () => {
   const manifest = readFileSync(new URL("../package.json", import.meta.url), "utf8");
   const { version } = JSON.parse(manifest) as { version: string }; // The cast matches npm's package.json format.
-  const { engineLabels } = await describe(new MemoryEngine());
+  const { engineLabels } = await describeNode(new MemoryEngine());
   expect(engineLabels).toMatchObject({ "skein.version": version });
 });
 

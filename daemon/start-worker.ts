@@ -135,7 +135,7 @@ export function createContainerKeeper(
  * Returns the engine's description of this host, with the Skein version. Throws EngineError if the engine is
  * unavailable.
  */
-export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescription> {
+export async function describeNode(engine: Pick<Engine, "info">): Promise<NodeDescription> {
   const description = toNodeDescription(await engine.info(), hostname());
   const engineLabels = { ...description.engineLabels, [versionLabel]: version };
   return {

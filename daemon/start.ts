@@ -22,7 +22,7 @@ import type { Settings } from "./flags.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { createProxyLoader } from "./proxy.ts";
 import { ReplaceableDataPlane } from "./replaceable-data-plane.ts";
-import { createContainerKeeper, createWorkerStarter, describe } from "./start-worker.ts";
+import { createContainerKeeper, createWorkerStarter, describeNode } from "./start-worker.ts";
 
 export interface Daemon {
   /** Stops the components in reverse order. Containers and their traffic keep running. */
@@ -60,7 +60,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
   const describeHost = async (identity?: PublicIdentity): Promise<NodeDescription> => {
-    const [description, listening] = await Promise.all([describe(engine), listListeningPorts()]);
+    const [description, listening] = await Promise.all([describeNode(engine), listListeningPorts()]);
     const engineLabels = { ...description.engineLabels, ...buildRemoteApiLabel(settings, identity) };
     return {
       ...description,

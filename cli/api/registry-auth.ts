@@ -40,8 +40,8 @@ export async function getRegistryAuthHeader(image: string, environment: Environm
 
 async function findCredentials(registry: string, environment: Environment): Promise<Credentials> {
   const variable = "DOCKER_AUTH_CONFIG";
-  const fromVariable = findInAuths(parseConfig(environment[variable] ?? "", variable), registry, variable);
-  if (fromVariable !== undefined) return fromVariable;
+  const credentialsFromVariable = findInAuths(parseConfig(environment[variable] ?? "", variable), registry, variable);
+  if (credentialsFromVariable !== undefined) return credentialsFromVariable;
   const file = join(environment["DOCKER_CONFIG"] || join(environment["HOME"] || homedir(), ".docker"), "config.json");
   const config = parseConfig(await readIfPresent(file), file);
   // If `credHelpers` maps a registry to an empty helper name, `credsStore` is ignored and that registry's credentials

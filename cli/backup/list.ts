@@ -38,8 +38,8 @@ export const list = command({
       return 0;
     }
     const statuses = await api.get<readonly BackupStatus[]>("/skein/v1/backups");
-    const selected = statuses.filter(({ Target }) => target === undefined || Target === target);
-    printList(terminal, buildStatusListing(selected, now()), values);
+    const selectedStatuses = statuses.filter(({ Target }) => target === undefined || Target === target);
+    printList(terminal, buildStatusListing(selectedStatuses, now()), values);
     return 0;
   },
 });

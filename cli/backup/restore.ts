@@ -76,15 +76,15 @@ async function restoreService(
   const { api, terminal } = context;
   const { Plan: plan, Warnings } = await startRuns(context, service, action, { ...request, DryRun: true });
   if (plan === undefined) throw new CliError("invalid response from daemon: the restore plan is missing");
-  const isPrompted = terminal.isInteractive && process.stdin.isTTY && values.yes !== true;
+  const needsConfirmation = terminal.isInteractive && process.stdin.isTTY && values.yes !== true;
   const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
   if (values["dry-run"] === true) return 0;
-  if (isPrompted && !(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
+  if (needsConfirmation && !(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
   // Include the backup and the node in the request, so that the restore cannot differ from the plan that the user has
   // seen.
-  const confirmed = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
-  const { Runs } = await startRuns(context, service, action, confirmed, Warnings);
+  const confirmedRequest = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
+  const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);
   const exitCode = await waitForRuns(context, Runs, values);
   if (exitCode !== 0 || values.detach === true) return exitCode;
   const { ID, UpdateStatus } = await api.get<Service>(`/services/${encodeURIComponent(service)}`);

@@ -36,12 +36,12 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
   const images = new Map<string, PinnedImage>();
   if (builds.length === 0 || stored instanceof ApiError) return images;
   const [docker, nodes] = await Promise.all([findLocalDocker(context), context.api.get<readonly Node[]>("/nodes")]);
-  const built = new Map<string, readonly LocalImage[]>();
+  const localImagesByName = new Map<string, readonly LocalImage[]>();
   for (const build of builds) {
     const platforms = choosePlatforms(build, { stack, compose, nodes });
-    built.set(build.name, await buildImage(context, build, { docker, platforms, compose }));
+    localImagesByName.set(build.name, await buildImage(context, build, { docker, platforms, compose }));
   }
-  for (const [name, variants] of built) {
+  for (const [name, variants] of localImagesByName) {
     const request = { docker, name, stack, images: variants, stored };
     const { reference, platforms } = await (options.isDryRun ? previewPush : pushChangedImage)(context, request);
     images.set(name, {
@@ -84,14 +84,14 @@ function shouldBuild(
     return false;
   }
   const missingPath = findMissingSource(section);
-  const obstacle =
+  const skipReason =
     missingPath !== undefined
       ? { cause: `${missingPath} does not exist`, fix: "correct the path, or use --no-build to keep the pushed image" }
       : stored instanceof ApiError
         ? { cause: `the cluster's image store is unavailable (${stored.reason})`, fix: "upgrade the managers" }
         : undefined;
-  if (obstacle === undefined) return true;
-  const { cause, fix } = obstacle;
+  if (skipReason === undefined) return true;
+  const { cause, fix } = skipReason;
   if (isNamed)
     terminal.warn(`warning: ${formatLocation(locate())} ${name} will be deployed without being rebuilt: ${cause}\n`);
   else addError(locate(), `cannot build ${name}, because ${cause}: ${fix}`);

@@ -107,17 +107,17 @@ export function choosePlatforms(
   { name, section }: ImageBuild,
   { stack, compose, nodes }: { readonly stack: string; readonly compose: Compose; readonly nodes: readonly Node[] },
 ): readonly string[] {
-  const needed = Object.entries(compose.services ?? {})
+  const requiredPlatforms = Object.entries(compose.services ?? {})
     .filter(([key, service]) => withTag(getImageName(stack, key, service)) === name)
     .flatMap(([, service]) => (service.platform ? [service.platform] : getNodePlatforms(service, nodes)));
-  const platforms = section.platforms?.length ? section.platforms : needed;
+  const platforms = section.platforms?.length ? section.platforms : requiredPlatforms;
   return [...new Set(platforms.map(normalizePlatform))].toSorted();
 }
 
 /** Converts a platform to its canonical spelling, so that the same platform is not built twice. */
 function normalizePlatform(platform: string): string {
-  const full = platform.includes("/") || platform === "linux" ? platform : `linux/${platform}`;
-  return full
+  const qualifiedPlatform = platform.includes("/") || platform === "linux" ? platform : `linux/${platform}`;
+  return qualifiedPlatform
     .toLowerCase()
     .replace(/\/x86[-_]64\b/, "/amd64")
     .replace("/aarch64", "/arm64")

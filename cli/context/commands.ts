@@ -71,7 +71,7 @@ export const list = command({
       for (const name of names) terminal.printLine(name);
       return 0;
     }
-    const describe = (name: string): string => {
+    const describeEndpoint = (name: string): string => {
       if (name === "default") return `unix://${skeinSocket}`;
       try {
         const { host, otherHosts = [] } = readContextEndpoint(name, environment);
@@ -85,7 +85,7 @@ export const list = command({
     };
     const current = readCurrentContextName(environment);
     const rows = names.map((name) =>
-      [name === current ? `${name} *` : name, describe(name)].map(escapeLine).join("\t"),
+      [name === current ? `${name} *` : name, describeEndpoint(name)].map(escapeLine).join("\t"),
     );
     terminal.print(`${alignColumns(["NAME\tENDPOINTS", ...rows]).trimEnd()}\n`);
     return 0;
@@ -107,8 +107,11 @@ export const use = command({
   run: async ({ environment, terminal }, _values, [name = ""]) => {
     useContext(name, environment);
     terminal.printLine(name);
-    const override = ["SKEIN_HOST", "DOCKER_HOST", "DOCKER_CONTEXT"].find((variable) => environment[variable]);
-    if (override !== undefined) terminal.warn(`WARNING: ${override} is set, and overrides the current context\n`);
+    const overridingVariable = ["SKEIN_HOST", "DOCKER_HOST", "DOCKER_CONTEXT"].find(
+      (variable) => environment[variable],
+    );
+    if (overridingVariable !== undefined)
+      terminal.warn(`WARNING: ${overridingVariable} is set, and overrides the current context\n`);
     return 0;
   },
 });

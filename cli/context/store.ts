@@ -98,12 +98,12 @@ function writeJson(path: string, value: JsonObject): void {
   changeFile(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     const target = existsSync(path) ? realpathSync(path) : path;
-    const temporary = `${target}.${process.pid}`;
+    const temporaryPath = `${target}.${process.pid}`;
     try {
-      writeFileSync(temporary, `${JSON.stringify(value, undefined, "\t")}\n`, { mode: 0o600, flush: true });
-      renameSync(temporary, target);
+      writeFileSync(temporaryPath, `${JSON.stringify(value, undefined, "\t")}\n`, { mode: 0o600, flush: true });
+      renameSync(temporaryPath, target);
     } finally {
-      rmSync(temporary, { force: true });
+      rmSync(temporaryPath, { force: true });
     }
   });
 }

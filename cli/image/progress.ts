@@ -18,7 +18,7 @@ export class UploadProgress {
   readonly #terminal: Terminal;
   readonly #redraw: (lines: readonly string[]) => void;
   readonly #layers: Map<string, LayerState>;
-  #drawnAt = Number.NEGATIVE_INFINITY;
+  #lastDrawnAt = Number.NEGATIVE_INFINITY;
 
   constructor(terminal: Terminal, layers: ReadonlyMap<string, { readonly size: number }>) {
     this.#terminal = terminal;
@@ -28,7 +28,7 @@ export class UploadProgress {
 
   advance(diffId: string, position: number): void {
     this.#update(diffId, { position });
-    if (this.#terminal.isInteractive && performance.now() - this.#drawnAt >= redrawIntervalMs) this.#draw();
+    if (this.#terminal.isInteractive && performance.now() - this.#lastDrawnAt >= redrawIntervalMs) this.#draw();
   }
 
   finish(diffId: string, stored: number): void {
@@ -47,9 +47,10 @@ export class UploadProgress {
     const { width, height } = this.#terminal;
     const all = [...this.#layers];
     // Show only as many lines as fit on the screen, because lines that have scrolled off cannot be redrawn.
-    const shown = all.length < height ? all : all.filter(([, { stored }]) => stored === undefined).slice(0, height - 1);
-    this.#redraw(shown.map(([diffId, state]) => truncate(formatLayer(diffId, state), width)));
-    this.#drawnAt = performance.now();
+    const visibleLayers =
+      all.length < height ? all : all.filter(([, { stored }]) => stored === undefined).slice(0, height - 1);
+    this.#redraw(visibleLayers.map(([diffId, state]) => truncate(formatLayer(diffId, state), width)));
+    this.#lastDrawnAt = performance.now();
   }
 }
 

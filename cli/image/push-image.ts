@@ -57,14 +57,16 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
   return withExports(context, request, async (exports) => {
     const configs = exports.flatMap((exported) => exported.configs);
     const diffIds = [...new Set(configs.flatMap((config) => config.diffIds))];
-    const missing = await findMissingLayers(context, diffIds, stack);
-    const bytes = await uploadLayers(context, await readLayers(exports, missing), stack);
+    const missingDiffIds = await findMissingLayers(context, diffIds, stack);
+    const bytes = await uploadLayers(context, await readLayers(exports, missingDiffIds), stack);
     const body: PushImageRequest = { Name: name, Configs: configs.map(({ content }) => content.toString("base64")) };
-    const pushed = await api.post<PushImageResponse>("/skein/v1/images", { query: { stack }, body });
-    for (const warning of pushed.Warnings) terminal.warn(`warning: ${warning}\n`);
-    const sent = `sent ${missing.length} of ${diffIds.length} layers, ${formatBytes(bytes)}`;
-    terminal.printLine(`Pushed ${name} to ${pushed.Nodes.join(", ")}: ${sent} (digest: ${pushed.Digest})`);
-    return { reference: pushed.Reference, platforms: pushed.Platforms };
+    const pushResponse = await api.post<PushImageResponse>("/skein/v1/images", { query: { stack }, body });
+    for (const warning of pushResponse.Warnings) terminal.warn(`warning: ${warning}\n`);
+    const transferSummary = `sent ${missingDiffIds.length} of ${diffIds.length} layers, ${formatBytes(bytes)}`;
+    terminal.printLine(
+      `Pushed ${name} to ${pushResponse.Nodes.join(", ")}: ${transferSummary} (digest: ${pushResponse.Digest})`,
+    );
+    return { reference: pushResponse.Reference, platforms: pushResponse.Platforms };
   });
 }
 
@@ -83,17 +85,17 @@ export function previewPush(context: Context, request: UpdateRequest): Promise<P
       return toResult(name, current);
     }
     const diffIds = [...new Set(configs.flatMap((config) => config.diffIds))];
-    const missing = await findMissingLayers(context, diffIds, stack);
+    const missingDiffIds = await findMissingLayers(context, diffIds, stack);
     context.terminal.printLine(
-      `${"create".padEnd(8)}image ${name}: uploads ${missing.length} of ${diffIds.length} layers`,
+      `${"create".padEnd(8)}image ${name}: uploads ${missingDiffIds.length} of ${diffIds.length} layers`,
     );
     return { reference: `${name}@${ids[0]}`, platforms: configs.map(({ platform }) => platform) };
   });
 }
 
 function findSameImage({ stored, stack = "" }: UpdateRequest, ids: readonly string[]): ImageSummary | undefined {
-  const wanted = ids.toSorted().join();
-  return stored.find((image) => image.Stack === stack && image.ImageIDs.toSorted().join() === wanted);
+  const imageIdsKey = ids.toSorted().join();
+  return stored.find((image) => image.Stack === stack && image.ImageIDs.toSorted().join() === imageIdsKey);
 }
 
 /**
@@ -139,7 +141,8 @@ async function readLayers(
     for (const [diffId, range] of await exported.readLayers(needed))
       if (needed.includes(diffId)) layers.set(diffId, range);
   }
-  const absent = diffIds.find((diffId) => !layers.has(diffId));
-  if (absent !== undefined) throw new CliError(`Docker did not export layer ${absent}: pull or build the image again`);
+  const absentDiffId = diffIds.find((diffId) => !layers.has(diffId));
+  if (absentDiffId !== undefined)
+    throw new CliError(`Docker did not export layer ${absentDiffId}: pull or build the image again`);
   return layers;
 }

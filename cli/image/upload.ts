@@ -23,7 +23,7 @@ export async function uploadLayers(
   const signal = AbortSignal.any([context.signal, failure.signal]);
   const queue = [...layers];
   let total = 0;
-  const uploadQueued = async (): Promise<void> => {
+  const uploadQueuedLayers = async (): Promise<void> => {
     for (let next = queue.shift(); next !== undefined && !signal.aborted; next = queue.shift()) {
       const [diffId, range] = next;
       try {
@@ -37,7 +37,7 @@ export async function uploadLayers(
       }
     }
   };
-  await Promise.all(Array.from({ length: maxConcurrentUploads }, uploadQueued));
+  await Promise.all(Array.from({ length: maxConcurrentUploads }, uploadQueuedLayers));
   signal.throwIfAborted();
   return total;
 }

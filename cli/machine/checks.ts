@@ -54,19 +54,19 @@ export function checkNewNode({ host, facts }: Machine, ports: readonly string[])
   ]);
 }
 
-/** Checks that the hostnames are unique. `taken` lists the hostnames of the cluster's existing nodes. */
-export function checkHostnames(machines: readonly Machine[], taken: readonly string[]): readonly string[] {
+/** Checks that the hostnames are unique. `usedHostnames` lists the hostnames of the cluster's existing nodes. */
+export function checkHostnames(machines: readonly Machine[], usedHostnames: readonly string[]): readonly string[] {
   return machines.flatMap(({ host, facts }, index) => {
-    const earlier = machines.slice(0, index);
-    const same = earlier.find(
+    const earlierMachines = machines.slice(0, index);
+    const duplicateHost = earlierMachines.find(
       (other) => other.facts.bootId === facts.bootId && other.facts.hostname === facts.hostname,
     );
-    if (same !== undefined) return `${host.name}: this is the same host as ${same.host.name}. Specify each host once`;
+    if (duplicateHost !== undefined) return `${host.name}: this is the same host as ${duplicateHost.host.name}. Specify each host once`;
     const fix = "Change it with `hostnamectl set-hostname NAME`";
-    const namesake = earlier.find((other) => other.facts.hostname === facts.hostname);
-    if (namesake !== undefined)
-      return `${host.name}: ${namesake.host.name} also has the hostname ${facts.hostname}. ${fix}`;
-    if (!taken.includes(facts.hostname)) return [];
+    const hostWithSameName = earlierMachines.find((other) => other.facts.hostname === facts.hostname);
+    if (hostWithSameName !== undefined)
+      return `${host.name}: ${hostWithSameName.host.name} also has the hostname ${facts.hostname}. ${fix}`;
+    if (!usedHostnames.includes(facts.hostname)) return [];
     return `${host.name}: a node of the cluster already has the hostname ${facts.hostname}. ${fix}, or remove that node with \`skein machine rm\``;
   });
 }
@@ -86,10 +86,10 @@ export function areCompatible(left: string, right: string): boolean {
 }
 
 export function throwIfProblems(problems: readonly string[]): void {
-  const unique = [...new Set(problems)];
-  if (unique.length === 0) return;
-  const list = unique.map((problem) => `  - ${problem}\n`).join("");
-  throw new CliError(`Found ${unique.length} problem${unique.length === 1 ? "" : "s"}:\n${list}Nothing was changed.`);
+  const uniqueProblems = [...new Set(problems)];
+  if (uniqueProblems.length === 0) return;
+  const list = uniqueProblems.map((problem) => `  - ${problem}\n`).join("");
+  throw new CliError(`Found ${uniqueProblems.length} problem${uniqueProblems.length === 1 ? "" : "s"}:\n${list}Nothing was changed.`);
 }
 
 /** Prefixes each problem with the host's name, and drops the entries of checks that passed. */
@@ -98,8 +98,8 @@ export function withHostName(name: string, problems: readonly (string | false | 
 }
 
 function isOlder(version: string, major: number, minor: number): boolean {
-  const actual = parseVersion(version);
-  return actual.major < major || (actual.major === major && actual.minor < minor);
+  const parsedVersion = parseVersion(version);
+  return parsedVersion.major < major || (parsedVersion.major === major && parsedVersion.minor < minor);
 }
 
 function parseVersion(text: string): { readonly major: number; readonly minor: number } {

@@ -59,14 +59,14 @@ export async function waitForServices(
   before: RunningCounts | "all",
 ): Promise<void> {
   await waitFor(session, "the services to recover", timeoutMs, async () => {
-    const degraded = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus, JobStatus }) => {
+    const degradedServices = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus, JobStatus }) => {
       if (JobStatus !== undefined) return [];
       const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
       return RunningTasks < Math.min(DesiredTasks, before === "all" ? DesiredTasks : (before.get(ID) ?? 0))
         ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks`
         : [];
     });
-    return degraded.length === 0 ? undefined : degraded.join(", ");
+    return degradedServices.length === 0 ? undefined : degradedServices.join(", ");
   });
 }
 

@@ -69,8 +69,8 @@ const inputMarker = "skein-input-follows";
  * Skip the input up to the marker line. If sudo needs no password, it leaves the password unread, and the command must
  * not receive it as input.
  */
-const skipPassword = `while IFS= read -r line && [ "$line" != ${inputMarker} ]; do :; done; exec "$@"`;
-const detectAccess = `if [ "$(id -u)" = 0 ]; then echo root
+const skipPasswordScript = `while IFS= read -r line && [ "$line" != ${inputMarker} ]; do :; done; exec "$@"`;
+const detectAccessScript = `if [ "$(id -u)" = 0 ]; then echo root
 elif ! command -v sudo >/dev/null; then echo missing
 elif sudo -k -n sh -c : 2>/dev/null; then echo passwordless
 else echo password; fi`;
@@ -137,7 +137,7 @@ export class SshHost implements Host {
   }
 
   async #findAccess(): Promise<RootAccess> {
-    const { stdout } = await this.#connection.run(["sh", "-c", detectAccess], { signal: this.#session.signal });
+    const { stdout } = await this.#connection.run(["sh", "-c", detectAccessScript], { signal: this.#session.signal });
     const kind = stdout.trim();
     if (kind === "root") return { prefix: [], preamble: "" };
     if (kind === "passwordless") return { prefix: ["sudo", "-n", "--"], preamble: "" };
@@ -147,12 +147,12 @@ export class SshHost implements Host {
       throw new CliError(`${this.name}: sudo needs a password. Use a terminal, or pass it with --password-stdin`);
     const sudo = ["sudo", "-k", "-S", "-p", "", "--"];
     // Send only the password in this test run, because sudo would treat any further line as another password attempt.
-    const trial = await this.#execute({ prefix: sudo, preamble: `${password}\n` }, ":", [], {});
-    if (trial.exitCode !== 0) {
-      const cause = summarizeOutput(trial.stderr);
+    const passwordCheck = await this.#execute({ prefix: sudo, preamble: `${password}\n` }, ":", [], {});
+    if (passwordCheck.exitCode !== 0) {
+      const cause = summarizeOutput(passwordCheck.stderr);
       throw new CliError(`${this.name}: sudo failed (${cause}). Check the password and the user's sudo permissions`);
     }
-    return { prefix: [...sudo, "sh", "-c", skipPassword, "sh"], preamble: `${password}\n${inputMarker}\n` };
+    return { prefix: [...sudo, "sh", "-c", skipPasswordScript, "sh"], preamble: `${password}\n${inputMarker}\n` };
   }
 }
 

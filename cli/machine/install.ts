@@ -17,14 +17,14 @@ export async function installSkein(
   log: Log,
 ): Promise<void> {
   const found = catalog.get(facts.architecture);
-  const extras = encrypt ? ["wireguard-tools", ...(facts.hasWireguardModule ? [] : ["wireguard-go"])] : [];
+  const extraPackages = encrypt ? ["wireguard-tools", ...(facts.hasWireguardModule ? [] : ["wireguard-go"])] : [];
   if (found !== undefined && found.build !== facts.build) {
     await uploadPackage(host, found, (line) => log(`${facts.hostname}: ${line}`));
     log(
       `${facts.hostname}: installing ${facts.engineVersion === "" ? "Docker Engine and " : ""}${describePackage(found)}`,
     );
   }
-  await runJob(host, scripts.install, [found?.build ?? "-", ...extras]);
+  await runJob(host, scripts.install, [found?.build ?? "-", ...extraPackages]);
   await host.run(scripts.startDaemons, [], { isRepeatable: true });
 }
 

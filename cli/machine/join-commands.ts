@@ -50,8 +50,8 @@ export const init = command({
         125,
       );
     const addresses = targets.map(parseSshAddress);
-    const saved = readSshContext(name, context.environment) ?? [];
-    const isOwnContext = saved.some(({ host }) => host === addresses[0]?.host);
+    const savedManagers = readSshContext(name, context.environment) ?? [];
+    const isOwnContext = savedManagers.some(({ host }) => host === addresses[0]?.host);
     const problems =
       hasContext(name, context.environment) && !isOwnContext
         ? [
@@ -100,10 +100,10 @@ async function join(
   const plan = await planJoin({ ...request, hosts, catalog, subnet, encrypt: values.encrypt });
   const managers =
     contextName === undefined ? [] : plan.steps.filter(({ role }) => role === "manager").map(({ machine }) => machine);
-  const sudoers = managers.filter(({ facts }) => facts.user !== "root");
+  const nonRootManagers = managers.filter(({ facts }) => facts.user !== "root");
   printTable(session, formatJoinPlan(plan));
   for (const note of plan.notes) session.log(note);
-  for (const { facts } of sudoers)
+  for (const { facts } of nonRootManagers)
     session.log(
       `${facts.hostname}: the user ${facts.user} will be added to the docker group, so that sudo is not needed to use the cluster`,
     );
@@ -113,7 +113,7 @@ async function join(
     () => "Run the same command again to continue.",
     async () => {
       const cluster = await applyJoin(session, plan, labels);
-      await runOnAll(sudoers, ({ host, facts }) =>
+      await runOnAll(nonRootManagers, ({ host, facts }) =>
         host.run(scripts.joinDockerGroup, [facts.user], { isRepeatable: true }),
       );
       if (contextName !== undefined && managers.length > 0) {

@@ -44,10 +44,10 @@ export async function applyJoin(
     join,
   );
   await waitFor(session, "the nodes to be ready", startTimeoutMs, async () => {
-    const unhealthy = (await listNodes(cluster)).find(
+    const unhealthyNode = (await listNodes(cluster)).find(
       (node) => ids.has(node.ID) && describeUnhealthy(node) !== undefined,
     );
-    return unhealthy && `${getNodeName(unhealthy)} is ${describeUnhealthy(unhealthy)}`;
+    return unhealthyNode && `${getNodeName(unhealthyNode)} is ${describeUnhealthy(unhealthyNode)}`;
   });
   return cluster;
 }

@@ -14,7 +14,7 @@ import { getCliMessage, type Session } from "./session.ts";
  */
 
 export const lockName = "skein-machine-lock";
-const renewEveryMs = 15_000;
+const renewalIntervalMs = 15_000;
 const expiryMs = 60_000;
 
 export interface Lock {
@@ -41,20 +41,20 @@ export async function withLock<Result>(
     await writeLease(api, lease, { ...holder, renewals: `${renewals}` });
   };
   // Renewals run one at a time, so that they do not conflict with each other.
-  let pending: Promise<unknown> = Promise.resolve();
+  let pendingRenewal: Promise<unknown> = Promise.resolve();
   const confirm = (): Promise<void> => {
-    const renewal = pending.then(renew);
+    const renewal = pendingRenewal.then(renew);
     // Ignore a failed renewal, which is expected while the managers restart. If the lease was lost, the caller's next
     // `confirm` call detects that.
-    pending = renewal.catch(() => undefined);
+    pendingRenewal = renewal.catch(() => undefined);
     return renewal;
   };
-  const timer = setInterval(() => void confirm().catch(() => undefined), renewEveryMs);
+  const timer = setInterval(() => void confirm().catch(() => undefined), renewalIntervalMs);
   try {
     return await work({ confirm });
   } finally {
     clearInterval(timer);
-    await pending;
+    await pendingRenewal;
     // Ignore a failure to release the lease, because it will expire anyway.
     if (!session.signal.aborted) await release(api, holder.token).catch(getCliMessage);
   }
@@ -86,8 +86,8 @@ async function acquire(session: Session, api: NodeApi, holder: Holder): Promise<
         );
       first ??= { version: lease.Version.Index, seenAt: session.now() };
     } catch (error) {
-      const isRace = isVersionConflict(error) || (error instanceof ApiError && error.status === 409);
-      if (!isRace) throw error;
+      const isConcurrentWrite = isVersionConflict(error) || (error instanceof ApiError && error.status === 409);
+      if (!isConcurrentWrite) throw error;
     }
     await session.sleep(2_000);
   }

@@ -59,14 +59,14 @@ export function connectManagers(
   fallback: NodeApi,
 ): NodeApi {
   // Put managers whose skeind is not responding last, because each request to such a manager has to wait for a timeout.
-  const connected = members
+  const connectedManagerApis = members
     .filter(({ node }) => isManager(node))
     .toSorted((left, right) => Number(left.status === undefined) - Number(right.status === undefined))
     .map(({ host }) => createNodeApi(host));
-  const labeled = nodes
+  const labeledManagerApis = nodes
     .filter((node) => isManager(node) && !members.some((member) => member.node.ID === node.ID))
     .flatMap((node) => parseLabel(node).map((address) => requireNode(createHost(address), node)));
-  return withFailover([...labeled, ...connected, fallback]);
+  return withFailover([...labeledManagerApis, ...connectedManagerApis, fallback]);
 }
 
 /** Finds nodes by hostname, ID or ID prefix. */
@@ -74,8 +74,8 @@ export function resolveNodes(nodes: readonly Node[], names: readonly string[]) {
   const found = new Set<Node>();
   const problems: string[] = [];
   for (const name of names) {
-    const exact = nodes.filter((node) => node.ID === name || getNodeName(node) === name);
-    const [node, ...others] = exact.length > 0 || name === "" ? exact : nodes.filter(({ ID }) => ID.startsWith(name));
+    const exactMatches = nodes.filter((node) => node.ID === name || getNodeName(node) === name);
+    const [node, ...others] = exactMatches.length > 0 || name === "" ? exactMatches : nodes.filter(({ ID }) => ID.startsWith(name));
     if (node === undefined) problems.push(`node ${name} not found. Run \`skein node ls\` to list the nodes`);
     else if (others.length > 0) problems.push(`${name} matches several nodes. Specify the node's ID`);
     else found.add(node);

@@ -48,14 +48,14 @@ export function toNodeApi(api: Api): NodeApi {
 
 /** Sends each request to the manager that responded last, and tries the other managers if that manager is unavailable. */
 export function withFailover(managers: readonly NodeApi[]): NodeApi {
-  let preferred = 0;
+  let preferredIndex = 0;
   const send = async <Body>(call: (api: NodeApi) => Promise<Body>): Promise<Body> => {
     let firstError: unknown;
     const entries = [...managers.entries()];
-    for (const [index, api] of [...entries.slice(preferred), ...entries.slice(0, preferred)]) {
+    for (const [index, api] of [...entries.slice(preferredIndex), ...entries.slice(0, preferredIndex)]) {
       try {
         const body = await call(api);
-        preferred = index;
+        preferredIndex = index;
         return body;
       } catch (error) {
         if (!(error instanceof CliError) || (error instanceof ApiError && error.status !== 503)) throw error;

@@ -29,10 +29,10 @@ export function findPackages(
   { directory, environment }: Pick<Context, "directory" | "environment">,
   paths: readonly string[],
 ): Catalog {
-  const explicit = paths.length > 0 ? paths : [environment["SKEIN_PACKAGE"] ?? ""].filter((path) => path !== "");
+  const explicitPaths = paths.length > 0 ? paths : [environment["SKEIN_PACKAGE"] ?? ""].filter((path) => path !== "");
   const files =
-    explicit.length > 0
-      ? explicit.flatMap((path) => expandPath(resolve(directory, path)))
+    explicitPaths.length > 0
+      ? explicitPaths.flatMap((path) => expandPath(resolve(directory, path)))
       : ([directory, join(directory, "dist")].map(listPackages).find((found) => found.length > 0) ?? []);
   const catalog = new Map<string, Package>();
   for (const found of files.map(readPackage)) {
@@ -113,8 +113,8 @@ function readControlFiles(content: Buffer): ReadonlyMap<string, Buffer> {
     );
     position = end + (size % 2);
   }
-  const compressed = members.get("control.tar.gz");
-  const archive = compressed === undefined ? members.get("control.tar") : gunzipSync(compressed);
+  const controlArchive = members.get("control.tar.gz");
+  const archive = controlArchive === undefined ? members.get("control.tar") : gunzipSync(controlArchive);
   if (archive === undefined) throw new Error("it was not built by `npm run package`");
   const files = new Map<string, Buffer>();
   for (let position = 0; position < archive.length && archive[position] !== 0; ) {

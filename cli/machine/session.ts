@@ -36,15 +36,15 @@ export async function waitFor(
   findObstacle: () => Promise<string | undefined>,
 ): Promise<void> {
   const startedAt = session.now();
-  let reported: string | undefined;
+  let reportedObstacle: string | undefined;
   for (;;) {
     const obstacle = await findObstacle().catch(getCliMessage);
     if (obstacle === undefined) return;
     const elapsedMs = session.now() - startedAt;
     if (elapsedMs >= timeoutMs) throw new CliError(`timed out waiting for ${goal}: ${obstacle}`);
-    if (elapsedMs >= reportAfterMs && obstacle !== reported) {
+    if (elapsedMs >= reportAfterMs && obstacle !== reportedObstacle) {
       session.log(`Waiting for ${goal}: ${obstacle}`);
-      reported = obstacle;
+      reportedObstacle = obstacle;
     }
     await session.sleep(pollMs);
   }

@@ -46,28 +46,28 @@ export interface UpgradeRequest extends Maintenance {
 export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
   const { session, target } = request;
   session.log("Checking the nodes");
-  const given = await inspectHosts(request.addresses.map(request.createHost));
-  const hasNoLeader = given.machines.every(({ status }) => status?.Cluster === undefined);
-  const failed = given.machines.filter((machine) => machine.status === undefined && machine.facts.nodeId !== "");
-  if (target === "previous" && hasNoLeader && failed.length > 0 && (await isClusterDown(request, given.machines))) {
-    throwIfProblems([...given.problems, ...failed.flatMap(checkRollback)]);
-    await restoreFailedHosts(request, failed);
+  const specifiedHosts = await inspectHosts(request.addresses.map(request.createHost));
+  const hasNoLeader = specifiedHosts.machines.every(({ status }) => status?.Cluster === undefined);
+  const failedMachines = specifiedHosts.machines.filter((machine) => machine.status === undefined && machine.facts.nodeId !== "");
+  if (target === "previous" && hasNoLeader && failedMachines.length > 0 && (await isClusterDown(request, specifiedHosts.machines))) {
+    throwIfProblems([...specifiedHosts.problems, ...failedMachines.flatMap(checkRollback)]);
+    await restoreFailedHosts(request, failedMachines);
     if (request.isDryRun) return;
-    return rollOut(request, await inspectHosts(given.machines.map(({ host }) => host)));
+    return rollOut(request, await inspectHosts(specifiedHosts.machines.map(({ host }) => host)));
   }
-  return rollOut(request, given);
+  return rollOut(request, specifiedHosts);
 }
 
-async function rollOut(request: UpgradeRequest, given: Awaited<ReturnType<typeof inspectHosts>>): Promise<void> {
+async function rollOut(request: UpgradeRequest, specifiedHosts: Awaited<ReturnType<typeof inspectHosts>>): Promise<void> {
   const { session, target } = request;
-  const entry = findEntryPoint(request, given.machines);
+  const entry = findEntryPoint(request, specifiedHosts.machines);
   const nodes = await listNodes(entry).catch(getCliMessage);
   if (typeof nodes === "string") {
     const hint = "If the context does not work, specify the SSH addresses of the managers";
-    return throwIfProblems([...given.problems, `failed to list the nodes: ${nodes}. ${hint}`]);
+    return throwIfProblems([...specifiedHosts.problems, `failed to list the nodes: ${nodes}. ${hint}`]);
   }
-  const { members, problems } = await findMembers(request, nodes, given.machines);
-  throwIfProblems([...given.problems, ...problems, ...checkUpgrade(members, nodes, target, request.allowQuorumLoss)]);
+  const { members, problems } = await findMembers(request, nodes, specifiedHosts.machines);
+  throwIfProblems([...specifiedHosts.problems, ...problems, ...checkUpgrade(members, nodes, target, request.allowQuorumLoss)]);
   printTable(session, formatUpgradePlan(sortForUpgrade(members, nodes, target), target));
   if (request.isDryRun) return;
 
@@ -83,7 +83,7 @@ async function rollOut(request: UpgradeRequest, given: Awaited<ReturnType<typeof
     if (target !== "previous") {
       await withHint(
         () => "No node was upgraded.",
-        () => prepare(rollout, current, target),
+        () => prepareRollout(rollout, current, target),
       );
     }
     await withHint(
@@ -105,25 +105,25 @@ interface Rollout {
  * Runs the uploads, downloads and the backup before the first installation, so that a failure in these steps does no
  * harm.
  */
-async function prepare(rollout: Rollout, members: readonly Member[], catalog: Catalog): Promise<void> {
+async function prepareRollout(rollout: Rollout, members: readonly Member[], catalog: Catalog): Promise<void> {
   const { request, cluster } = rollout;
   const { session } = request;
-  const outdated = members.filter((member) => needsInstallation(member, catalog));
-  await runOnAll(outdated, async ({ host, facts, name }) => {
+  const outdatedMembers = members.filter((member) => needsInstallation(member, catalog));
+  await runOnAll(outdatedMembers, async ({ host, facts, name }) => {
     const found = catalog.get(facts.architecture);
     if (found === undefined) return;
     await uploadPackage(host, found, (line) => session.log(`${name}: ${line}`));
     await runJob(host, scripts.prepareUpgrade, [found.build]);
   });
-  if (outdated.some(({ node }) => isManager(node))) {
-    const sorted = sortForUpgrade(members, await listNodes(cluster), catalog);
+  if (outdatedMembers.some(({ node }) => isManager(node))) {
+    const sortedMembers = sortForUpgrade(members, await listNodes(cluster), catalog);
     await backUp(
       rollout,
-      sorted.filter(({ node, status }) => isManager(node) && status?.Node.State === "active"),
+      sortedMembers.filter(({ node, status }) => isManager(node) && status?.Node.State === "active"),
     );
   }
   await rollout.lock.confirm();
-  await runOnAll(outdated, (member) =>
+  await runOnAll(outdatedMembers, (member) =>
     member.host.run(scripts.recordPrevious, [getTargetBuild(member, catalog)], { isRepeatable: true }),
   );
 }
@@ -132,8 +132,8 @@ async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<vo
   const { session, backup } = rollout.request;
   // Backups are created by the leader, and any manager can be the leader. If one manager has no backup API, copy its
   // state directory instead.
-  const legacy = managers.find(({ facts }) => facts.isLegacy);
-  if (legacy !== undefined) return restart(rollout, legacy, () => copyStateDirectory(session, legacy));
+  const legacyManager = managers.find(({ facts }) => facts.isLegacy);
+  if (legacyManager !== undefined) return restart(rollout, legacyManager, () => copyStateDirectory(session, legacyManager));
   if (managers[0] === undefined) throw new CliError("failed to back up the cluster state: no manager is running");
   await downloadBackup(session, managers[0], backup);
 }
@@ -173,25 +173,25 @@ async function restart(
   await waitUntilHealthy(request, cluster, member, unlockKey);
 }
 
-async function findMembers(request: UpgradeRequest, nodes: readonly Node[], given: readonly Machine[]) {
+async function findMembers(request: UpgradeRequest, nodes: readonly Node[], specifiedHosts: readonly Machine[]) {
   const skipped = resolveNodes(nodes, request.skip);
   const results = await Promise.all(
     nodes
       .filter((node) => !skipped.found.includes(node))
       .map(async (node) => {
-        const machine = given.find(({ facts }) => facts.nodeId === node.ID);
+        const machine = specifiedHosts.find(({ facts }) => facts.nodeId === node.ID);
         const result = machine === undefined ? await connectNode(request, node) : toMember(machine, node);
         return typeof result === "string"
           ? `${result}. You can also pass its address as an argument, or use --skip`
           : result;
       }),
   );
-  const foreign = given.filter(({ facts }) => !nodes.some(({ ID }) => ID === facts.nodeId));
+  const nonMemberHosts = specifiedHosts.filter(({ facts }) => !nodes.some(({ ID }) => ID === facts.nodeId));
   return {
     members: results.filter((result) => typeof result !== "string"),
     problems: [
       ...skipped.problems,
-      ...foreign.map(
+      ...nonMemberHosts.map(
         ({ host }) => `${host.name}: the host is not a node of this cluster. Add it with \`skein machine add\``,
       ),
       ...results.filter((result) => typeof result === "string"),
@@ -203,16 +203,16 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], give
  * Returns the API to use. If managers are given on the command line, their cluster is used, so that the command works
  * without a context.
  */
-function findEntryPoint({ api }: UpgradeRequest, given: readonly Machine[]): NodeApi {
-  const managers = given.filter(({ status }) => status?.Node.Role === "manager");
+function findEntryPoint({ api }: UpgradeRequest, specifiedHosts: readonly Machine[]): NodeApi {
+  const managers = specifiedHosts.filter(({ status }) => status?.Node.Role === "manager");
   const [first] = managers;
   if (first === undefined) return api;
-  const sameCluster = managers.filter(({ status }) => status?.Node.ClusterID === first.status?.Node.ClusterID);
-  return withFailover(sameCluster.map(({ host }) => createNodeApi(host)));
+  const sameClusterManagers = managers.filter(({ status }) => status?.Node.ClusterID === first.status?.Node.ClusterID);
+  return withFailover(sameClusterManagers.map(({ host }) => createNodeApi(host)));
 }
 
-async function isClusterDown(request: UpgradeRequest, given: readonly Machine[]): Promise<boolean> {
-  const nodes = await listNodes(findEntryPoint(request, given)).catch(getCliMessage);
+async function isClusterDown(request: UpgradeRequest, specifiedHosts: readonly Machine[]): Promise<boolean> {
+  const nodes = await listNodes(findEntryPoint(request, specifiedHosts)).catch(getCliMessage);
   return typeof nodes === "string";
 }
 
@@ -222,14 +222,14 @@ async function isClusterDown(request: UpgradeRequest, given: readonly Machine[])
  */
 async function restoreFailedHosts(
   { session, isDryRun, timeoutMs }: UpgradeRequest,
-  failed: readonly Machine[],
+  failedMachines: readonly Machine[],
 ): Promise<void> {
-  for (const { host, facts } of failed) {
+  for (const { host, facts } of failedMachines) {
     session.log(`${facts.hostname}: skeind is down and the cluster has no leader, so this node is rolled back first`);
     if (!isDryRun) await runJob(host, scripts.install, [facts.previousBuild]);
   }
   if (isDryRun) return;
-  await runOnAll(failed, ({ host, facts }) =>
+  await runOnAll(failedMachines, ({ host, facts }) =>
     waitFor(session, `skeind on ${facts.hostname}`, timeoutMs, async () => {
       const { Node, ClusterError } = await readStatus(host);
       if (Node.State === "locked") return "the manager is locked. Run `skein swarm unlock` on the host";

@@ -98,11 +98,11 @@ async function listen(server: Server, host: string, { local, remote }: PortMappi
 
 /** A failure closes only this connection. The next connection selects a task and a manager again. */
 async function forwardConnection({ api, terminal }: Context, client: Socket, url: string): Promise<void> {
-  const closed = new AbortController();
-  const abort = (): void => closed.abort();
+  const closeController = new AbortController();
+  const abort = (): void => closeController.abort();
   client.on("error", () => undefined).once("close", abort);
   try {
-    const tunnel = await openTunnel(api, url, closed.signal);
+    const tunnel = await openTunnel(api, url, closeController.signal);
     client.off("close", abort).once("close", (hadError) => {
       // After a normal close, the tunnel may still have data to send.
       if (hadError || !client.readableEnded || !tunnel.readableEnded) tunnel.destroy();
@@ -113,7 +113,7 @@ async function forwardConnection({ api, terminal }: Context, client: Socket, url
     });
     client.pipe(tunnel).pipe(client);
   } catch (error) {
-    if (!closed.signal.aborted) terminal.warn(`${error instanceof Error ? error.message : String(error)}\n`);
+    if (!closeController.signal.aborted) terminal.warn(`${error instanceof Error ? error.message : String(error)}\n`);
     client.destroy();
   }
 }

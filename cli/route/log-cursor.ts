@@ -33,13 +33,14 @@ export class AccessLogCursor {
   #advanceNode(node: string, entries: readonly AccessLogLine[]): readonly AccessLogLine[] {
     const before = this.#positions.get(node);
     const counts = new Map(before?.counts);
-    const newestEnd = entries.reduce((newest, entry) => Math.max(newest, getEnd(entry)), before?.newestEnd ?? 0);
+    const newestEnd = entries.reduce((newest, entry) => Math.max(newest, getEndTime(entry)), before?.newestEnd ?? 0);
 
-    const oldestEnd = before === undefined ? 0 : before.newestEnd - reorderWindowMs;
-    const recent = entries.filter((entry) => getEnd(entry) >= oldestEnd);
-    const added = [...Map.groupBy(recent, (entry) => JSON.stringify(entry))].flatMap(([key, same]) => {
+    const windowStart = before === undefined ? 0 : before.newestEnd - reorderWindowMs;
+    const recentEntries = entries.filter((entry) => getEndTime(entry) >= windowStart);
+    const added = [...Map.groupBy(recentEntries, (entry) => JSON.stringify(entry))].flatMap(([key, same]) => {
       const seen = counts.get(key)?.count ?? 0;
-      for (const entry of same.slice(0, 1)) counts.set(key, { end: getEnd(entry), count: Math.max(seen, same.length) });
+      for (const entry of same.slice(0, 1))
+        counts.set(key, { end: getEndTime(entry), count: Math.max(seen, same.length) });
       return same.slice(seen);
     });
     const kept = [...counts].filter(([, { end }]) => end >= newestEnd - reorderWindowMs);
@@ -48,6 +49,6 @@ export class AccessLogCursor {
   }
 }
 
-function getEnd({ Time, DurationMs }: AccessLogLine): number {
+function getEndTime({ Time, DurationMs }: AccessLogLine): number {
   return Date.parse(Time) + DurationMs;
 }

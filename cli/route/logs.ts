@@ -38,10 +38,13 @@ export const logs = command({
     const print = createPrinter(context, format);
     // With --follow, fetch at least as many entries as a later poll will, even if fewer are printed. Otherwise, the
     // next poll would treat older entries as new.
-    const isShort = follow === true && /^\d+$/.test(tail) && Number(tail) < pollSize;
-    const first = await context.api.get<AccessLogResponse>(path, { ...query, tail: isShort ? String(pollSize) : tail });
-    const skipped = isShort ? Math.max(0, first.Entries.length - Number(tail)) : 0;
-    print({ ...first, Entries: first.Entries.slice(skipped) });
+    const isTailBelowPollSize = follow === true && /^\d+$/.test(tail) && Number(tail) < pollSize;
+    const first = await context.api.get<AccessLogResponse>(path, {
+      ...query,
+      tail: isTailBelowPollSize ? String(pollSize) : tail,
+    });
+    const skippedCount = isTailBelowPollSize ? Math.max(0, first.Entries.length - Number(tail)) : 0;
+    print({ ...first, Entries: first.Entries.slice(skippedCount) });
     if (follow !== true) return 0;
     const cursor = new AccessLogCursor();
     cursor.advance(first.Entries);

@@ -43,8 +43,8 @@ export interface RotationUser {
 
 /** Reads the versions of a secret or config and the services that use them. `nameOrId` can be any version. */
 export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: string): Promise<RotationPlan> {
-  const selected = await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(nameOrId)}`);
-  const baseName = selected.Spec.Labels[versionLabel] ?? selected.Spec.Name;
+  const selectedVersion = await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(nameOrId)}`);
+  const baseName = selectedVersion.Spec.Labels[versionLabel] ?? selectedVersion.Spec.Name;
   const [found, services, ingress] = await Promise.all([
     listVersions(api, kind, baseName),
     api.get<readonly Service[]>("/services"),
@@ -53,7 +53,7 @@ export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: s
   // Filter by name, because if the first version was removed, looking up its name can match the ID prefix of an
   // unrelated object.
   const versions = found.filter(({ Spec }) => (Spec.Labels[versionLabel] ?? Spec.Name) === baseName);
-  const newest = versions.at(-1) ?? selected;
+  const newest = versions.at(-1) ?? selectedVersion;
   const names = new Set(versions.map(({ Spec }) => Spec.Name));
   const users = services.flatMap((service): RotationUser[] => {
     const uses = listUses(kind, service.Spec).filter(({ name }) => names.has(name));

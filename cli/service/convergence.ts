@@ -190,13 +190,13 @@ function newestFirst(left: Task, right: Task): number {
 
 function countTasks(service: Service, tasks: readonly Task[], slots: readonly SlotView[]) {
   const mode = service.Spec.Mode;
-  const completed = tasks.filter((task) => task.Status.State === "complete");
+  const completedTasks = tasks.filter((task) => task.Status.State === "complete");
   if (mode.ReplicatedJob !== undefined) {
     const desired = mode.ReplicatedJob.TotalCompletions ?? mode.ReplicatedJob.MaxConcurrent ?? 1;
-    return { running: completed.length, desired };
+    return { running: completedTasks.length, desired };
   }
   if (mode.GlobalJob !== undefined) {
-    return { running: completed.length, desired: new Set(tasks.map((task) => task.NodeID)).size };
+    return { running: completedTasks.length, desired: new Set(tasks.map((task) => task.NodeID)).size };
   }
   const running = slots.filter((slot) => slot.isRunning).length;
   if (mode.Global !== undefined) return { running, desired: slots.length };

@@ -18,8 +18,8 @@ export async function printReleaseLog(context: Context, service: string, taskId:
     const log = await fetchLog(context, taskId);
     if (log === "") return;
     const lines = log.replace(/\r?\n$/, "").split(/\r?\n/);
-    const extent = lines.length < tailLines ? "Log" : `Last ${tailLines} lines of the log`;
-    terminal.warn(`${extent} of the release command of ${escapeLine(service)}:\n`);
+    const heading = lines.length < tailLines ? "Log" : `Last ${tailLines} lines of the log`;
+    terminal.warn(`${heading} of the release command of ${escapeLine(service)}:\n`);
     for (const line of lines) terminal.warn(`  | ${escapeLogText(line)}\n`);
   } catch (error) {
     if (context.signal.aborted) throw error;

@@ -56,7 +56,7 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
   const isQuiet = options.quiet === true;
   const skipsMonitor = options.skipsMonitor === true;
   let show = createDisplay(context, isQuiet);
-  const clocks = new Map(targets.map(({ id }) => [id, { settledAt: 0, failedAt: 0 }]));
+  const statusTimesById = new Map(targets.map(({ id }) => [id, { settledAt: 0, failedAt: 0 }]));
   let startedAt = context.now();
   let poll = createPoller(context, targets, timeoutMs);
   let last: PollResult = { views: [], states: [] };
@@ -66,12 +66,16 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
     if (views instanceof UnavailableError) {
       // The services' state is unknown during the outage. Restart the progress display below the outage warning.
       show = createDisplay(context, isQuiet);
-      for (const clock of clocks.values()) Object.assign(clock, { settledAt: 0, failedAt: 0 });
+      for (const clock of statusTimesById.values()) Object.assign(clock, { settledAt: 0, failedAt: 0 });
       last = { ...last, outage: views };
     } else {
       show(views);
       const states = views.map((view, index) =>
-        classifyProgress(skipsMonitor ? { ...view, monitorMs: 0 } : view, clocks.get(targets[index]?.id ?? ""), now),
+        classifyProgress(
+          skipsMonitor ? { ...view, monitorMs: 0 } : view,
+          statusTimesById.get(targets[index]?.id ?? ""),
+          now,
+        ),
       );
       const failedView = views.find((_, index) => states[index] === "failed");
       if (failedView !== undefined) return reportFailure(context, failedView);
@@ -115,16 +119,16 @@ interface StatusTimes {
  */
 function classifyProgress(
   view: Convergence,
-  clocks: StatusTimes | undefined,
+  statusTimes: StatusTimes | undefined,
   now: number,
 ): "converged" | "failed" | "working" {
-  if (clocks === undefined) return "working";
+  if (statusTimes === undefined) return "working";
   const { kind } = view.status;
-  clocks.settledAt = kind === "settled" ? clocks.settledAt || now : 0;
-  clocks.failedAt = kind === "failed" ? clocks.failedAt || now : 0;
+  statusTimes.settledAt = kind === "settled" ? statusTimes.settledAt || now : 0;
+  statusTimes.failedAt = kind === "failed" ? statusTimes.failedAt || now : 0;
   if (kind === "held") return "converged";
-  if (kind === "settled" && now - clocks.settledAt >= view.monitorMs) return "converged";
-  return kind === "failed" && now - clocks.failedAt >= failureGraceMs ? "failed" : "working";
+  if (kind === "settled" && now - statusTimes.settledAt >= view.monitorMs) return "converged";
+  return kind === "failed" && now - statusTimes.failedAt >= failureGraceMs ? "failed" : "working";
 }
 
 /**
@@ -153,9 +157,14 @@ function createPoller(
       service.length === 0 ? [] : api.poll("/tasks", { filters: encodeFilters([], { ...more, service }) }, pollSignal);
     // During an update's release or canary phase, the old tasks still serve requests. List all tasks of such a service,
     // not only the up-to-date tasks.
-    const heldIds = services.filter(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined).map(({ ID }) => ID);
-    const otherIds = ids.filter((id) => !heldIds.includes(id));
-    const tasks = [...(await listTasks(otherIds, { "_up-to-date": ["true"] })), ...(await listTasks(heldIds, {}))];
+    const stagedUpdateServiceIds = services
+      .filter(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined)
+      .map(({ ID }) => ID);
+    const otherServiceIds = ids.filter((id) => !stagedUpdateServiceIds.includes(id));
+    const tasks = [
+      ...(await listTasks(otherServiceIds, { "_up-to-date": ["true"] })),
+      ...(await listTasks(stagedUpdateServiceIds, {})),
+    ];
     if (tasks.some((task) => (task.NodeID ?? "") !== "" && !nodesById.has(task.NodeID ?? ""))) {
       for (const node of await api.poll<readonly Node[]>("/nodes", {}, pollSignal)) nodesById.set(node.ID, node);
     }
@@ -189,14 +198,16 @@ function createDisplay({ terminal }: Context, isQuiet: boolean): (views: readonl
 }
 
 function reportConverged({ terminal }: Context, views: readonly Convergence[], isQuiet: boolean): number {
-  const held = views.filter(({ status }) => status.kind === "held").map(({ name }) => escapeLine(name));
-  for (const name of held) {
+  const namesAwaitingPromotion = views
+    .filter(({ status }) => status.kind === "held")
+    .map(({ name }) => escapeLine(name));
+  for (const name of namesAwaitingPromotion) {
     terminal.print(
       `The update of ${name} is paused at the canary stage, and the old tasks keep running.\n` +
         `  To continue, run: skein service promote ${name}\n  To abort, run:    skein service rollback ${name}\n`,
     );
   }
-  if (!isQuiet && held.length === 0)
+  if (!isQuiet && namesAwaitingPromotion.length === 0)
     terminal.print(views.length === 1 ? "Service converged\n" : `All ${views.length} services converged\n`);
   return 0;
 }
@@ -213,9 +224,13 @@ async function reportFailure(context: Context, { status, ...view }: Convergence)
 }
 
 function reportTimeout({ terminal }: Context, { views, states, outage }: PollResult, timeoutMs: number): number {
-  const unconverged = views.filter((_, index) => states[index] !== "converged").map(describeUnconvergedService);
+  const unconvergedDescriptions = views
+    .filter((_, index) => states[index] !== "converged")
+    .map(describeUnconvergedService);
   const reasons =
-    outage === undefined ? unconverged : [`the managers are unavailable: ${outage.message}`, ...unconverged];
+    outage === undefined
+      ? unconvergedDescriptions
+      : [`the managers are unavailable: ${outage.message}`, ...unconvergedDescriptions];
   terminal.warn(
     `not converged after ${timeoutMs / 1_000}s; the operation continues in the background:\n${reasons.join("\n")}\n`,
   );

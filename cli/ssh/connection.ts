@@ -83,31 +83,31 @@ export class SshConnection {
   async start(argv: readonly string[], signal?: AbortSignal): Promise<SshSession> {
     signal?.throwIfAborted();
     const closeSignal = this.#closeController.signal;
-    const shared = this.#selectLogin();
-    shared.sessionCount += 1;
+    const sharedLogin = this.#selectLogin();
+    sharedLogin.sessionCount += 1;
     let child: SshProcess | undefined;
-    const aborted = Promise.withResolvers<never>();
+    const abortResolvers = Promise.withResolvers<never>();
     const abort = (): void => {
-      aborted.reject(signal?.reason);
+      abortResolvers.reject(signal?.reason);
       if (child !== undefined) terminate(child);
     };
     const release = (): void => {
-      shared.sessionCount -= 1;
-      if (shared.sessionCount === 0 && shared.isPending) {
-        this.#logins.delete(shared);
-        shared.controller.abort();
+      sharedLogin.sessionCount -= 1;
+      if (sharedLogin.sessionCount === 0 && sharedLogin.isPending) {
+        this.#logins.delete(sharedLogin);
+        sharedLogin.controller.abort();
       }
       signal?.removeEventListener("abort", abort);
       if (child !== undefined) this.#processes.delete(child);
     };
     signal?.addEventListener("abort", abort);
     try {
-      const { controlPath } = await Promise.race([shared.login, aborted.promise]);
+      const { controlPath } = await Promise.race([sharedLogin.login, abortResolvers.promise]);
       closeSignal.throwIfAborted();
       const session = startSession(this.address, controlPath, argv, this.#options.environment);
       child = session.process.once("close", release);
       this.#processes.add(child);
-      return await Promise.race([session.started, aborted.promise]);
+      return await Promise.race([session.started, abortResolvers.promise]);
     } finally {
       if (child === undefined) release();
     }
@@ -122,26 +122,26 @@ export class SshConnection {
   }
 
   #selectLogin(): SharedLogin {
-    const existing = [...this.#logins].find(({ sessionCount }) => sessionCount < maxSessionsPerLogin);
-    if (existing !== undefined) return existing;
+    const existingLogin = [...this.#logins].find(({ sessionCount }) => sessionCount < maxSessionsPerLogin);
+    if (existingLogin !== undefined) return existingLogin;
     const controller = new AbortController();
     const signal = AbortSignal.any([this.#closeController.signal, controller.signal]);
     const login = logIn(this.address, this.#options, signal);
-    const shared: SharedLogin = { login, controller, isPending: true, sessionCount: 0 };
-    this.#logins.add(shared);
-    shared.login.then(
+    const sharedLogin: SharedLogin = { login, controller, isPending: true, sessionCount: 0 };
+    this.#logins.add(sharedLogin);
+    sharedLogin.login.then(
       ({ process: master }) => {
-        shared.isPending = false;
+        sharedLogin.isPending = false;
         if (signal.aborted) terminate(master);
         this.#processes.add(master);
         master.once("exit", () => {
-          this.#logins.delete(shared);
+          this.#logins.delete(sharedLogin);
           this.#processes.delete(master);
         });
       },
-      () => this.#logins.delete(shared),
+      () => this.#logins.delete(sharedLogin),
     );
-    return shared;
+    return sharedLogin;
   }
 }
 

@@ -22,7 +22,7 @@ const startMarker = "skein-session-started";
  * the user's shell startup files, and proves that the command was started. PATH is extended, because non-interactive
  * sessions often lack the sbin directories.
  */
-const launcher = `PATH="$PATH:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin"; echo ${startMarker}; exec "$@"`;
+const launcherScript = `PATH="$PATH:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin"; echo ${startMarker}; exec "$@"`;
 
 /** Starts a command over an existing login. `started` rejects with SshError. */
 export function startSession(
@@ -33,7 +33,7 @@ export function startSession(
 ): { readonly process: SshProcess; readonly started: Promise<SshSession> } {
   // If the server rejects another session on the shared connection, ssh opens a separate connection.
   const options = ["ControlMaster=no", `ControlPath=${controlPath}`, "BatchMode=yes", "PermitLocalCommand=no"];
-  const commandLine = `exec ${quoteCommand(["sh", "-c", launcher, "sh", ...argv])}`;
+  const commandLine = `exec ${quoteCommand(["sh", "-c", launcherScript, "sh", ...argv])}`;
   const child = spawnSsh([...formatSshArguments(address, options), commandLine], environment);
   const readStderr = collectStderr(child);
   const exitCode = new Promise<number>((resolve) =>

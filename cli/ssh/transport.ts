@@ -68,8 +68,8 @@ export class SshTransport {
 
   async #dial(signal: AbortSignal): Promise<SshSession> {
     const first = this.#current ?? 0;
-    const finished = new AbortController();
-    const attemptSignal = AbortSignal.any([signal, finished.signal]);
+    const finishController = new AbortController();
+    const attemptSignal = AbortSignal.any([signal, finishController.signal]);
     const failures: unknown[] = [];
     const { promise, resolve, reject } = Promise.withResolvers<SshSession>();
     const count = this.#connections.length;
@@ -81,8 +81,8 @@ export class SshTransport {
       startedCount += 1;
       this.#dialManager(connection, attemptSignal).then(
         (session) => {
-          if (finished.signal.aborted) return terminate(session.process);
-          finished.abort();
+          if (finishController.signal.aborted) return terminate(session.process);
+          finishController.abort();
           if (index !== first || this.#current === undefined) this.#current = index;
           this.#reportFailures(failures, connection.address);
           resolve(session);
@@ -102,7 +102,7 @@ export class SshTransport {
     startNext();
     return promise.finally(() => {
       clearInterval(timer);
-      finished.abort();
+      finishController.abort();
     });
   }
 
@@ -111,8 +111,9 @@ export class SshTransport {
     // If only one host is configured, it does not have to be a manager, as with `skein -H ssh://HOST swarm join`.
     if (this.#connections.length === 1 || swarmStatus === "active/manager") return session;
     terminate(session.process);
-    const unlock = `the manager is locked. Run \`skein -H ${formatSshUrl(connection.address)} swarm unlock\``;
-    const reason = swarmStatus === "locked" ? unlock : `the node is not a swarm manager (its status is ${swarmStatus})`;
+    const unlockHint = `the manager is locked. Run \`skein -H ${formatSshUrl(connection.address)} swarm unlock\``;
+    const reason =
+      swarmStatus === "locked" ? unlockHint : `the node is not a swarm manager (its status is ${swarmStatus})`;
     throw new DaemonError(connection, reason, swarmStatus === "pending");
   }
 

@@ -64,8 +64,8 @@ export async function deployServices(
   const waitTargets = new Map<string, WaitTarget>();
   const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
   for (const [groupIndex, group] of groups.entries()) {
-    const needed = new Set(groupIndex === 0 ? [] : group.flatMap((key) => getDependencies(key, services)));
-    const dependencyTargets = [...needed].flatMap((key) => waitTargets.get(key) ?? []);
+    const dependencyKeys = new Set(groupIndex === 0 ? [] : group.flatMap((key) => getDependencies(key, services)));
+    const dependencyTargets = [...dependencyKeys].flatMap((key) => waitTargets.get(key) ?? []);
     progress.hasWaited ||= dependencyTargets.length > 0;
     if ((await waitForServices(context, dependencyTargets, { ...options, skipsMonitor: true })) !== 0) {
       const left = groups
@@ -80,9 +80,9 @@ export async function deployServices(
       if (spec === undefined) continue;
       const before = existing.get(spec.Name);
       if (before !== undefined) progress.touchedPaths.push(`/services/${before.ID}`);
-      const deployed = await deployService(context, before, spec, deployment);
-      progress.touchedPaths.push(`/services/${deployed.id}`);
-      waitTargets.set(key, deployed);
+      const deployResult = await deployService(context, before, spec, deployment);
+      progress.touchedPaths.push(`/services/${deployResult.id}`);
+      waitTargets.set(key, deployResult);
     }
   }
   return [...waitTargets.values()];

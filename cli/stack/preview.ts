@@ -76,8 +76,8 @@ async function previewPrune(
 ): Promise<readonly StackChange[]> {
   const deployed = Object.keys(request.compose.services ?? {}).map((key) => `${request.stack}_${key}`);
   const replaced = new Set([...deployed, ...findOrphanedServices(existing, request).map(({ Spec }) => Spec.Name)]);
-  const unused = await findUnusedObjects(api, request, ({ Spec }) => !replaced.has(Spec.Name));
-  return unused.map(({ kind, name }) => createChange(kind, name, "remove", "unused"));
+  const unusedObjects = await findUnusedObjects(api, request, ({ Spec }) => !replaced.has(Spec.Name));
+  return unusedObjects.map(({ kind, name }) => createChange(kind, name, "remove", "unused"));
 }
 
 async function previewRerun(
@@ -145,14 +145,17 @@ async function previewReferences(
   requested: ReturnType<typeof getRequestedFiles>,
   files: Record<"secret" | "config", Files>,
 ) {
-  const split = (uses: readonly RequestedFile[], stackFiles: Files) => ({
+  const splitExternalFiles = (uses: readonly RequestedFile[], stackFiles: Files) => ({
     external: uses.filter(({ source }) => !stackFiles.has(source)),
     own: uses.flatMap(({ source, reference }) => {
       const file = stackFiles.get(source);
       return file === undefined ? [] : [{ reference, name: file.name, id: file.id ?? "new" }];
     }),
   });
-  const [secrets, configs] = [split(requested.secrets, files.secret), split(requested.configs, files.config)];
+  const [secrets, configs] = [
+    splitExternalFiles(requested.secrets, files.secret),
+    splitExternalFiles(requested.configs, files.config),
+  ];
   return {
     getNewestName: ({ kind, name }: RouteReference) => files[kind].get(name)?.name,
     secrets: [

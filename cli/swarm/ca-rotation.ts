@@ -20,9 +20,9 @@ export async function waitForCaRotation(
 ): Promise<Swarm> {
   for (let lastMessage = ""; ; ) {
     const { swarm, nodes } = await fetchState();
-    const { certified, moved } = countRotatedNodes(swarm, nodes);
-    const isDone = swarm.RootRotationInProgress !== true && moved === nodes.length;
-    const text = `${certified} of ${nodes.length} nodes have a new certificate, ${moved} trust only the new root CA\n`;
+    const { newCertificateCount, newRootCount } = countRotatedNodes(swarm, nodes);
+    const isDone = swarm.RootRotationInProgress !== true && newRootCount === nodes.length;
+    const text = `${newCertificateCount} of ${nodes.length} nodes have a new certificate, ${newRootCount} trust only the new root CA\n`;
     if (!isQuiet && text !== lastMessage) terminal.warn(text);
     lastMessage = text;
     if (isDone) return swarm;
@@ -40,12 +40,17 @@ export async function waitForCaRotation(
 function countRotatedNodes(
   { TLSInfo, RootRotationInProgress }: Swarm,
   nodes: readonly Node[],
-): Record<"certified" | "moved", number> {
-  const certified = nodes.filter(({ Description }) => {
+): Record<"newCertificateCount" | "newRootCount", number> {
+  const nodesWithNewCertificate = nodes.filter(({ Description }) => {
     const nodeTls = Description?.TLSInfo;
     const isIssued = nodeTls?.CertIssuerPublicKey === TLSInfo?.CertIssuerPublicKey;
     return isIssued && nodeTls?.CertIssuerSubject === TLSInfo?.CertIssuerSubject;
   });
-  const moved = certified.filter(({ Description }) => Description?.TLSInfo?.TrustRoot === TLSInfo?.TrustRoot);
-  return { certified: certified.length, moved: RootRotationInProgress === true ? 0 : moved.length };
+  const nodesTrustingNewRoot = nodesWithNewCertificate.filter(
+    ({ Description }) => Description?.TLSInfo?.TrustRoot === TLSInfo?.TrustRoot,
+  );
+  return {
+    newCertificateCount: nodesWithNewCertificate.length,
+    newRootCount: RootRotationInProgress === true ? 0 : nodesTrustingNewRoot.length,
+  };
 }

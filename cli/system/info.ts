@@ -35,7 +35,7 @@ export const info = command({
 export function formatInfo(info: Info): string {
   const { Swarm: swarm } = info;
   const isMember = swarm.LocalNodeState !== "inactive";
-  const remotes = (swarm.RemoteManagers ?? []).map(({ Addr }) => Addr).toSorted();
+  const managerAddresses = (swarm.RemoteManagers ?? []).map(({ Addr }) => Addr).toSorted();
   const lines: readonly (readonly [string, string | number | undefined])[] = [
     ["Server Version:", info.ServerVersion],
     ["Name:", info.Name],
@@ -50,7 +50,7 @@ export function formatInfo(info: Info): string {
     [" Managers:", swarm.ControlAvailable ? swarm.Managers : undefined],
     [" Nodes:", swarm.ControlAvailable ? swarm.Nodes : undefined],
     [" Node Address:", swarm.NodeAddr],
-    [" Manager Addresses:", isMember ? remotes.join(" ") : undefined],
+    [" Manager Addresses:", isMember ? managerAddresses.join(" ") : undefined],
     ["Operating System:", info.OperatingSystem],
     ["Kernel Version:", info.KernelVersion],
     ["Architecture:", info.Architecture],

@@ -17,10 +17,10 @@ export function formatPlan(snapshot: Snapshot, { services, volumes, warnings }: 
     alignColumns([header, ...rows.toSorted()].map((row) => row.map(escapeLine).join("\t")));
   const list = (title: string, names: readonly string[]): string =>
     escapeLine(`${title}: ${names.toSorted().join(", ") || "none"}`);
-  const restarted = services.filter(({ running }) => running > 0);
-  const longest = (measure: (service: ServiceRecord) => number): string =>
-    formatDuration(Math.max(0, ...restarted.map(measure)));
-  const healthWait = longest(getHealthInterval);
+  const restartedServices = services.filter(({ running }) => running > 0);
+  const formatLongestDuration = (measure: (service: ServiceRecord) => number): string =>
+    formatDuration(Math.max(0, ...restartedServices.map(measure)));
+  const healthWait = formatLongestDuration(getHealthInterval);
   const sections = [
     table([
       ["NODE", "ROLE", "AVAILABILITY", "LABELS"],
@@ -63,7 +63,7 @@ export function formatPlan(snapshot: Snapshot, { services, volumes, warnings }: 
       "Registry credentials: not copied. For private images, run `skein takeover start` with --with-registry-auth",
       `Ports to open between the nodes: ${ports.cluster}/tcp, ${ports.dataPath}/udp, and ${ports.encryption}/udp for encrypted networks`,
     ].join("\n"),
-    `Expected downtime: all services restart once, at the same time. Stopping takes up to ${longest(getStopTime)}. Starting takes as long as ` +
+    `Expected downtime: all services restart once, at the same time. Stopping takes up to ${formatLongestDuration(getStopTime)}. Starting takes as long as ` +
       `the applications need${healthWait === "0s" ? "" : `, and up to ${healthWait} more until the next health check`}.`,
     ...(warnings.length === 0 ? [] : [warnings.map((warning) => `Warning: ${escapeLine(warning)}`).join("\n")]),
   ];

@@ -73,15 +73,15 @@ export interface Stage {
  */
 export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | undefined {
   const replicas = spec.Mode.Replicated?.Replicas ?? 0;
-  const ordered = Object.values(slots);
-  const nodes = [...new Set(ordered)];
+  const nodesInSlotOrder = Object.values(slots);
+  const nodes = [...new Set(nodesInSlotOrder)];
   if (replicas === 0 || !hasNodeData(spec)) return [{ replicas }];
-  if (ordered.length !== replicas) return undefined;
-  const isPerSlot = (spec.TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) => Source?.includes(".Task.Slot"));
-  if (isPerSlot && Object.keys(slots).some((slot) => Number(slot) > replicas)) return undefined;
+  if (nodesInSlotOrder.length !== replicas) return undefined;
+  const hasPerSlotVolume = (spec.TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) => Source?.includes(".Task.Slot"));
+  if (hasPerSlotVolume && Object.keys(slots).some((slot) => Number(slot) > replicas)) return undefined;
   if (nodes.length === replicas)
     return nodes.map((_, index) => ({ replicas: index + 1, nodes: nodes.slice(0, index + 1) }));
-  return isPerSlot && nodes.length > 1 ? undefined : [{ replicas, nodes }];
+  return hasPerSlotVolume && nodes.length > 1 ? undefined : [{ replicas, nodes }];
 }
 
 /** The service label that marks a spec as temporary while the service is switched to the other orchestrator. */
@@ -92,9 +92,9 @@ export const switchLabel = "skein-takeover";
  * excluding all other nodes.
  */
 export function applyStage(spec: ServiceSpec, { replicas, nodes }: Stage, allNodes: readonly string[]): ServiceSpec {
-  const excluded = allNodes.filter((id) => nodes !== undefined && !nodes.includes(id));
+  const excludedNodeIds = allNodes.filter((id) => nodes !== undefined && !nodes.includes(id));
   const { Placement = {} } = spec.TaskTemplate;
-  const Constraints = [...(Placement.Constraints ?? []), ...excluded.map((id) => `node.id!=${id}`)];
+  const Constraints = [...(Placement.Constraints ?? []), ...excludedNodeIds.map((id) => `node.id!=${id}`)];
   return {
     ...spec,
     Labels: { ...spec.Labels, [switchLabel]: "starting" },

@@ -62,11 +62,11 @@ export async function connectMembers(
   const manager = await identify(hosts[0]);
   if (!manager.isManager)
     throw new CliError(`${manager.host.name} is not a manager of a Docker Swarm. Specify a manager first`);
-  const given = [manager, ...(await Promise.all(hosts.slice(1).map(identify)))];
+  const specifiedMembers = [manager, ...(await Promise.all(hosts.slice(1).map(identify)))];
   const nodes = await listNodes(manager.engine);
-  const others = nodes.filter(({ ID }) => ID !== manager.id);
+  const otherNodes = nodes.filter(({ ID }) => ID !== manager.id);
   const results = await Promise.all(
-    others.map(async (node): Promise<Member | string> => {
+    otherNodes.map(async (node): Promise<Member | string> => {
       const name = `node ${getNodeName(node)}`;
       if (node.Status.State !== "ready")
         return `${name}: the node is ${node.Status.State}. Repair it, or remove it with \`docker node rm\``;
@@ -75,13 +75,13 @@ export async function connectMembers(
       const host = node.ManagerStatus?.Addr.replace(/^\[|\]?:\d+$/g, "") ?? node.Status.Addr;
       const address = stored === undefined ? { ...manager.host.address, host } : parseSshAddress(stored);
       const found =
-        given.find(({ id }) => id === node.ID) ?? (await identify(createHost(address)).catch(getCliMessage));
+        specifiedMembers.find(({ id }) => id === node.ID) ?? (await identify(createHost(address)).catch(getCliMessage));
       if (typeof found !== "string" && found.id === node.ID) return found;
       const cause = typeof found === "string" ? found : `${found.host.name} is a different host`;
       return `${name}: ${cause}. If the node has another SSH address, add that address as an argument`;
     }),
   );
-  const unknownHosts = given.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
+  const unknownHosts = specifiedMembers.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
   throwIfProblems([
     ...unknownHosts.map(({ host }) => `${host.name}: the host is not a node of this Swarm`),
     ...results.filter((result) => typeof result === "string"),

@@ -59,9 +59,9 @@ function formatPrintf(format: string, inputs: Inputs): string {
   return format.replace(/%([-+0-9.]*)([sdvqtf%])/g, (_, size: string, verb: string) => {
     if (verb === "%") return "%";
     const value = rest.shift();
-    const formatted = verb === "q" ? JSON.stringify(value) : formatGoValue(value);
+    const formattedValue = verb === "q" ? JSON.stringify(value) : formatGoValue(value);
     const width = toWidth(Math.abs(Number.parseInt(size, 10) || 0));
-    return size.startsWith("-") ? formatted.padEnd(width) : formatted.padStart(width);
+    return size.startsWith("-") ? formattedValue.padEnd(width) : formattedValue.padStart(width);
   });
 }
 

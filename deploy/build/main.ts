@@ -19,21 +19,24 @@ const isCliOnly = process.argv.includes("--cli");
 const target = `${root}/dist/${isCliOnly ? "skein-cli" : "skein"}`;
 // The build goes to a temporary directory first, so that a process running from the previous build never sees partially
 // written files.
-const scratch = `${target}-${process.pid}`;
+const temporaryDirectory = `${target}-${process.pid}`;
 
 try {
-  const bundled = new Set<string>();
+  const bundledFiles = new Set<string>();
   for (const program of isCliOnly ? ["cli"] : ["cli", "daemon"])
-    for (const file of await bundle(program)) bundled.add(file);
-  for (const file of await buildDashboard()) bundled.add(file);
+    for (const file of await bundle(program)) bundledFiles.add(file);
+  for (const file of await buildDashboard()) bundledFiles.add(file);
   if (!isCliOnly) copyHostFiles();
-  cpSync(`${root}/LICENSE`, `${scratch}/LICENSE`);
-  writeFileSync(`${scratch}/THIRD-PARTY-LICENSES`, formatNotices(findPackageDirectories(bundled).map(readPackage)));
+  cpSync(`${root}/LICENSE`, `${temporaryDirectory}/LICENSE`);
+  writeFileSync(
+    `${temporaryDirectory}/THIRD-PARTY-LICENSES`,
+    formatNotices(findPackageDirectories(bundledFiles).map(readPackage)),
+  );
   rmSync(target, { recursive: true, force: true });
-  renameSync(scratch, target);
+  renameSync(temporaryDirectory, target);
   if (isCliOnly) console.log(packCli(target));
 } finally {
-  rmSync(scratch, { recursive: true, force: true });
+  rmSync(temporaryDirectory, { recursive: true, force: true });
 }
 
 /** Bundles one binary and returns the bundled source files. Dynamically imported modules get separate output files. */
@@ -48,7 +51,7 @@ async function bundle(program: string): Promise<readonly string[]> {
     },
   });
   const { output } = await build.write({
-    dir: scratch,
+    dir: temporaryDirectory,
     // CommonJS, because an ES import of node:http also loads its fetch implementation, which takes 35 ms.
     format: "cjs",
     // Code shared by most subcommands goes into a single file, because each extra file slows a short command by 1%.
@@ -71,7 +74,7 @@ async function buildDashboard(): Promise<readonly string[]> {
   const built = await buildPages({
     configFile: `${root}/dashboard/ui/vite.config.ts`,
     logLevel: "error",
-    build: { outDir: `${scratch}/web` },
+    build: { outDir: `${temporaryDirectory}/web` },
   });
   const outputs = "close" in built ? [] : [built].flat(); // Only a watch-mode build has a "close" method.
   return outputs.flatMap(({ output }) => output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])));
@@ -97,15 +100,15 @@ function copyHostFiles(): void {
     copyScript(`bin/${name}`);
   // `skeind --install-systemd` reads these files, so they have the same paths as in a clone.
   for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
-    cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });
+    cpSync(`${root}/${path}`, `${temporaryDirectory}/${path}`, { recursive: true });
   }
 }
 
 function copyScript(path: string): void {
   const text = readFileSync(`${root}/${path}`, "utf8");
-  mkdirSync(dirname(`${scratch}/${path}`), { recursive: true });
-  writeFileSync(`${scratch}/${path}`, text.replaceAll("/main.ts", "/main.cjs"));
-  chmodSync(`${scratch}/${path}`, 0o755);
+  mkdirSync(dirname(`${temporaryDirectory}/${path}`), { recursive: true });
+  writeFileSync(`${temporaryDirectory}/${path}`, text.replaceAll("/main.ts", "/main.cjs"));
+  chmodSync(`${temporaryDirectory}/${path}`, 0o755);
 }
 
 function readPackage(directory: string): BundledPackage {

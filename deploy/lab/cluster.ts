@@ -17,13 +17,13 @@ export async function formCluster(hosts: readonly HostPlan[], reportProgress: (a
     await skein(first, ["swarm", "init", "--advertise-addr", first.address]);
     reportProgress("initialised");
   }
-  const seed = await waitForManager(managers);
-  const newHosts = membership.filter(({ host, member }) => !member && host !== seed).map(({ host }) => host);
-  await join(seed, newHosts, reportProgress);
+  const seedManager = await waitForManager(managers);
+  const newHosts = membership.filter(({ host, member }) => !member && host !== seedManager).map(({ host }) => host);
+  await join(seedManager, newHosts, reportProgress);
   let ready = 0;
   const options = { what: `${hosts.length} nodes to be ready`, timeoutMs: joinTimeoutMs, progress: () => ready };
   await until(options, async () => {
-    ready = await countReadyNodes(seed);
+    ready = await countReadyNodes(seedManager);
     reportProgress(`${ready} of ${hosts.length} nodes ready`);
     return ready >= hosts.length;
   });
@@ -43,15 +43,19 @@ export async function skein(host: HostPlan, args: readonly string[]): Promise<st
   return output.stdout;
 }
 
-async function join(seed: HostPlan, hosts: readonly HostPlan[], reportProgress: (args: string) => void): Promise<void> {
+async function join(
+  seedManager: HostPlan,
+  hosts: readonly HostPlan[],
+  reportProgress: (args: string) => void,
+): Promise<void> {
   const joinAs = async (host: HostPlan, token: string): Promise<void> => {
-    await skein(host, ["swarm", "join", "--token", token, formatHostPort(seed, clusterPort)]);
+    await skein(host, ["swarm", "join", "--token", token, formatHostPort(seedManager, clusterPort)]);
     reportProgress(`${host.name} joined`);
   };
   if (hosts.length === 0) return;
   const [managerToken, workerToken] = await Promise.all([
-    fetchJoinToken(seed, "manager"),
-    fetchJoinToken(seed, "worker"),
+    fetchJoinToken(seedManager, "manager"),
+    fetchJoinToken(seedManager, "worker"),
   ]);
   // Managers join one at a time, because each join changes the quorum. Workers join in parallel with them.
   const managers = async (): Promise<void> => {
@@ -61,8 +65,8 @@ async function join(seed: HostPlan, hosts: readonly HostPlan[], reportProgress: 
   await Promise.all([managers(), ...workers]);
 }
 
-async function fetchJoinToken(seed: HostPlan, role: "manager" | "worker"): Promise<string> {
-  return (await skein(seed, ["swarm", "join-token", "-q", role])).trim();
+async function fetchJoinToken(seedManager: HostPlan, role: "manager" | "worker"): Promise<string> {
+  return (await skein(seedManager, ["swarm", "join-token", "-q", role])).trim();
 }
 
 /** Returns a manager that serves cluster requests, which requires an elected leader. */
@@ -84,7 +88,7 @@ async function isMember(host: HostPlan): Promise<boolean> {
   return (Swarm?.LocalNodeState ?? "inactive") !== "inactive";
 }
 
-async function countReadyNodes(seed: HostPlan): Promise<number> {
-  const nodes = (await tryGetJson(seed.skeinSocket, "/nodes")) as { Status?: { State?: string } }[] | undefined; // The cast follows Docker's API schema.
+async function countReadyNodes(seedManager: HostPlan): Promise<number> {
+  const nodes = (await tryGetJson(seedManager.skeinSocket, "/nodes")) as { Status?: { State?: string } }[] | undefined; // The cast follows Docker's API schema.
   return (nodes ?? []).filter((node) => node.Status?.State === "ready").length;
 }

@@ -13,7 +13,7 @@ import { getLabPaths, type HostPlan, type LabSize, planHosts, runRoot, stateRoot
 import { buildHostCommand, powerOff, powerOn } from "./power.ts";
 import { findHostProcesses, findInitProcesses, readProcesses } from "./processes.ts";
 import { type HostStatus, readHostStatus } from "./status.ts";
-import { removeNetns, setCable, setDrop } from "./underlay.ts";
+import { removeNetns, setCable, setPacketLoss } from "./underlay.ts";
 
 export interface UpOptions {
   readonly managers: number;
@@ -77,8 +77,8 @@ export class Lab {
       await step("hosts", async (reportProgress) => {
         // The first host starts alone, because it creates the underlay network that all hosts connect to.
         const [first, ...rest] = this.hosts;
-        if (first !== undefined) await this.#reviveHost(first);
-        await Promise.all(rest.map((host) => this.#reviveHost(host)));
+        if (first !== undefined) await this.#restoreHost(first);
+        await Promise.all(rest.map((host) => this.#restoreHost(host)));
         reportProgress(count);
       });
       await step(size.agents ? "engines and agents" : "engines", async (reportProgress) => {
@@ -186,7 +186,7 @@ export class Lab {
   async drop(host: string, percent: number): Promise<void> {
     if (!Number.isInteger(percent) || percent < 0 || percent > 100)
       throw new Error("percent must be an integer from 0 to 100");
-    await setDrop(this.host(host), percent);
+    await setPacketLoss(this.host(host), percent);
   }
 
   /** Loads an image archive into the engine of every running node. */
@@ -196,11 +196,11 @@ export class Lab {
     await Promise.all(running.map((host) => loadImage(host, file)));
   }
 
-  async #reviveHost(host: HostPlan): Promise<void> {
+  async #restoreHost(host: HostPlan): Promise<void> {
     this.#signal(host, "SIGCONT");
     await powerOn(host, this.hosts);
     await setCable(host, "healed");
-    await setDrop(host, 0);
+    await setPacketLoss(host, 0);
   }
 
   async #startAll(agents: boolean, reportProgress: (message: string) => void): Promise<void> {
@@ -209,11 +209,11 @@ export class Lab {
 
   async #loadImages(images: readonly ImageFile[], reportProgress: (message: string) => void): Promise<void> {
     let loaded = 0;
-    const loadInto = async (host: HostPlan): Promise<void> => {
+    const loadImagesIntoHost = async (host: HostPlan): Promise<void> => {
       // Each engine loads the images one at a time, because all images have the same first layer.
       for (const image of images) if ((await ensureImage(host, image)) === "loaded") loaded += 1;
     };
-    await Promise.all(this.nodes.map(loadInto));
+    await Promise.all(this.nodes.map(loadImagesIntoHost));
     reportProgress(loaded === 0 ? "already loaded" : images.map((image) => image.name).join(", "));
   }
 

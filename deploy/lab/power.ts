@@ -6,7 +6,7 @@ import { until } from "../tools/until.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { formatHostsFile, getLabPaths, type HostPlan, hasIpv4, repositoryRoot, router } from "./plan.ts";
 import { findHostProcesses, labMarkerVariable, type ProcessInfo, readProcesses } from "./processes.ts";
-import { ensureUnderlay, plugIn, readCable, unplug } from "./underlay.ts";
+import { connectToUnderlay, disconnectFromUnderlay, ensureUnderlay, readCable } from "./underlay.ts";
 
 const initScript = fileURLToPath(new URL("host-init.sh", import.meta.url));
 
@@ -22,7 +22,7 @@ export async function powerOn(host: HostPlan, allHosts: readonly HostPlan[]): Pr
   mkdirSync(host.stateDirectory, { recursive: true, mode: 0o700 });
   writeFileSync(`${host.runDirectory}/hosts`, formatHostsFile(allHosts));
   await ensureUnderlay(host.lab);
-  await plugIn(host);
+  await connectToUnderlay(host);
   await startInit(host);
 }
 
@@ -33,7 +33,7 @@ export async function powerOn(host: HostPlan, allHosts: readonly HostPlan[]): Pr
 export async function powerOff(host: HostPlan): Promise<void> {
   const { init } = findHostProcesses(readProcesses(), host);
   if (init !== undefined) process.kill(init.pid, "SIGKILL");
-  await unplug(host);
+  await disconnectFromUnderlay(host);
   if (init !== undefined) await waitForExit(init, host);
   // Delete the proxy's files. On a real host they are in /run and would be lost, but the lab keeps this directory after
   // a power-off.

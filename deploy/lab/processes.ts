@@ -83,13 +83,13 @@ export function readProcesses(): readonly ProcessInfo[] {
 function readProcess(pid: number): ProcessInfo {
   const argv = splitOnNul(readFileSync(`/proc/${pid}/cmdline`, "utf8"));
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  const kernelThread = argv.length === 0;
+  const isKernelThread = argv.length === 0;
   return {
     pid,
     argv,
     ...parseStatus(status),
-    pidNamespace: kernelThread ? "" : readlinkSync(`/proc/${pid}/ns/pid`),
-    mark: kernelThread ? "" : findLabMarker(readFileSync(`/proc/${pid}/environ`, "utf8")),
+    pidNamespace: isKernelThread ? "" : readlinkSync(`/proc/${pid}/ns/pid`),
+    mark: isKernelThread ? "" : findLabMarker(readFileSync(`/proc/${pid}/environ`, "utf8")),
   };
 }
 

@@ -30,9 +30,9 @@ export async function ensureUnderlay(lab: string): Promise<void> {
 }
 
 /** Replaces the host's network namespace with a new namespace connected to the bridge. */
-export async function plugIn(host: HostPlan): Promise<void> {
+export async function connectToUnderlay(host: HostPlan): Promise<void> {
   const { underlay } = getLabPaths(host.lab);
-  await unplug(host);
+  await disconnectFromUnderlay(host);
   await run(["ip", "netns", "add", host.netns]);
   await runIpBatch(underlay, [
     `link add ${host.name} type veth peer name eth0 address ${host.hardwareAddress} netns ${host.netns}`,
@@ -52,9 +52,9 @@ export async function plugIn(host: HostPlan): Promise<void> {
 }
 
 /** Removes the host's network abruptly, like a power failure. Other hosts get neither replies nor resets. */
-export async function unplug(host: HostPlan): Promise<void> {
+export async function disconnectFromUnderlay(host: HostPlan): Promise<void> {
   await attempt(["ip", "-n", getLabPaths(host.lab).underlay, "link", "delete", host.name]); // Fails if the link does not exist, which is fine.
-  await setDrop(host, 0);
+  await setPacketLoss(host, 0);
   await removeNetns(host.netns);
 }
 
@@ -65,7 +65,7 @@ export async function setCable(host: HostPlan, state: "cut" | "healed"): Promise
 }
 
 /** Drops `percent` of the host's packets, independently in each direction. */
-export async function setDrop(host: HostPlan, percent: number): Promise<void> {
+export async function setPacketLoss(host: HostPlan, percent: number): Promise<void> {
   const table = `table netdev drop-${host.name}`;
   const chain = (hook: string): string => `chain ${hook} {
     type filter hook ${hook} device "${host.name}" priority 0

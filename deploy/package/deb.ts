@@ -15,10 +15,10 @@ export async function buildDeb(staged: StagedPackage, directory: string): Promis
   tree.write("usr/share/doc/skein/changelog.gz", changelog);
 
   const installedKb = Number((await run(["du", "-sk", tree.root])).stdout.split("\t")[0]);
-  const sums = await run(["sh", "-c", "find usr -type f -print0 | sort -z | xargs -0 md5sum"], {
+  const checksums = await run(["sh", "-c", "find usr -type f -print0 | sort -z | xargs -0 md5sum"], {
     directory: tree.root,
   });
-  tree.write("DEBIAN/md5sums", sums.stdout);
+  tree.write("DEBIAN/md5sums", checksums.stdout);
   tree.write("DEBIAN/control", formatControlFile({ version, architecture, installedKb, maintainer }));
   for (const name of ["preinst", "postinst", "prerm", "postrm"]) {
     tree.copy(`${import.meta.dirname}/debian/${name}`, `DEBIAN/${name}`);

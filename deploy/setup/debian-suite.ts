@@ -16,18 +16,21 @@ export async function unpackFromSuite(
   const directory = `${cache}/${packages[0]}-${suite}-${process.arch}`;
   if (existsSync(directory)) return directory;
   mkdirSync(cache, { recursive: true });
-  const work = mkdtempSync(`${directory}.`);
+  const workDirectory = mkdtempSync(`${directory}.`);
   try {
     const targets = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
     const mirror = findDebianMirror(targets.stdout.split("\n"));
     if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run apt-get update");
-    const archives = `${work}/cache/archives`;
-    for (const path of [`${work}/lists/partial`, `${archives}/partial`, `${work}/parts`])
+    const archives = `${workDirectory}/cache/archives`;
+    for (const path of [`${workDirectory}/lists/partial`, `${archives}/partial`, `${workDirectory}/parts`])
       mkdirSync(path, { recursive: true });
-    writeFileSync(`${work}/sources.list`, `deb ${mirror} ${suite} main\n`);
+    writeFileSync(`${workDirectory}/sources.list`, `deb ${mirror} ${suite} main\n`);
     // With an empty status file, apt treats every package as not installed.
-    writeFileSync(`${work}/status`, "");
-    writeFileSync(`${work}/apt.conf`, `${formatAptSettings(work)}Dir::State::status "${work}/status";\n`);
+    writeFileSync(`${workDirectory}/status`, "");
+    writeFileSync(
+      `${workDirectory}/apt.conf`,
+      `${formatAptSettings(workDirectory)}Dir::State::status "${workDirectory}/status";\n`,
+    );
     const download = withDependencies
       ? ["install", "--yes", "--download-only", "--no-install-recommends"]
       : ["download"];
@@ -35,12 +38,12 @@ export async function unpackFromSuite(
       ["update", "--error-on=any"],
       [...download, ...packages],
     ])
-      await run(["apt-get", "--config-file", `${work}/apt.conf`, ...command], { directory: archives });
-    const extract = 'for file in *.deb; do dpkg-deb --extract "$file" "$0"; done';
-    await run(["sh", "-ec", extract, `${work}/unpacked`], { directory: archives });
-    if (!existsSync(directory)) renameSync(`${work}/unpacked`, directory); // A concurrent test may have created the directory first.
+      await run(["apt-get", "--config-file", `${workDirectory}/apt.conf`, ...command], { directory: archives });
+    const extractScript = 'for file in *.deb; do dpkg-deb --extract "$file" "$0"; done';
+    await run(["sh", "-ec", extractScript, `${workDirectory}/unpacked`], { directory: archives });
+    if (!existsSync(directory)) renameSync(`${workDirectory}/unpacked`, directory); // A concurrent test may have created the directory first.
   } finally {
-    rmSync(work, { recursive: true, force: true });
+    rmSync(workDirectory, { recursive: true, force: true });
   }
   return directory;
 }

@@ -66,8 +66,8 @@ async function apt(args: readonly string[], names: readonly string[]): Promise<v
     if (first.code === 0) return;
   }
   await run(["apt-get", ...lockTimeoutArgs, "update"], nonInteractive);
-  const second = await attempt(command, nonInteractive);
-  if (second.code !== 0) throw new CommandError(["apt-get", ...args], second);
+  const secondAttempt = await attempt(command, nonInteractive);
+  if (secondAttempt.code !== 0) throw new CommandError(["apt-get", ...args], secondAttempt);
 }
 
 async function areAllAvailable(names: readonly string[]): Promise<boolean> {

@@ -69,8 +69,8 @@ async function checkRequirement(requirement: Requirement): Promise<Requirement |
 async function checkBusybox(): Promise<Requirement | undefined> {
   const path = await findOnPath("busybox");
   // A dynamically linked busybox would need its libraries in every image. ldd fails for a static program.
-  const dynamic = path !== "" && (await attempt(["ldd", path])).code === 0;
-  return path === "" || dynamic ? requirements.busybox : undefined;
+  const isDynamicallyLinked = path !== "" && (await attempt(["ldd", path])).code === 0;
+  return path === "" || isDynamicallyLinked ? requirements.busybox : undefined;
 }
 
 async function findOnPath(name: string): Promise<string> {
@@ -78,6 +78,11 @@ async function findOnPath(name: string): Promise<string> {
 }
 
 function detectPackageManager(): PackageManager | undefined {
-  const places = { apt: "/usr/bin/apt-get", dnf: "/usr/bin/dnf", pacman: "/usr/bin/pacman", apk: "/sbin/apk" } as const;
-  return (["apt", "dnf", "pacman", "apk"] as const).find((manager) => existsSync(places[manager]));
+  const binaryPaths = {
+    apt: "/usr/bin/apt-get",
+    dnf: "/usr/bin/dnf",
+    pacman: "/usr/bin/pacman",
+    apk: "/sbin/apk",
+  } as const;
+  return (["apt", "dnf", "pacman", "apk"] as const).find((manager) => existsSync(binaryPaths[manager]));
 }

@@ -53,18 +53,18 @@ export async function prepareRootTree(distribution: Distribution): Promise<RootT
 }
 
 async function bootstrap(root: string, options: readonly string[]): Promise<void> {
-  const partial = `${root}.part`;
-  await rm(partial, { recursive: true, force: true });
+  const partialDirectory = `${root}.part`;
+  await rm(partialDirectory, { recursive: true, force: true });
   await mkdir(vmCache, { recursive: true });
   const targets = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
   const mirror = findDebianMirror(targets.stdout.split("\n"));
   if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run apt-get update");
-  const command = ["mmdebstrap", '--aptopt=APT::Sandbox::User "root"', ...options, partial, mirror];
+  const command = ["mmdebstrap", '--aptopt=APT::Sandbox::User "root"', ...options, partialDirectory, mirror];
   // Run in a mount namespace, so that an interrupted build leaves no mounts behind. No initrd is generated, because the
   // VMs boot with their own initramfs.
   await run(["unshare", "--mount", ...command], { env: { INITRD: "No" } });
-  await run(["depmod", "-b", partial, await readKernelVersion(partial)]);
-  await rename(partial, root);
+  await run(["depmod", "-b", partialDirectory, await readKernelVersion(partialDirectory)]);
+  await rename(partialDirectory, root);
 }
 
 async function readKernelVersion(root: string): Promise<string> {

@@ -102,16 +102,17 @@ async function buildInitramfs(
   await copyFile(new URL("init.sh", import.meta.url), `${root}/init`);
   await writeFile(`${root}/shares`, shares.map(({ tag, guest }) => `${tag} ${guest}\n`).join(""));
   await writeFile(`${root}/command`, script);
-  const pack = 'cp "$(command -v busybox)" bin/ && chmod +x init && find . | cpio --quiet -o -H newc >../initramfs';
-  await run(["sh", "-c", pack], { directory: root });
+  const packCommand =
+    'cp "$(command -v busybox)" bin/ && chmod +x init && find . | cpio --quiet -o -H newc >../initramfs';
+  await run(["sh", "-c", packCommand], { directory: root });
   return `${workDirectory}/initramfs`;
 }
 
 function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: Boot & { initramfs: string }): string[] {
   const { disks = [], ports = [], memoryMebibytes = 1_024 } = options;
   const escapeCommas = (path: string): string => path.replaceAll(",", ",,");
-  const forwards = ports.map(({ host, guest }) => `,hostfwd=tcp:127.0.0.1:${host}-${guestAddress}:${guest}`);
-  const readOnly = "security_model=none,readonly=on,multidevs=remap";
+  const portForwards = ports.map(({ host, guest }) => `,hostfwd=tcp:127.0.0.1:${host}-${guestAddress}:${guest}`);
+  const readOnlyShareOptions = "security_model=none,readonly=on,multidevs=remap";
   return [
     ["-nodefaults", "-no-user-config", "-no-reboot", "-display", "none", "-serial", "stdio"],
     // With -icount, the guest's clock advances with the number of executed instructions instead of real time. Guest
@@ -119,9 +120,12 @@ function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: B
     ["-accel", "tcg,thread=single,tb-size=512", "-icount", "shift=1", "-cpu", "max", "-m", String(memoryMebibytes)],
     ["-kernel", `${kernel.root}/boot/vmlinuz-${kernel.version}`, "-initrd", initramfs],
     ["-append", "console=ttyS0 panic=-1 quiet mitigations=off nokaslr no_timer_check cryptomgr.notests"],
-    ["-nic", `user,model=virtio-net-pci,restrict=on,ipv6=off${forwards.join("")}`],
+    ["-nic", `user,model=virtio-net-pci,restrict=on,ipv6=off${portForwards.join("")}`],
     // Skip flushes to the host's disk. They are not needed, because the host's page cache survives when QEMU is killed.
     ...disks.map((path) => ["-drive", `file=${escapeCommas(path)},format=raw,if=virtio,cache=unsafe`]),
-    ...shares.map(({ host, tag }) => ["-virtfs", `local,path=${escapeCommas(host)},mount_tag=${tag},${readOnly}`]),
+    ...shares.map(({ host, tag }) => [
+      "-virtfs",
+      `local,path=${escapeCommas(host)},mount_tag=${tag},${readOnlyShareOptions}`,
+    ]),
   ].flat();
 }

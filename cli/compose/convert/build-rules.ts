@@ -25,8 +25,10 @@ export function withoutBuildSecrets(compose: Compose): Compose {
         service.secrets?.some(({ source }) => source === key) === true ||
         JSON.stringify(service["x-skein"] ?? {}).includes(`secret:${key}`),
     );
-  const kept = Object.entries(compose.secrets ?? {}).filter(([key]) => !buildSecrets.has(key) || isUsedByService(key));
-  return { ...compose, secrets: Object.fromEntries(kept) };
+  const keptSecrets = Object.entries(compose.secrets ?? {}).filter(
+    ([key]) => !buildSecrets.has(key) || isUsedByService(key),
+  );
+  return { ...compose, secrets: Object.fromEntries(keptSecrets) };
 }
 
 /** Maps architecture names from `uname -m` to their OCI names, where the two differ. */
@@ -45,14 +47,14 @@ const ociArchitectures: ReadonlyMap<string, string> = new Map([
  */
 export function getNodePlatforms({ deploy }: Service, nodes: readonly Node[]): readonly string[] {
   const constraints = parseConstraints(deploy?.placement?.constraints ?? []);
-  const described = nodes.flatMap(({ ID, Spec, Status, Description: { Hostname = "", Platform, Engine } }) => {
+  const describedNodes = nodes.flatMap(({ ID, Spec, Status, Description: { Hostname = "", Platform, Engine } }) => {
     if (!Platform?.Architecture) return [];
     const { OS: os, Architecture: architecture } = Platform;
     const description = { hostname: Hostname, os, architecture, engineLabels: Engine?.Labels ?? {} };
     return [{ id: ID, role: Spec.Role, spec: Spec, status: { address: Status.Addr }, description }];
   });
-  const allowed = described.filter((node) => matchesConstraints(constraints, node));
-  const platforms = (allowed.length > 0 ? allowed : described).map(
+  const eligibleNodes = describedNodes.filter((node) => matchesConstraints(constraints, node));
+  const platforms = (eligibleNodes.length > 0 ? eligibleNodes : describedNodes).map(
     ({ description: { os, architecture } }) => `${os}/${ociArchitectures.get(architecture) ?? architecture}`,
   );
   return [...new Set(platforms)];

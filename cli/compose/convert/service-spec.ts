@@ -154,7 +154,7 @@ function toUlimits(service: Service): ContainerSpec["Ulimits"] {
 function toResources({ memswap_limit: total, mem_swappiness: swappiness }: Service, { resources }: Deploy): Resources {
   const limits = resources?.limits;
   const reservations = resources?.reservations;
-  const generic = (reservations?.generic_resources ?? []).map(({ discrete_resource_spec: spec }) =>
+  const genericResources = (reservations?.generic_resources ?? []).map(({ discrete_resource_spec: spec }) =>
     spec === undefined ? {} : { DiscreteResourceSpec: { Kind: spec.kind ?? "", Value: spec.value ?? 0 } },
   );
   return {
@@ -167,7 +167,7 @@ function toResources({ memswap_limit: total, mem_swappiness: swappiness }: Servi
           Reservations: omitEmpty({
             NanoCPUs: toNanoCpus(reservations.cpus),
             MemoryBytes: reservations.memory,
-            GenericResources: generic,
+            GenericResources: genericResources,
           }),
         }),
     ...optionalField("SwapBytes", toSwapBytes(total, limits?.memory)),
@@ -222,22 +222,24 @@ function toPlatform(platform: string): NonNullable<Placement["Platforms"]>[numbe
 }
 
 function toNetworkAttachments(stack: string, key: string, service: Service, compose: Compose) {
-  const used = Object.entries(service.networks ?? {});
+  const usedNetworks = Object.entries(service.networks ?? {});
   const { network_mode: mode } = service;
   if (mode !== undefined) return [{ Target: mode }];
-  const attachments = (used.length === 0 ? [["default", null] as const] : used).map(([name, settings]) => {
-    const declared = compose.networks?.[name];
-    const target = getObjectName(stack, name, declared);
-    // The engine's predefined networks have no service discovery and reject aliases.
-    const defaultAliases =
-      ["bridge", "host", "none", "default"].includes(target) || target.startsWith("container:") ? [] : [key];
-    const aliases = [...(settings?.aliases ?? []), ...defaultAliases];
-    return {
-      Target: target,
-      ...(aliases.length === 0 ? {} : { Aliases: aliases }),
-      ...optionalField("DriverOpts", nonEmptyLabels(settings?.driver_opts)),
-    };
-  });
+  const attachments = (usedNetworks.length === 0 ? [["default", null] as const] : usedNetworks).map(
+    ([name, settings]) => {
+      const declaredNetwork = compose.networks?.[name];
+      const target = getObjectName(stack, name, declaredNetwork);
+      // The engine's predefined networks have no service discovery and reject aliases.
+      const defaultAliases =
+        ["bridge", "host", "none", "default"].includes(target) || target.startsWith("container:") ? [] : [key];
+      const aliases = [...(settings?.aliases ?? []), ...defaultAliases];
+      return {
+        Target: target,
+        ...(aliases.length === 0 ? {} : { Aliases: aliases }),
+        ...optionalField("DriverOpts", nonEmptyLabels(settings?.driver_opts)),
+      };
+    },
+  );
   return attachments.toSorted((left, right) => compareStrings(left.Target, right.Target));
 }
 
@@ -285,11 +287,11 @@ function toPortConfigs(service: Service): readonly PortConfig[] {
 function toRequestedFile(
   stack: string,
   use: NonNullable<Service["secrets"]>[number],
-  declared: Readonly<Record<string, FileObject>> | undefined,
+  declaredFiles: Readonly<Record<string, FileObject>> | undefined,
 ): RequestedFile {
   const key = use.source ?? "";
   const File = { Name: use.target ?? key, UID: use.uid ?? "0", GID: use.gid ?? "0", Mode: use.mode ?? 0o444 };
-  return { source: getObjectName(stack, key, declared?.[key]), reference: { File } };
+  return { source: getObjectName(stack, key, declaredFiles?.[key]), reference: { File } };
 }
 
 function toNanos(text: string | undefined): number | undefined {

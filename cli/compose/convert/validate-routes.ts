@@ -23,13 +23,13 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
     if (name === undefined) continue;
     names.add(name);
     const hostLabel = getRouteLabel(name, "host");
-    const minimal = { [hostLabel]: requiredKeys.host, [getRouteLabel(name, "port")]: requiredKeys.port };
+    const minimalLabels = { [hostLabel]: requiredKeys.host, [getRouteLabel(name, "port")]: requiredKeys.port };
     const host = { [hostLabel]: labels[hostLabel] ?? requiredKeys.host };
     // Validate `redirect-from` together with the route's hosts, because its validity depends on them.
-    const needsHost = setting === "redirect-from" && findRouteError({ ...minimal, ...host }) === undefined;
+    const needsHost = setting === "redirect-from" && findRouteError({ ...minimalLabels, ...host }) === undefined;
     const error =
       findReferenceError(key, value, compose) ??
-      findRouteError({ ...minimal, ...(needsHost && host), [`skein.${key}`]: value });
+      findRouteError({ ...minimalLabels, ...(needsHost && host), [`skein.${key}`]: value });
     if (error !== undefined) addError(locateKey(key, locate), error);
   }
   for (const name of names) {
@@ -45,13 +45,13 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
  * conflicts within a stack, because a deploy updates the stack's services one at a time.
  */
 export function checkRouteConflicts(stack: string, compose: Compose, locate: Locate): void {
-  const claims = Object.keys(compose.services ?? {}).flatMap((key) => {
+  const hostClaims = Object.keys(compose.services ?? {}).flatMap((key) => {
     const { Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
     return listHostClaims(parseStoredRoutes(Labels)).map((claim) => ({ ...claim, key }));
   });
-  for (const sameHost of Map.groupBy(claims, ({ host }) => host).values()) {
-    for (const [index, { key, ...claim }] of sameHost.entries()) {
-      const [conflict] = sameHost
+  for (const claimsForHost of Map.groupBy(hostClaims, ({ host }) => host).values()) {
+    for (const [index, { key, ...claim }] of claimsForHost.entries()) {
+      const [conflict] = claimsForHost
         .slice(0, index)
         .flatMap((other) => findClaimConflict(claim, other, `service ${other.key}`) ?? []);
       if (conflict === undefined) continue;

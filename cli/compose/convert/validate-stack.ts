@@ -95,10 +95,18 @@ function checkService(key: string, stack: Stack): void {
 
 /** Runs the managers' validators on the remaining fields, such as images, templates and labels. */
 function checkSpec(key: string, { name, compose, locate }: Stack): void {
-  const requested = getRequestedFiles(name, compose.services?.[key] ?? {}, compose);
+  const requestedFiles = getRequestedFiles(name, compose.services?.[key] ?? {}, compose);
   // Use placeholder IDs, because the secrets and configs do not exist yet.
-  const secrets = requested.secrets.map((usage) => ({ ...usage.reference, SecretID: "id", SecretName: usage.source }));
-  const configs = requested.configs.map((usage) => ({ ...usage.reference, ConfigID: "id", ConfigName: usage.source }));
+  const secrets = requestedFiles.secrets.map((usage) => ({
+    ...usage.reference,
+    SecretID: "id",
+    SecretName: usage.source,
+  }));
+  const configs = requestedFiles.configs.map((usage) => ({
+    ...usage.reference,
+    ConfigID: "id",
+    ConfigName: usage.source,
+  }));
   const specError = findSpecError(toServiceSpec(name, key, compose, { secrets, configs }));
   if (specError === undefined) return;
   // The spec does not show whether a label came from `deploy.labels` or from `x-skein`.

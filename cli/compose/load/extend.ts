@@ -47,12 +47,12 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   if (chain.length > maxChainLength) fail(location, `the extends chain is longer than ${maxChainLength} services`);
   const baseService =
     from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
-  const inherited = { services: { [name]: resolveService(baseService, baseName, from, chain) } };
-  consumeBudget(location.source.budget, copyCost * estimateLineCount(inherited.services[name] ?? {}));
+  const inheritedCompose = { services: { [name]: resolveService(baseService, baseName, from, chain) } };
+  consumeBudget(location.source.budget, copyCost * estimateLineCount(inheritedCompose.services[name] ?? {}));
   // An !override or !reset tag on the whole service discards the service's definition in earlier files. It does not
   // discard the values inherited through `extends`.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
-  return removeDuplicates(mergeService(omitReplacedPaths(inherited, replaced).services?.[name] ?? {}, local));
+  return removeDuplicates(mergeService(omitReplacedPaths(inheritedCompose, replaced).services?.[name] ?? {}, local));
 }
 
 const uniqueListPaths: readonly Path[] = [

@@ -20,14 +20,14 @@ export function mergeCompose(left: Compose, right: Compose): Compose {
 type Services = Readonly<Record<string, Service>>;
 
 function mergeServices(left: Services, right: Services): Services {
-  const merged = Object.entries(right).map(([name, service]) => {
+  const mergedServices = Object.entries(right).map(([name, service]) => {
     const base = left[name];
     return [
       name,
       base === undefined ? service : mergeService(dropOverriddenVariables(service.env_file, base), service),
     ] as const;
   });
-  return { ...left, ...Object.fromEntries(merged) };
+  return { ...left, ...Object.fromEntries(mergedServices) };
 }
 
 /** As in docker stack deploy, a variable in a later file's env_file overrides the same variable in an earlier file. */

@@ -154,7 +154,7 @@ const stackNetwork = record({
   external,
   internal: bool,
   attachable: bool,
-  enable_ipv4: alwaysIpv4,
+  enable_ipv4: parseEnableIpv4,
   enable_ipv6: bool,
   labels: pairs,
 });
@@ -186,6 +186,6 @@ function isExternalValue(value: unknown, location: SourceLocation): boolean {
   return isMapping(input) || (input !== undefined && bool(input, childLocation(location, "external")));
 }
 
-function alwaysIpv4(value: unknown, location: SourceLocation): boolean | undefined {
+function parseEnableIpv4(value: unknown, location: SourceLocation): boolean | undefined {
   return bool(value, location) || (warn(location, "ignored: networks always have IPv4 addresses") as undefined);
 }

@@ -98,14 +98,14 @@ function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): r
     );
     return selectCommonAddressPorts(ipv4, locate);
   }
-  const nonLoopback = ports.filter((port) => !isLoopback(port));
-  const [first] = nonLoopback;
-  if (first !== undefined && haveSameAddresses(nonLoopback)) {
-    const addressList = `${getHostAddresses(nonLoopback).join(" and ")}`;
+  const nonLoopbackPorts = ports.filter((port) => !isLoopback(port));
+  const [first] = nonLoopbackPorts;
+  if (first !== undefined && haveSameAddresses(nonLoopbackPorts)) {
+    const addressList = `${getHostAddresses(nonLoopbackPorts).join(" and ")}`;
     warnPerEntry(ports.filter(isLoopback), locate, (address) => formatPortNotPublishedWarning(address, addressList));
-    return nonLoopback;
+    return nonLoopbackPorts;
   }
-  const [firstAddress, other] = getHostAddresses(first === undefined ? ports : nonLoopback);
+  const [firstAddress, other] = getHostAddresses(first === undefined ? ports : nonLoopbackPorts);
   const last = ports.find((port) => port.host_ip === other);
   const message = `all ports of a service must be published on the same addresses, but some use ${firstAddress} and some use ${other}`;
   if (last !== undefined) addError(locate(last), `${message}: split the service into two services`);

@@ -7,7 +7,7 @@ import { indexTar } from "./tar-index.ts";
 type Files = ReadonlyMap<string, FileRange>;
 
 /** The paths of one platform's files in the archive, in the format of manifest.json. */
-interface Entry {
+interface ManifestEntry {
   readonly Config: string;
   readonly Layers: readonly string[] | null;
 }
@@ -27,11 +27,16 @@ interface Variant {
 /** Reads the output of `docker save` for one image, from either of Docker's image stores. */
 export async function readArchive(file: FileHandle, imageId: string): Promise<ExportedImage> {
   const files = await indexTar(file);
-  const listed = await readVariants(files, (await readJson<readonly Entry[] | null>(files, "manifest.json")) ?? []);
+  const manifestVariants = await readVariants(
+    files,
+    (await readJson<readonly ManifestEntry[] | null>(files, "manifest.json")) ?? [],
+  );
   // Detect which image store wrote the archive. In the classic store, the image ID is the digest of the image config.
   // In the containerd store, manifest.json lists only one of the image's platforms.
-  const isClassic = listed.some(({ config }) => config.id === imageId) || !files.has("index.json");
-  const variants = isClassic ? listed : await readVariants(files, await listOciEntries(files, "index.json"));
+  const isClassicStore = manifestVariants.some(({ config }) => config.id === imageId) || !files.has("index.json");
+  const variants = isClassicStore
+    ? manifestVariants
+    : await readVariants(files, await listOciEntries(files, "index.json"));
   if (variants.length === 0)
     throw new CliError("Docker exported the image without its layers: pull or build the image again");
   const layers = new Map(variants.flatMap((variant) => variant.layers));
@@ -39,7 +44,7 @@ export async function readArchive(file: FileHandle, imageId: string): Promise<Ex
 }
 
 /** Reads the image's platform variants. Skips attestations and any platforms that Docker has not downloaded. */
-async function readVariants(files: Files, entries: readonly Entry[]): Promise<readonly Variant[]> {
+async function readVariants(files: Files, entries: readonly ManifestEntry[]): Promise<readonly Variant[]> {
   const variants = new Map<string, Variant>();
   for (const { Config, Layers } of entries) {
     const range = files.get(Config);
@@ -54,7 +59,7 @@ async function readVariants(files: Files, entries: readonly Entry[]): Promise<re
   return [...variants.values()];
 }
 
-async function listOciEntries(files: Files, path: string): Promise<readonly Entry[]> {
+async function listOciEntries(files: Files, path: string): Promise<readonly ManifestEntry[]> {
   const { manifests = [], config, layers } = (await readJson<OciDocument>(files, path)) ?? {};
   if (config !== undefined) return [{ Config: toBlobPath(config), Layers: (layers ?? []).map(toBlobPath) }];
   return (await Promise.all(manifests.map((manifest) => listOciEntries(files, toBlobPath(manifest))))).flat();

@@ -105,22 +105,26 @@ export class LocalDocker {
  */
 export async function findLocalDocker(context: Context): Promise<LocalDocker> {
   const { environment, api } = context;
-  const { DOCKER_HOST, DOCKER_CONTEXT, DOCKER_TLS, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH, ...neutral } = environment;
+  const { DOCKER_HOST, DOCKER_CONTEXT, DOCKER_TLS, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH, ...environmentWithoutHost } =
+    environment;
   const selected = environment["SKEIN_BUILD_HOST"] ?? "";
   if (selected !== "")
     return new LocalDocker(context, {
-      ...neutral,
+      ...environmentWithoutHost,
       [selected.includes("://") ? "DOCKER_HOST" : "DOCKER_CONTEXT"]: selected,
     });
-  for (const candidate of [environment, neutral]) {
+  for (const candidate of [environment, environmentWithoutHost]) {
     const docker = new LocalDocker(context, candidate);
     if (docker.host.startsWith("ssh://") && docker.host.endsWith(skeinSocket)) continue;
     const isRemote = /^(?:tcp|https?|ssh):/.test(docker.host);
     if (!isRemote || (docker.host !== api.endpoint && !(await docker.isSkein()))) return docker;
   }
   // Docker Desktop does not always listen on the default socket, so check for the context that it creates.
-  const hasDesktop = resolveHost({ ...neutral, DOCKER_CONTEXT: desktopContext }) !== "";
-  return new LocalDocker(context, { ...neutral, DOCKER_CONTEXT: hasDesktop ? desktopContext : "default" });
+  const hasDesktop = resolveHost({ ...environmentWithoutHost, DOCKER_CONTEXT: desktopContext }) !== "";
+  return new LocalDocker(context, {
+    ...environmentWithoutHost,
+    DOCKER_CONTEXT: hasDesktop ? desktopContext : "default",
+  });
 }
 
 const desktopContext = "desktop-linux";

@@ -18,13 +18,15 @@ export async function exportImage(
     await docker.save(imageId, file.fd);
     return readArchive(file, imageId);
   };
-  const saveInstead = (error: unknown) => (error instanceof LoopbackError ? save() : Promise.reject(error));
+  const fallBackToSave = (error: unknown) => (error instanceof LoopbackError ? save() : Promise.reject(error));
   const engine = await findLoopbackEngine(context, docker.host);
   if (engine === undefined) return save();
-  const exported = await exportThroughLoopback({ engine, imageId, spool, signal: context.signal }).catch(saveInstead);
+  const exportedImage = await exportThroughLoopback({ engine, imageId, spool, signal: context.signal }).catch(
+    fallBackToSave,
+  );
   return {
-    configs: exported.configs,
+    configs: exportedImage.configs,
     readLayers: (diffIds) =>
-      exported.readLayers(diffIds).catch(async (error) => (await saveInstead(error)).readLayers(diffIds)),
+      exportedImage.readLayers(diffIds).catch(async (error) => (await fallBackToSave(error)).readLayers(diffIds)),
   };
 }

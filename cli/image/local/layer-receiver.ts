@@ -70,10 +70,10 @@ export class LayerReceiver {
         const upload = this.#uploads[Number(reference)];
         if (upload === undefined) return reply(404);
         for await (const chunk of request as AsyncIterable<Buffer>) {
-          const written = upload.file
+          const writePromise = upload.file
             .writeFile(chunk)
             .catch((error) => Promise.reject(this.#spool.toWriteError(error)));
-          await this.#store(written);
+          await this.#store(writePromise);
           upload.size += chunk.length;
         }
         if (request.method === "PATCH")

@@ -21,7 +21,7 @@ interface EngineInfo {
   readonly SecurityOptions?: readonly string[] | null;
 }
 
-interface Source {
+interface ExportSource {
   readonly engine: Api;
   readonly imageId: string;
   readonly spool: Spool;
@@ -48,7 +48,7 @@ export async function findLoopbackEngine({ signal }: Context, host: string): Pro
  * because the engine identifies them by their compressed digest, which cannot be mapped to a diff ID until the manifest
  * arrives. If the cluster lacks a skipped layer, `readLayers` makes the engine push again.
  */
-export async function exportThroughLoopback(source: Source): Promise<ExportedImage> {
+export async function exportThroughLoopback(source: ExportSource): Promise<ExportedImage> {
   const first = await receivePush(source, (digest) => digest !== source.imageId);
   const range = first.blobs.get(source.imageId);
   const content = range && (await readRange(range));
@@ -64,10 +64,12 @@ export async function exportThroughLoopback(source: Source): Promise<ExportedIma
     configs: [config],
     async readLayers(diffIds) {
       const layers = new Map(getLayers(first));
-      const needed = new Set(diffIds.filter((diffId) => config.diffIds.includes(diffId) && !layers.has(diffId)));
-      if (needed.size === 0) return layers;
-      const skipped = new Set(first.digests.filter((_, index) => !needed.has(config.diffIds[index] ?? "")));
-      return new Map([...layers, ...getLayers(await receivePush(source, (digest) => skipped.has(digest)))]);
+      const neededDiffIds = new Set(diffIds.filter((diffId) => config.diffIds.includes(diffId) && !layers.has(diffId)));
+      if (neededDiffIds.size === 0) return layers;
+      const skippedDigests = new Set(
+        first.digests.filter((_, index) => !neededDiffIds.has(config.diffIds[index] ?? "")),
+      );
+      return new Map([...layers, ...getLayers(await receivePush(source, (digest) => skippedDigests.has(digest)))]);
     },
   };
 }
@@ -78,7 +80,7 @@ interface ReceivedImage {
   readonly blobs: ReadonlyMap<string, FileRange>;
 }
 
-async function receivePush(source: Source, isSkipped: (digest: string) => boolean): Promise<ReceivedImage> {
+async function receivePush(source: ExportSource, isSkipped: (digest: string) => boolean): Promise<ReceivedImage> {
   const { engine, imageId, spool } = source;
   const receiver = new LayerReceiver(spool);
   const failure = new AbortController();

@@ -9,16 +9,16 @@ const blockSize = 512;
 export async function indexTar(file: FileHandle): Promise<ReadonlyMap<string, FileRange>> {
   const files = new Map<string, FileRange>();
   const links = new Map<string, string>();
-  let extended: ReadonlyMap<string, string> = new Map();
+  let paxRecords: ReadonlyMap<string, string> = new Map();
   for (let position = 0; ; ) {
     const header = await readRange({ file, start: position, size: blockSize });
     if (header.every((byte) => byte === 0)) break;
     const type = readField(header, 156, 1);
-    const path = normalize(extended.get("path") ?? readField(header, 0, 100));
-    const target = extended.get("linkpath") ?? readField(header, 157, 100);
-    const range = { file, start: position + blockSize, size: Number(extended.get("size") ?? readSize(header)) };
+    const path = normalize(paxRecords.get("path") ?? readField(header, 0, 100));
+    const target = paxRecords.get("linkpath") ?? readField(header, 157, 100);
+    const range = { file, start: position + blockSize, size: Number(paxRecords.get("size") ?? readSize(header)) };
     if (!Number.isSafeInteger(range.size) || range.size < 0) throw new CliError("docker save wrote an invalid archive");
-    extended = type === "x" ? parsePaxRecords(await readRange(range)) : new Map();
+    paxRecords = type === "x" ? parsePaxRecords(await readRange(range)) : new Map();
     if (type === "0" || type === "") files.set(path, range);
     // If a layer occurs twice in an image, Docker stores the second occurrence as a link.
     if (type === "1" || type === "2") links.set(path, join(type === "2" ? dirname(path) : ".", target));

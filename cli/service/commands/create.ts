@@ -46,15 +46,15 @@ export const create = command({
     const auth =
       values["with-registry-auth"] === true ? await getRegistryAuthHeader(image, context.environment) : undefined;
     const spec = buildServiceSpec(values, rest, await resolveInputs(context, values));
-    const pinned =
+    const pinResult =
       values["no-resolve-image"] === true ? { task: spec.TaskTemplate } : await pinImage(api, spec.TaskTemplate, auth);
     const response = await api.post<ServiceCreateResponse>("/services/create", {
-      body: { ...spec, TaskTemplate: pinned.task },
+      body: { ...spec, TaskTemplate: pinResult.task },
       headers: auth === undefined ? {} : { "x-registry-auth": auth },
     });
     for (const warning of [
       ...(response.Warnings ?? []).map(indentContinuationLines),
-      ...("warning" in pinned && pinned.warning !== undefined ? [pinned.warning] : []),
+      ...("warning" in pinResult && pinResult.warning !== undefined ? [pinResult.warning] : []),
     ]) {
       terminal.warn(`${warning}\n`);
     }
@@ -72,12 +72,12 @@ async function resolveInputs(context: Context, values: CreateValues) {
   const lines: string[] = [];
   for (const file of values["env-file"]) lines.push(...parseEnvFile(readEnvFile(file, directory), environment, file));
   const credential = values["credential-spec"]?.Config;
-  const runtime: readonly RequestedConfig[] =
+  const runtimeConfigs: readonly RequestedConfig[] =
     credential === undefined ? [] : [{ source: credential, reference: { Runtime: {} } }];
   return {
     networks: await resolveNetworkIds(api, values.network),
     secrets: await resolveFileReferences(api, "secret", values.secret),
-    configs: await resolveFileReferences(api, "config", [...values.config, ...runtime]),
+    configs: await resolveFileReferences(api, "config", [...values.config, ...runtimeConfigs]),
     environment: [...lines, ...values.env.map((line) => expandBareVariable(environment, line))],
     resolvePath: (path: string) => resolve(directory, path),
   };

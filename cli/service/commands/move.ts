@@ -49,9 +49,9 @@ export const move = command({
     if (result.State === "failed")
       throw new CliError(escapeLine(`failed to move ${task}: ${result.Error}. The data remains on ${result.From}.`));
     if (result.State !== "completed") return 0;
-    const stoppedMs = Date.parse(result.EndedAt ?? "") - Date.parse(result.StoppedAt ?? "");
+    const downtimeMs = Date.parse(result.EndedAt ?? "") - Date.parse(result.StoppedAt ?? "");
     terminal.printLine(
-      `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and copying the last changes took ${formatSeconds(stoppedMs)}.`,
+      `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and copying the last changes took ${formatSeconds(downtimeMs)}.`,
     );
     if (to === undefined) return 0;
     const target = { id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt };
@@ -66,7 +66,7 @@ async function followMove(
   { isQuiet, isOnce }: { readonly isQuiet: boolean; readonly isOnce: boolean },
 ): Promise<ServiceMove> {
   const redraw = createRedrawer(terminal);
-  let lastPrinted = "";
+  let lastPrintedLine = "";
   try {
     for (;;) {
       const status = await api.get<ServiceMove>(path);
@@ -74,8 +74,8 @@ async function followMove(
       // If the output is not a terminal, print a line only for every 25% of a copy pass.
       const line = describeProgress(status, terminal.isInteractive ? 1 : 25);
       if (!isQuiet && terminal.isInteractive) redraw([escapeLine(line).slice(0, terminal.width - 1)]);
-      else if (!isQuiet && line !== lastPrinted) terminal.printLine(line);
-      lastPrinted = line;
+      else if (!isQuiet && line !== lastPrintedLine) terminal.printLine(line);
+      lastPrintedLine = line;
       if (isOnce) return status;
       await delay(pollMs, undefined, { signal });
     }

@@ -14,8 +14,8 @@ interface Capabilities {
  */
 export function resolveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
   const added = collapseAll(normalizeNames(add));
-  const dropped = collapseAll(normalizeNames(drop)).filter((name) => !added.includes(name));
-  return { add: sortNames(added), drop: sortNames(dropped) };
+  const droppedCapabilities = collapseAll(normalizeNames(drop)).filter((name) => !added.includes(name));
+  return { add: sortNames(added), drop: sortNames(droppedCapabilities) };
 }
 
 /**
@@ -31,12 +31,12 @@ export function updateCapabilities(
   const toAdd = normalizeNames(add);
   const toDrop = normalizeNames(drop);
   const added = new Set(toAdd.includes(reset) ? [] : normalizeNames(before.add));
-  const dropped = new Set(toDrop.includes(reset) ? [] : normalizeNames(before.drop));
+  const droppedCapabilities = new Set(toDrop.includes(reset) ? [] : normalizeNames(before.drop));
   for (const name of toDrop.filter((name) => name !== reset && !toAdd.includes(name))) {
-    if (!added.delete(name)) dropped.add(name);
+    if (!added.delete(name)) droppedCapabilities.add(name);
   }
-  for (const name of toAdd.filter((name) => name !== reset)) if (!dropped.delete(name)) added.add(name);
-  return { add: sortNames(collapseAll([...added])), drop: sortNames(collapseAll([...dropped])) };
+  for (const name of toAdd.filter((name) => name !== reset)) if (!droppedCapabilities.delete(name)) added.add(name);
+  return { add: sortNames(collapseAll([...added])), drop: sortNames(collapseAll([...droppedCapabilities])) };
 }
 
 function normalizeNames(names: readonly string[]): readonly string[] {

@@ -43,7 +43,8 @@ export function applyRemovals<Item>(
     for (const item of matchingItems) removed.add(item);
   };
   for (const value of values[flag])
-    for (const single of findMatches(value).length > 0 ? [value] : splitRemovalValue(value)) removeMatches(single);
+    for (const singleValue of findMatches(value).length > 0 ? [value] : splitRemovalValue(value))
+      removeMatches(singleValue);
   return current.filter((item) => !removed.has(item));
 }
 
@@ -55,9 +56,9 @@ export function resolveRemovedKeys(
   input: readonly string[],
   { current, added }: { readonly current: readonly string[]; readonly added: readonly string[] },
 ): readonly string[] {
-  const known = new Set([...current, ...added]);
-  const keys = input.flatMap((value) => (known.has(value) ? [value] : splitRemovalValue(value)));
-  const missingKey = keys.find((key) => !known.has(key));
+  const knownKeys = new Set([...current, ...added]);
+  const keys = input.flatMap((value) => (knownKeys.has(value) ? [value] : splitRemovalValue(value)));
+  const missingKey = keys.find((key) => !knownKeys.has(key));
   if (missingKey !== undefined) throw new CliError(formatNoMatchMessage(flag, missingKey, current));
   return keys;
 }
@@ -89,8 +90,8 @@ export function matchesSourceAndTarget(
 
 /** Formats the warning for an unmatched value, listing the current values. */
 export function formatNoMatchMessage(flag: string, value: string, currentValues: readonly string[]): string {
-  const known = [...new Set(currentValues)];
-  const more = known.length > maxListedValues ? ` and ${known.length - maxListedValues} more` : "";
-  const rest = known.length === 0 ? "none" : `${known.slice(0, maxListedValues).join(", ")}${more}`;
+  const knownKeys = [...new Set(currentValues)];
+  const more = knownKeys.length > maxListedValues ? ` and ${knownKeys.length - maxListedValues} more` : "";
+  const rest = knownKeys.length === 0 ? "none" : `${knownKeys.slice(0, maxListedValues).join(", ")}${more}`;
   return `--${flag} ${value} matches nothing (current values: ${rest})`;
 }

@@ -58,10 +58,12 @@ export function updateContainer(
     ...applyCapabilityFlags(before, values),
     ...updateFileReferences(before, values, resolved),
   };
-  const isEmptied = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
+  const isEmptyList = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
   // Like the docker CLI, omit lists that have become empty.
   // The cast is safe, because only optional lists were removed.
-  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec;
+  return Object.fromEntries(
+    Object.entries(after).filter(([, value]) => !isEmptyList(value)),
+  ) as unknown as ContainerSpec;
 }
 
 /** Applies --X-add KEY=VALUE and --X-rm KEY to a map. */

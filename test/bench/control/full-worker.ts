@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
+import { createContainerKeeper, createWorkerStarter, describeNode } from "../../../daemon/start-worker.ts";
 import type { EnrollRequest } from "../../../node/certificates/enroll.ts";
 import { createLogger } from "../../../node/log.ts";
 import { SwarmNode } from "../../../node/swarm/local-node.ts";
@@ -29,7 +29,7 @@ export async function joinFullWorker(
       random: realRandom,
       onFatal,
     },
-    describe: () => describe(engine),
+    describe: () => describeNode(engine),
   };
   const node = new SwarmNode({
     ...basis,

@@ -1,7 +1,7 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
+import { createContainerKeeper, createWorkerStarter, describeNode } from "../../../daemon/start-worker.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { createLogger } from "../../../node/log.ts";
 import { SwarmNode } from "../../../node/swarm/local-node.ts";
@@ -55,7 +55,7 @@ async function start(): Promise<void> {
     clock: realClock,
     random: realRandom,
     onFatal: die,
-    describe: () => describe(engine),
+    describe: () => describeNode(engine),
   };
   const parts: { api?: Api } = {};
   const node = new SwarmNode({

@@ -7,7 +7,7 @@ import { realClock, realRandom } from "../../../base/io/real.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { configureGarbageCollector } from "../../../daemon/garbage-collector.ts";
 import { createProxyLoader, removeProxy } from "../../../daemon/proxy.ts";
-import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
+import { createContainerKeeper, createWorkerStarter, describeNode } from "../../../daemon/start-worker.ts";
 import type { ProxyOptions } from "../../../ingress/io/proxy.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
@@ -120,7 +120,7 @@ export class TestCluster {
       clock: this.#clock,
       random: realRandom,
       onFatal,
-      describe: async () => this.#customize(name, await describe(engine)),
+      describe: async () => this.#customize(name, await describeNode(engine)),
     };
     const parts: { api?: Api } = {};
     const announcedLeaders: string[] = [];

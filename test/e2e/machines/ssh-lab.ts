@@ -6,7 +6,7 @@ import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { Lab } from "../../../deploy/lab/lab.ts";
 import { formatHostsFile, getLabPaths, type HostPlan, planHosts, repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { findInitProcesses, labMarkerVariable, readProcesses } from "../../../deploy/lab/processes.ts";
-import { ensureUnderlay, plugIn, unplug } from "../../../deploy/lab/underlay.ts";
+import { connectToUnderlay, disconnectFromUnderlay, ensureUnderlay } from "../../../deploy/lab/underlay.ts";
 import { installPackages } from "../../../deploy/setup/packages.ts";
 import { attempt, CommandError, type Output, run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
@@ -42,7 +42,7 @@ export class SshLab {
     if ((await attempt(["dpkg", "--status", "systemd", "openssh-server", "sudo"])).code !== 0)
       await installPackages(["systemd", "openssh-server", "sudo"]);
     await ensureUnderlay(this.#lab);
-    await plugIn(this.plan("client"));
+    await connectToUnderlay(this.plan("client"));
     mkdirSync(`${this.home}/bin`, { recursive: true });
     await run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", `${this.home}/key`]);
     const knownHosts = await Promise.all(
@@ -108,14 +108,14 @@ export class SshLab {
 
   async powerOff(host: string): Promise<void> {
     const pid = this.#findInit(host);
-    await unplug(this.plan(host));
+    await disconnectFromUnderlay(this.plan(host));
     if (pid !== undefined) process.kill(pid, "SIGKILL");
     await until({ what: `${host} to be off`, timeoutMs: 30_000 }, async () => this.#findInit(host) === undefined);
   }
 
   async powerOn(host: string, imageCommand = ":"): Promise<void> {
     const { netns, runDirectory } = this.plan(host);
-    await plugIn(this.plan(host));
+    await connectToUnderlay(this.plan(host));
     const mark = `${this.#lab}/${host}`;
     const env = {
       PATH: path,
