@@ -110,7 +110,7 @@ describe("certificate directory", () => {
     expect(elsewhereToo).toMatchObject({ exitCode: 0, stderr: "there was one before\n" });
   });
 
-  test("contains only the certificates from the --ca file in ca.pem", async () => {
+  test("copies only the certificates from the --ca file into ca.pem", async () => {
     const grant = ["access", "grant", "alice", "--role", "view", "--ca", "own-ca.pem"];
     expect((await runOnManager(...grant)).stderr).toContain(`no PEM certificate found in ${certDirectory}/own-ca.pem`);
     const certificate = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----";

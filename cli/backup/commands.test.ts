@@ -40,7 +40,7 @@ function respond(responses: Readonly<Record<string, Json>>, status = 200): void 
   };
 }
 
-test("`backup target add` sends the S3 keys of the environment, and prints the key that it generated", async () => {
+test("`backup target add` sends the S3 credentials from the environment, and prints the generated encryption key", async () => {
   respond({ targets: { Warnings: [] } });
   const { stdout } = await run("backup target add offsite s3:host/bucket", {
     AWS_ACCESS_KEY_ID: "id",
@@ -51,7 +51,7 @@ test("`backup target add` sends the S3 keys of the environment, and prints the k
   expect(stub.writes()[0]?.body).toEqual({ Name: "offsite", URL: "s3:host/bucket", Key, Credentials });
 });
 
-test("`backup target add` prints no key that the user supplied or that the daemon rejected", async () => {
+test("`backup target add` does not print the key if the user supplied it or the daemon rejected the target", async () => {
   respond({ targets: { Warnings: [] } });
   expect((await run("backup target add --key-file backup.key disk /backups")).stdout).toBe("disk\n");
   expect(stub.writes()[0]?.body).toMatchObject({ Key: key });
@@ -70,7 +70,7 @@ test.each([
   ["backup ls --cluster", "either a service"],
   ["backup password --key-file backup.key shop", "stacks/STACK"],
   ["service recover db", "--from-backup is required"],
-])("`%s` fails without a request", async (line, message) => {
+])("`%s` fails without sending a request", async (line, message) => {
   expect(await run(line)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) });
   expect(stub.requests).toEqual([]);
 });
@@ -89,7 +89,7 @@ test("`backup run` waits for every replica, and exits with code 1 if any run fai
   });
 });
 
-test("`service recover` shows the age of the data, and then requests exactly that backup and node", async () => {
+test("`service recover` shows the backup's age, and then requests exactly the backup and node that it showed", async () => {
   respond({ recover: { Runs: ["r1"], Plan, Warnings: ["the image differs"] } });
   const dryRun = await run("service recover db --from-backup --dry-run");
   expect(dryRun.stdout).toMatch(/its data is 3 hours old.*The data on w1 will be abandoned/s);

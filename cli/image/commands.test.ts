@@ -4,7 +4,7 @@ import { setUpImageTest } from "./test/setup.ts";
 const push = ["image", "push", "app"];
 
 describe("image push", () => {
-  test("uploads only the layers that the cluster lacks", async () => {
+  test("uploads only the layers that are missing from the cluster", async () => {
     const { run, docker, store } = await setUpImageTest();
     expect((await run(push)).stdout).toMatch(/^Pushed app:latest to m1, w1: sent 2 of 2 layers/m);
     docker.setImage(["base", "v2", "v2"]);
@@ -32,7 +32,7 @@ describe("image push", () => {
     expect((await run(push, { isInteractive: true })).stdout).toMatch(/\w{12}: Pushing \[=+>\] \dB\/\dB/);
   });
 
-  test("names the cause when the image cannot be read", async () => {
+  test("reports the cause when the image cannot be read", async () => {
     const { run, docker, store } = await setUpImageTest();
     const getError = async (args: readonly string[], environment = {}) => (await run(args, { environment })).stderr;
     expect(await getError(["image", "push", "App"])).toContain('invalid image name "App"');
@@ -59,7 +59,7 @@ describe("image push", () => {
   });
 });
 
-test("image ls shows the copies of each image, and image rm continues after an error", async () => {
+test("`image ls` shows the copies of each image, and `image rm` continues after an error", async () => {
   const { run, store } = await setUpImageTest();
   await run(["image", "push", "--stack=shop", "app"]);
   store.images = store.images.map((image) => ({

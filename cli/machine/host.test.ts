@@ -52,7 +52,7 @@ exec "$@"`;
 }
 
 describe("root access", () => {
-  test("passes the password only to sudo, also when sudo does not read it", async () => {
+  test("passes the password only to sudo, even when sudo does not read it", async () => {
     const { host, commandLines } = createHost(password);
     writeFileSync(`${directory}/file`, "content\n");
     expect(await host.run('cat; echo "$1"', ["$(id)"], { stdin: "token\n" })).toBe("token\n$(id)\n");
@@ -67,11 +67,11 @@ describe("root access", () => {
     expect(commandLines.filter((line) => line.startsWith("sudo"))).toHaveLength(1);
   });
 
-  test("names --password-stdin when there is no terminal", async () => {
+  test("suggests --password-stdin when there is no terminal", async () => {
     await expect(createHost(undefined).host.run(":")).rejects.toThrow("--password-stdin");
   });
 
-  test("reconnects after a lost connection only for a repeatable script", async () => {
+  test("reconnects after a lost connection only if the script is safe to repeat", async () => {
     const createFailures = () =>
       (["disconnected", "unreachable"] as const).map((kind) => new SshError(address, kind, "cut"));
     await expect(createHost(password, createFailures()).host.run("echo ok")).rejects.toThrow("cut");
@@ -104,7 +104,7 @@ describe("packages", () => {
     expect([...find().keys()]).toEqual(["amd64", "arm64"]);
   });
 
-  test("rejects two builds for one architecture, a foreign package, and a damaged file", () => {
+  test("rejects two builds for one architecture, a package that is not Skein, and a damaged file", () => {
     const [first, second] = [buildPackage("skein_a.deb", "amd64", "a"), buildPackage("skein_b.deb", "amd64", "b")];
     expect(() => find()).toThrow("found two packages for amd64");
     expect(() => find(buildPackage("other.deb", "amd64", "", "other"))).toThrow("not a Skein package");

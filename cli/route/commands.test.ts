@@ -23,7 +23,7 @@ const request = { routeId: "s1/", client: "192.0.2.1", status: 200, bytes: 5, du
 const entry = (time: number) => ({ ...request, time, url: `shop.test/${time}` });
 const problem = "Failed to obtain a certificate for shop.test: open port 80";
 
-test("route ls prints a table, and the problems as warnings", async () => {
+test("`route ls` prints a table, and prints the routes' problems as warnings", async () => {
   const { stdout, stderr } = await run("route", "ls");
   expect(stdout.replace(/ +/g, " ")).toBe(
     "URL SERVICE BACKENDS TLS EXPIRES STATUS\nhttps://shop.test web 0/2 auto - failed\n",
@@ -33,19 +33,19 @@ test("route ls prints a table, and the problems as warnings", async () => {
   expect((await run("route", "ls", "-q", "-f", "status=ready")).stdout).toBe("");
 });
 
-test("service explain shows why a certificate order failed", async () => {
+test("`service explain` shows why a certificate order failed", async () => {
   const { stdout } = await run("service", "explain", "web");
   expect(stdout).toContain(`\n${problem}\nNext attempt for shop.test: 1970-01-01T00:01:00.000Z\n`);
   expect((await run("service", "explain", "--format={{.Hostname}}", "web")).stdout).toBe("w1\nw2\n");
 });
 
-test("route logs prints recent requests without control characters", async () => {
+test("`route logs` prints recent requests without control characters", async () => {
   respond = () => [entry(1_000), { ...entry(2_000), url: "shop.test/\u001b]0;x\u0007\n\u202e" }];
   const { stdout } = await run("route", "logs", "--since", "2", "web");
   expect(stdout).toMatch(/^1970-01-01T00:00:02.000Z w1 192.0.2.1 GET shop.test\/[^\p{Cc}\u202e]+ 200 5B 3ms -\n$/u);
 });
 
-test("route logs --follow prints each request only once", async () => {
+test("`route logs --follow` prints each request only once", async () => {
   const replies = [
     [entry(1), entry(2)],
     [entry(1), entry(2), entry(3)],

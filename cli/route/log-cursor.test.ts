@@ -19,7 +19,7 @@ test.each([
   expect(cursor.advance(response)).toEqual(expected);
 });
 
-test("repeats nothing when a node was missing from one response", () => {
+test("returns no duplicate entries when a node was missing from one response", () => {
   const cursor = new AccessLogCursor();
   cursor.advance([entry("a", 1)]);
   cursor.advance([]);

@@ -53,7 +53,7 @@ test("gives every service the new secret with the same target, owner and mode", 
   expect(getMountedContent("b")).toBe("new");
 });
 
-test("keeps the labels and the template driver of a config, and continues the numbering", async () => {
+test("keeps a config's labels and template driver, and continues its version numbering", async () => {
   await run("config create --label team=a --template-driver golang site old");
   await createService("a", "--config site");
   await run("config rotate -d site new");
@@ -91,7 +91,7 @@ test("updates the remaining services when one update is rejected, and finishes w
   expect(getMountedContent("shop_a")).toBe("new");
 });
 
-test("creates no further version when it is repeated with the same content", async () => {
+test("does not create another version when run again with the same content", async () => {
   await run("secret create key old");
   await run("secret rotate key new");
   expect((await run("secret rotate key new")).stdout).toBe("No service uses a version older than key.2\n");
@@ -122,7 +122,7 @@ test.each([
   expect(getMountedContent("shop_web")).toBe("old");
 });
 
-test("warns that the ingress settings keep the older version", async () => {
+test("warns that the ingress settings still use the older version", async () => {
   await run("secret create token old");
   await run("ingress update --dns-provider cloudflare --dns-secret token");
   expect((await run("secret rotate token new")).stderr).toContain("skein ingress update --dns-secret token.2");

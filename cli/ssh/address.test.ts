@@ -30,7 +30,7 @@ test.each([
   expect(() => parseSshAddress(text)).toThrow(message);
 });
 
-test("rejects a password without repeating it", () => {
+test("rejects an address that contains a password, and omits the password from the error", () => {
   expect(() => parseSshAddress("ssh://root:hunter2@m1")).toThrow(
     /^invalid SSH address: it must not contain a password/,
   );

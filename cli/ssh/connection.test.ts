@@ -29,7 +29,7 @@ afterEach(async () => {
 });
 afterAll(() => server.stop());
 
-test("passes arguments and input unchanged, and returns the output and the exit code, over one login", async () => {
+test("passes arguments and input unchanged, and returns the output and exit code, using a single login", async () => {
   const ssh = connect();
   const loginCount = server.loginCount;
   const values = ["", "a b", "it's", '"$HOME" `id` $(id)', "\\'\\\\", "line\nbreak", "-n", "*", "ü;&|"];
@@ -51,7 +51,7 @@ test.each([
   ["changed", "changed-host-key", "the host key has changed"],
   ["denied", "login-denied", "Permission denied (publickey). Check the user name"],
   ["down", "unreachable", "Connection refused"],
-])("names the cause when the login to %s fails", async (host, failure, text) => {
+])("reports the cause when the login to %s fails", async (host, failure, text) => {
   await expect(connect(host).run(["true"])).rejects.toMatchObject({ failure, message: expect.stringContaining(text) });
 });
 

@@ -157,7 +157,7 @@ test.each([
   expect((await deploy(file(after), "--dry-run"))[1]).toContain("differs from the file");
 });
 
-test("a read-only user can export a stack with its values hidden", async () => {
+test("a read-only user can export a stack, but sensitive values are hidden", async () => {
   const file = shop({ environment: { TOKEN: "secret" } });
   await deploy(file);
   cluster.callAs({ name: "ann", role: "view" });

@@ -89,16 +89,19 @@ test("prunes a secret only when no route uses it", async () => {
   });
 });
 
-test.each([["config"], ["export", "shop"]])("deploying the output of stack %s changes no route", async (...args) => {
-  for (const page of ["one", "two"]) await deploy(createFile(page));
-  const before = getLabels();
-  const { stdout: file } = await run("stack", ...args);
-  expect(file).toContain("x-skein:");
-  expect(await deploy(file, "--prune")).toMatchObject({ exitCode: 0, stderr: "" });
-  expect(getLabels()).toEqual(before);
-});
+test.each([["config"], ["export", "shop"]])(
+  "deploying the output of `stack %s` does not change any route",
+  async (...args) => {
+    for (const page of ["one", "two"]) await deploy(createFile(page));
+    const before = getLabels();
+    const { stdout: file } = await run("stack", ...args);
+    expect(file).toContain("x-skein:");
+    expect(await deploy(file, "--prune")).toMatchObject({ exitCode: 0, stderr: "" });
+    expect(getLabels()).toEqual(before);
+  },
+);
 
-test("service create prints the route's URL on standard error", async () => {
+test("`service create` prints the route's URL on standard error", async () => {
   const labels = ["host=a.test", "port=80", "tls=off"].map((label) => `--label=skein.http.${label}`);
   const outcome = await run("service", "create", "-d", "--no-resolve-image", "--name=web", ...labels, "shop");
   expect(outcome).toMatchObject({ stdout: expect.stringMatching(/^\w+\n$/), stderr: "Route http://a.test -> web\n" });

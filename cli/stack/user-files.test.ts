@@ -111,7 +111,7 @@ test.each([
   ["UTF-16 without a byte order mark", Buffer.from(base, "utf16le"), "save it as UTF-8"],
   ["an empty file", "", "1:1 the file is empty"],
   ["a file with only comments", "# services:\n\n", "1:1 the file is empty or has only comments"],
-])("names the cause and position of a YAML mistake: %s", async (_, compose, message) => {
+])("reports the cause and position of a YAML mistake: %s", async (_, compose, message) => {
   const { exitCode, stderr } = await config(compose);
   expect(exitCode).toBe(1);
   expect(stderr).toMatch(message);

@@ -30,7 +30,7 @@ describe.runIf(process.getuid?.() === 0)("without glibc", () => {
     expect(await runSkein()).toEqual({ code: 0, stdout: "v24.1.0 /skein/cli/main.ts\n", stderr: "" });
   });
 
-  test("explains what to install when the PATH has no Node.js or an old one", async () => {
+  test("explains what to install when Node.js is missing from the PATH or is too old", async () => {
     expect(await runSkein()).toMatchObject({ code: 1, stderr: expect.stringMatching(/has none.*musl.*32-bit/s) });
     installNode("v22.3.0");
     expect(await runSkein()).toMatchObject({ code: 1, stderr: expect.stringContaining("the PATH has v22.3.0") });

@@ -42,7 +42,7 @@ describe("the archive of docker save", () => {
   const createManifest = (config: Buffer, layer: Buffer) =>
     toJson({ config: describeBlob(config), layers: [describeBlob(layer)] });
 
-  test("follows the link of a layer that occurs twice", async () => {
+  test("reads a duplicate layer that is stored as a link", async () => {
     const config = createConfig([app, app]);
     const archive = createTar([
       {
@@ -134,7 +134,7 @@ describe("an engine on this host", () => {
     return { image, sent, tags, calls: command.takeCalls() };
   }
 
-  test("sends an old layer only if the cluster lacks it, and keeps no temporary tag", async () => {
+  test("sends a previously pushed layer only if the cluster lacks it, and removes its temporary tag", async () => {
     const { image, sent, tags, calls } = await exportFrom({ Name: hostname() });
     expect(await readLayer(image, app)).toBe("app");
     expect({ sent, calls }).toEqual({ sent: ["app"], calls: [] });

@@ -14,7 +14,7 @@ test("sends --until as Unix time", async () => {
   expect(stub.requests.find(({ call }) => call.includes("/logs"))?.call).toContain("until=1767323045");
 });
 
-test("names the flag when --until is not a valid time", async () => {
+test("reports an error that names --until when its value is not a valid time", async () => {
   await skein(["service", "create", "--detach", "--name", "web", "nginx"], { host: stub.host });
   const outcome = await skein(["service", "logs", "--until", "2026-13-45", "web"], { host: stub.host });
   expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('invalid value for "until"') });

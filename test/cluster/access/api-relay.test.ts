@@ -36,7 +36,7 @@ async function certifiedNames(changes: Partial<ApiRelayTarget>): Promise<string 
   return client.getPeerX509Certificate()?.subjectAltName;
 }
 
-test("puts only an authenticated node's names in an API relay's certificate", async () => {
+test("includes a node's names in an API relay's certificate only if the node is authenticated", async () => {
   expect(await certifiedNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
   const anonymous = await certifiedNames({ credentials: { root: target.credentials.root } });
   expect(anonymous).toContain("127.0.0.1");

@@ -59,7 +59,7 @@ afterAll(async () => {
   echo.close();
 });
 
-test("relays data in both directions, reports a closed port, and audits the access once", async () => {
+test("relays data in both directions, reports a closed port, and writes one audit log entry", async () => {
   caller = deployer;
   let output = "";
   const print = (text: string): void => {
@@ -108,7 +108,7 @@ test.each([
   [deployer, "shop_db/port-forward?port=65536", 400, "port:"],
   [deployer, "shop_db/port-forward?port=5432&replica=2", 409, "replica 2 of service shop_db has no running task"],
   [deployer, "shop_db/port-forward/target?port=5432", 404, "page not found"],
-] as const)("rejects %j at %s, with and without an upgrade", async (user, url, status, message) => {
+] as const)("rejects %j at %s, with and without an HTTP upgrade", async (user, url, status, message) => {
   caller = user;
   for (const headers of [{}, { connection: "Upgrade", upgrade: "tcp" }]) {
     const reply = await sendRequest(

@@ -89,7 +89,7 @@ const waitForLines = (followers: readonly Follower[], text: string): Promise<unk
   Promise.all(followers.map(({ sees }) => sees(text)));
 
 describe.runIf(existsSync(docker))("`service logs --follow`", () => {
-  test("loses and repeats no lines when a node is temporarily unavailable", async () => {
+  test("does not lose or repeat lines when a node is temporarily unavailable", async () => {
     const { first, worker, taskId, print } = await startCluster(1);
     print("old", "a");
     print("b");

@@ -114,7 +114,7 @@ test("adds a target only if a manager can read it", async () => {
   expect((await post("/backups/targets", request)).status).toBe(409);
 });
 
-test("backs up a service with only its stack's password, and lists the backup", async () => {
+test("backs up a service using only its stack's repository password, and lists the backup", async () => {
   for (const stack of ["shop", "bank"])
     expect((await follower.request("POST", "/services/create", createSpec(stack, `${stack}_data`))).status).toBe(201);
   await until("the tasks", async () => {
@@ -154,7 +154,7 @@ test("limits a deployer to the backups of its own stack", async () => {
   expect(plan.body).toMatchObject({ Runs: [], Plan: { AgeSeconds: expect.any(Number), Volumes: ["shop_data"] } });
 });
 
-test("denies a deployer the volume of another stack that an admin has mounted in its service", async () => {
+test("denies a deployer access to another stack's volume, even if an admin mounted it in the deployer's service", async () => {
   const deployer: Caller = { name: "ci", role: "deploy", stacks: ["blog"] };
   const spec = { ...createSpec("blog", "bank_data"), Mode: { Replicated: { Replicas: 0 } } };
   await follower.request("POST", "/services/create", spec);
@@ -188,7 +188,7 @@ test("finishes a restore that the previous leader started", async () => {
   expect(await waitForRun(id)).toMatchObject({ State: "complete", PreviousVolumes: [`shop_data.before-${id}`] });
 }, 60_000);
 
-test("audits the requests, and reveals no secret in any response or log", async () => {
+test("records the requests in the audit log, and reveals no secret in any response or log", async () => {
   const audit = JSON.stringify(await get("/audit"));
   for (const entry of ["backup target add offsite", "backup run shop_db", "backup restore shop_db"])
     expect(audit).toContain(entry);

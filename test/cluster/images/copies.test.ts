@@ -34,7 +34,7 @@ async function addWorker(name: string, manager: TestNode): Promise<TestNode> {
   return worker;
 }
 
-test("acknowledges a push on a single node, copies the image to a node that joins, and replaces a lost holder", async () => {
+test("acknowledges a push on a single node, copies the image to a new node, and replaces a copy on a failed node", async () => {
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const client = new PushClient(manager.socket);
   await client.uploadMissing(["base"]);
@@ -59,7 +59,7 @@ test("acknowledges a push on a single node, copies the image to a node that join
   expect([...late.engine.layers]).toEqual([sha256(gzipSync("base"))]);
 });
 
-test("requests the layers again when the only holder has lost its files, and restores the same digest", async () => {
+test("requests the layers again when the only node with the image has lost its files, and restores the same digest", async () => {
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const client = new PushClient(manager.socket);
   const digest = await client.push("app:1", ["base"]);

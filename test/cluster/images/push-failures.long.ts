@@ -16,7 +16,7 @@ afterEach(() => void vi.restoreAllMocks());
 const getTagged = async (client: PushClient): Promise<string | undefined> =>
   (await client.list()).find(({ Tags }) => Tags.includes("app:1"))?.Digest;
 
-test("keeps the old tag when the leader fails with the only copy of a layer, and requests only that layer again", async () => {
+test("keeps the old tag when the leader fails while it has the only copy of a layer, and requests only that layer again", async () => {
   const [leader, follower, third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
   await until("three managers", async () => {
     const { body } = await leader.request("GET", "/nodes");

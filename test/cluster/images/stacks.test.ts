@@ -105,14 +105,14 @@ describe("names", () => {
     expect(await getImage("shop_gone")).toBe(`gone:1@${digest}`);
   });
 
-  test("resolves a tag when a service is updated after a push that the user had forgotten", async () => {
+  test("pins the tag in an update when the image was pushed after the service was created", async () => {
     await create(shop, "shop_late", "late:1");
     const digest = await shop.push("late:1", ["late"]);
     await update(shop, "shop_late", "late:1");
     expect(await getImage("shop_late")).toBe(`late:1@${digest}`);
   });
 
-  test("gives the same digest to the same platforms in any order", async () => {
+  test("computes the same digest regardless of the order of the platforms", async () => {
     await admin.uploadMissing(["amd", "arm"]);
     const Configs = [createConfig(["arm"], "arm64"), createConfig(["amd"])];
     const { body } = await admin.request("POST", "/skein/v1/images", { Name: "multi:1", Configs });
@@ -134,7 +134,7 @@ describe("names", () => {
     ]);
   });
 
-  test("completes a push with an idempotency key, and gives a retry the same response", async () => {
+  test("completes a push with an idempotency key, and returns the same response to a retry", async () => {
     await admin.uploadMissing(["keyed"]);
     const commit = () => admin.commit("keyed:1", ["keyed"], { "idempotency-key": "0123456789abcdef" });
     const first = await commit();
@@ -165,7 +165,7 @@ describe("stacks", () => {
     expect(await listDigests(shop)).not.toContain(digest);
   });
 
-  test("shares no image when an admin changes other settings of a deployer's service", async () => {
+  test("does not give a deployer access to an admin's image when the admin updates other settings of the deployer's service", async () => {
     const digest = await admin.push("private", ["private"]);
     await create(shop, "shop_byname", "private");
     await create(shop, "shop_bydigest", `private@${digest}`);
@@ -183,7 +183,7 @@ describe("stacks", () => {
     expect(await resolve(bank, "shared:1")).toBeUndefined();
   });
 
-  test("does not let a push change the meaning of a name outside of its stack", async () => {
+  test("does not let a pushed image override an image name outside its own stack", async () => {
     const pushed = await shop.push("postgres:17", ["not postgres"]);
     const both = await connect({ name: "both", role: "deploy", stacks: ["bank", "shop"] });
     expect(await resolve(shop, "postgres:17")).toBe(pushed);
@@ -196,7 +196,7 @@ describe("stacks", () => {
     expect((await both.commit("postgres:17", ["not postgres"])).body.message).toContain("--stack");
   });
 
-  test("keeps two stacks' tags apart when they push the same name or the same image", async () => {
+  test("keeps the tags of two stacks separate when they push the same name or the same image", async () => {
     const same = await shop.push("app:1", ["same"]);
     expect(await bank.push("theirs:1", ["same"])).toBe(same);
     const other = await bank.push("app:1", ["other"]);
@@ -236,20 +236,20 @@ describe("stacks", () => {
 });
 
 describe("uploads", () => {
-  test("rejects a layer whose content does not have its diff ID, and records nothing", async () => {
+  test("rejects a layer whose content does not match its diff ID, and records nothing", async () => {
     expect((await shop.upload("claimed", gzipSync("actual"))).status).toBe(400);
     expect((await shop.upload("claimed", gzipSync("claimed").subarray(0, 15))).status).toBe(400);
     expect(await shop.listMissing(["claimed", "actual"])).toEqual(["claimed", "actual"]);
   });
 
-  test("accepts plain and zstd layers, and shows a stack's unfinished push to no other stack", async () => {
+  test("accepts uncompressed and zstd layers, and hides a stack's unfinished push from other stacks", async () => {
     await shop.upload("plain", Buffer.from("plain"));
     await shop.upload("zstd", zstdCompressSync("zstd"));
     expect(await shop.listMissing(["plain", "zstd"])).toEqual([]);
     expect(await bank.listMissing(["plain", "zstd"])).toEqual(["plain", "zstd"]);
   });
 
-  test("does not serve the route that records an upload", async () => {
+  test("does not expose the internal route that records an upload", async () => {
     expect((await admin.request("POST", "/skein/v1/images/uploads", {})).status).toBe(404);
   });
 

@@ -54,7 +54,7 @@ async function deploy(manager: TestNode, host: string, tls: string): Promise<voi
   expect((await manager.request("POST", "/services/create", spec)).status).toBe(201);
 }
 
-test("serves internal certificates that verify with `skein ingress ca`, which is not the nodes' CA", async () => {
+test("serves internal certificates that are signed by the CA from `skein ingress ca`, not by the nodes' CA", async () => {
   const { cluster, nodes, fetchCertificates } = await startIngressSwarm(1, 1, await freePort());
   const manager = nodes[0] as TestNode;
   await deploy(manager, "shop.test,*.apps.test", "internal");
@@ -86,7 +86,7 @@ test("serves internal certificates that verify with `skein ingress ca`, which is
 
 // The leader's probe uses port 80, which only root can bind.
 test.runIf(process.getuid?.() === 0)(
-  "gives every node the certificate from one order when the leader fails during the validation",
+  "distributes the certificate from a single order to every node when the leader fails during validation",
   async () => {
     const resolver = await startResolver();
     onTestFinished(() => resolver.stop());

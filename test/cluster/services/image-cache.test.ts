@@ -126,14 +126,14 @@ test("shows the service's image name in the container list and in container insp
   }
 });
 
-test("downloads only the nodes' platforms of an index", async () => {
+test("downloads only the platforms of a multi-platform image that the nodes need", async () => {
   const manifests = [registry.push(["for arm"], "arm64"), registry.push(["for amd"])];
   await create("index", registry.add({ schemaVersion: 2, manifests }).digest);
   expect(await getOutcomes("index", 5)).toEqual(running(5));
   expect(getLayers()).toEqual(["for amd"]);
 });
 
-test("starts a task on another node without any request while the registry rejects requests", async () => {
+test("starts a task on another node without contacting the registry while the registry is rejecting requests", async () => {
   const { digest } = registry.push(["moved"]);
   await create("before", digest, { node: "w1" });
   await getOutcomes("before");
@@ -150,7 +150,7 @@ test("does not contact the registry when the engine has the image", async () => 
   expect([await getOutcomes("present"), registry.manifestRequests]).toEqual([running(1), []]);
 });
 
-test("gives another stack a private image only with its own credentials", async () => {
+test("serves a cached private image to another stack only if that stack has its own credentials", async () => {
   const { digest } = registry.push(["private"]);
   await create("owner", digest, { node: "w1" });
   await getOutcomes("owner");
@@ -160,7 +160,7 @@ test("gives another stack a private image only with its own credentials", async 
   expect([await getOutcomes("partner"), getLayers()]).toEqual([running(1), ["private"]]);
 });
 
-test("does not give another stack private layers for a copy of the manifest", async () => {
+test("does not serve cached private layers to another stack that has only a copy of the manifest", async () => {
   const { digest } = registry.push(["hidden"]);
   await create("original", digest, { node: "w1" });
   await getOutcomes("original");
@@ -169,7 +169,7 @@ test("does not give another stack private layers for a copy of the manifest", as
   expect(await getOutcomes("copy")).toEqual(["rejected"]);
 });
 
-test("falls back to the engines, and stores nothing, when a layer is corrupt", async () => {
+test("lets the engines pull the image, and caches nothing, when a layer is corrupt", async () => {
   const { digest } = registry.push(["intact"]);
   registry.contents.set(registry.add(Buffer.from("intact")).digest, Buffer.from("broken"));
   for (const { engine } of nodes) engine.registry.add(`${registry.host}/app:latest@${digest}`);
@@ -179,7 +179,7 @@ test("falls back to the engines, and stores nothing, when a layer is corrupt", a
   expect(JSON.stringify((await manager.request("GET", "/skein/v1/images")).body)).not.toContain(digest);
 });
 
-test("leaves every pull to the engines when the cache is turned off", async () => {
+test("lets the engines pull every image when the cache is disabled", async () => {
   expect(await run("swarm update --image-cache=false")).toBe("Swarm updated.\n");
   const { digest } = registry.push(["uncached"]);
   for (const { engine } of nodes) engine.registry.add(`${registry.host}/app:latest@${digest}`);

@@ -63,7 +63,7 @@ test("passes the secret to the containers, and places no task on an older node",
 });
 
 test.each(["/services", "/tasks", "/skein/v1/services/db/history", `/containers/${containerId}/json`])(
-  "shows the value to neither an admin nor a viewer (%s)",
+  "hides the secret's value from admins and viewers (%s)",
   async (path) => {
     for (const shown of [JSON.stringify((await manager.request("GET", path)).body), await readAsViewer(path)]) {
       expect(shown).toContain("PASSWORD=");
@@ -88,6 +88,6 @@ test("rejects an update that removes a secret that an environment variable uses"
   expect(exitCode).toBe(1);
 });
 
-test("writes the value to no log", () => {
+test("does not write the secret's value to any log", () => {
   expect(cluster.logs).not.toContain("opal");
 });

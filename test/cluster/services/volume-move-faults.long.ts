@@ -37,50 +37,55 @@ const cases = (["w1", "w2", "m1"] as const).flatMap((victim) =>
   ),
 );
 
-test.each(cases)("has one writer and all data when $victim restarts $when $name", async ({ victim, when, step }) => {
-  const [prototype, method, matches] = step;
-  const methods = prototype as unknown as Record<string, Method>;
-  const original = methods[method] as Method;
-  const [reached, stopped] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  let version = "first";
-  let isArmed = true;
-  writeFileSync(world.path("w1", "db_data", "file"), version);
-  vi.spyOn(methods, method).mockImplementation(async function (this: unknown, request, ...rest) {
-    if (!isArmed || !matches(request)) return await original.call(this, request, ...rest);
-    isArmed = false;
-    const result = when === "after" ? await original.call(this, request, ...rest) : undefined;
-    reached.resolve();
-    await abortable(stopped.promise, rest.at(-1) as AbortSignal);
-    return when === "after" ? result : await original.call(this, request, ...rest);
-  });
-  const violations: string[] = [];
-  const { start } = MemoryEngine.prototype;
-  vi.spyOn(MemoryEngine.prototype, "start").mockImplementation(async function (this: MemoryEngine, ...values) {
-    const file = `${this.volumeRoot}/db_data/_data/file`;
-    if ((await world.runningOn("db")).length > 0) violations.push("second writer");
-    if (!existsSync(file) || readFileSync(file, "utf8") !== version) violations.push("start without the data");
-    await start.apply(this, values);
-  });
-
-  await world.startMove("db", "w2");
-  await reached.promise;
-  await world.node(victim).stop();
-  stopped.resolve();
-  if ((await world.runningOn("db")).join() === "w1") {
-    version = "later";
+test.each(cases)(
+  "keeps a single writer and loses no data when $victim restarts $when $name",
+  async ({ victim, when, step }) => {
+    const [prototype, method, matches] = step;
+    const methods = prototype as unknown as Record<string, Method>;
+    const original = methods[method] as Method;
+    const [reached, stopped] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    let version = "first";
+    let isArmed = true;
     writeFileSync(world.path("w1", "db_data", "file"), version);
-  }
-  await world.start(victim);
+    vi.spyOn(methods, method).mockImplementation(async function (this: unknown, request, ...rest) {
+      if (!isArmed || !matches(request)) return await original.call(this, request, ...rest);
+      isArmed = false;
+      const result = when === "after" ? await original.call(this, request, ...rest) : undefined;
+      reached.resolve();
+      await abortable(stopped.promise, rest.at(-1) as AbortSignal);
+      return when === "after" ? result : await original.call(this, request, ...rest);
+    });
+    const violations: string[] = [];
+    const { start } = MemoryEngine.prototype;
+    vi.spyOn(MemoryEngine.prototype, "start").mockImplementation(async function (this: MemoryEngine, ...values) {
+      const file = `${this.volumeRoot}/db_data/_data/file`;
+      if ((await world.runningOn("db")).length > 0) violations.push("second writer");
+      if (!existsSync(file) || readFileSync(file, "utf8") !== version) violations.push("start without the data");
+      await start.apply(this, values);
+    });
 
-  const { State, Error: error, StoppedAt } = await world.untilMoveEnds("db");
-  // If the task was never stopped, the move can fail only because the node was marked as down. A restart alone only
-  // interrupts the copy.
-  if (StoppedAt === undefined) expect(error).toBe(`node ${victim} is down`);
-  await world.untilRunningOn("db", State === "completed" ? "w2" : "w1");
-  expect(violations).toEqual([]);
-  await until("the cleanup", async () => (await world.copies("db_data"))["w2"]?.Reserved !== true);
-  expect(readdirSync(dirname(dirname(world.path("w2", "db_data"))))).toEqual(State === "completed" ? ["db_data"] : []);
-});
+    await world.startMove("db", "w2");
+    await reached.promise;
+    await world.node(victim).stop();
+    stopped.resolve();
+    if ((await world.runningOn("db")).join() === "w1") {
+      version = "later";
+      writeFileSync(world.path("w1", "db_data", "file"), version);
+    }
+    await world.start(victim);
+
+    const { State, Error: error, StoppedAt } = await world.untilMoveEnds("db");
+    // If the task was never stopped, the move can fail only because the node was marked as down. A restart alone only
+    // interrupts the copy.
+    if (StoppedAt === undefined) expect(error).toBe(`node ${victim} is down`);
+    await world.untilRunningOn("db", State === "completed" ? "w2" : "w1");
+    expect(violations).toEqual([]);
+    await until("the cleanup", async () => (await world.copies("db_data"))["w2"]?.Reserved !== true);
+    expect(readdirSync(dirname(dirname(world.path("w2", "db_data"))))).toEqual(
+      State === "completed" ? ["db_data"] : [],
+    );
+  },
+);
 
 test("restarts the task on the source when the target's disk fills up during the final pass", async () => {
   const disk = dirname(dirname(world.path("w2", "db_data")));

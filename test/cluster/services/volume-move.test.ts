@@ -148,7 +148,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(listVolumes("w2").filter((name) => /late|skein-move/.test(name))).toEqual([]);
   });
 
-  test("fails before the task stops when the target cannot pull the image, lacks space or has unreported data", async () => {
+  test("fails before stopping the task if the target node cannot pull the image, lacks space or has unreported data", async () => {
     await world.createService("early");
     const { engine } = world.node("w2");
     const expectFailure = async (text: string): Promise<void> => {
@@ -170,7 +170,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(fs.readdirSync(world.path("w2", "early_data"))).toEqual(["precious"]);
   });
 
-  test("restarts the task on the source when the move is canceled after the stop", async () => {
+  test("restarts the task on the source node when the move is canceled after the task has stopped", async () => {
     await world.createService("undo");
     const stopped = Promise.withResolvers<void>();
     const { copy } = MoveSource.prototype;

@@ -51,7 +51,7 @@ test.each([
   ["asked", "sudo usermod -aG docker asked"],
   ["outsider", "sudo usermod -aG docker outsider"],
   ["noshell", "The user needs a login shell"],
-])("names the fix for %s", async (user, fix) => {
+])("suggests a fix for %s", async (user, fix) => {
   expect(await listNodes(user)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(fix) });
 });
 

@@ -138,7 +138,7 @@ describe("a context with several managers", () => {
     expect(stderr).toContain("the node is not a swarm manager");
   });
 
-  test("does not wait for the timeout of a silent host", async () => {
+  test("does not wait for an unresponsive host to time out", async () => {
     const silent = createTcpServer((socket) => socket.on("error", () => undefined).resume());
     await once(silent.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => void silent.close());
@@ -147,7 +147,7 @@ describe("a context with several managers", () => {
     expect(await run("node", "ls", "-q")).toMatchObject({ exitCode: 0, stderr: "" });
   });
 
-  test("lists every cause when no manager can be used", async () => {
+  test("reports the failure of each manager when no manager can be used", async () => {
     const { run } = await createContext(toUrl(m1.socket, "down"), toUrl(m1.socket, "denied"));
     const { exitCode, stderr } = await run("node", "ls");
     expect(exitCode).toBe(1);
@@ -176,7 +176,7 @@ describe("a context with several managers", () => {
     expect(services).toContainEqual(expect.objectContaining({ ID: stdout.trim() }));
   });
 
-  test("does not repeat a write on a manager that cannot detect the repetition", async () => {
+  test("does not retry a write on a manager that does not support idempotency keys", async () => {
     const requests: unknown[] = [];
     const older = await serveManager(({ url }, response) => void response.end(String(requests.push(url))), "");
     const { run } = await createContext(await serveManager(crashAfterWrite), older);
@@ -190,7 +190,7 @@ describe("a context with several managers", () => {
     expect((await run("swarm", "leave", "--force")).stderr).toContain(`use -H ${toUrl(m1.socket)} or -H`);
   });
 
-  test("also serves the docker CLI, which keeps the other managers when it updates the context", async () => {
+  test("works with the docker CLI, which preserves the list of managers when it updates the context", async () => {
     const { environment: env, run } = await createContext(toUrl(m1.socket), toUrl(m2.socket));
     writeFileSync(`${env.DOCKER_CONFIG}/config.json`, '{"auths":{"registry.test":{"auth":"YTpi"}}}');
     await run("context", "use", "shop");

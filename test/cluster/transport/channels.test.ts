@@ -79,7 +79,7 @@ test("carries data in both directions between two workers", async () => {
   expect(digest(received)).toBe(digest(data));
 });
 
-test("identifies the opener, and allows a response after the request has ended", async () => {
+test("identifies the node that opened the channel, and allows a response after the request has ended", async () => {
   handle = async (request, stream) => {
     stream.write(JSON.stringify({ ...request, received: await text(stream) }));
   };
@@ -95,7 +95,7 @@ test("identifies the opener, and allows a response after the request has ended",
   }
 });
 
-test("stops the writer while the handler does not read", async () => {
+test("blocks the writer while the handler is not reading", async () => {
   const release = Promise.withResolvers<void>();
   const chunk = Buffer.alloc(1024 * 1024);
   let sent = 0;
@@ -121,7 +121,7 @@ test("stops the writer while the handler does not read", async () => {
   expect(maxAhead).toBeLessThan(64 * chunk.length);
 });
 
-test("fails the opener's stream with the handler's error, even in the middle of an upload", async () => {
+test("passes the handler's error to the node that opened the channel, even in the middle of an upload", async () => {
   handle = async (_request, stream) => {
     for await (const _part of stream) throw new SkeinError("NOT_FOUND", { kind: "blob", name: "abc" });
   };
@@ -130,7 +130,7 @@ test("fails the opener's stream with the handler's error, even in the middle of 
   await expect(pipeline(endless, stream)).rejects.toMatchObject({ code: "NOT_FOUND", message: "blob abc not found" });
 });
 
-test("fails the handler's stream when the opener aborts", async () => {
+test("fails the handler's stream when the node that opened the channel aborts", async () => {
   const outcome = Promise.withResolvers<string>();
   handle = async (_request, stream) => {
     stream.write("started");
@@ -168,7 +168,7 @@ test("rejects a worker that claims to be a manager, a caller without a certifica
   await expect(send(header, credentials, follower?.address)).rejects.toMatchObject({ code: "NO_LEADER" });
 });
 
-test("reports an error instead of the end of the data when the target stops", async () => {
+test("reports an error instead of a normal end of stream when the target node stops", async () => {
   handle = async (_request, stream) => {
     stream.write("partial");
     await text(stream);

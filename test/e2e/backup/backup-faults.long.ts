@@ -127,7 +127,7 @@ test.each([
   );
 });
 
-test("recovers onto a manager while the node is cut off, and stops the old task when the node returns", async () => {
+test("recovers a service onto a manager while its node is partitioned, and stops the old task when that node returns", async () => {
   const rows = Number(await query("w1", "select count(*) from t"));
   await skein("backup", "run", "shop_db");
   await skein("swarm", "update", "--dispatcher-heartbeat", "2s");

@@ -76,7 +76,7 @@ beforeAll(async () => {
 });
 afterAll(() => shop.close());
 
-test("twenty backups in a row restore and pass the integrity checks", async () => {
+test("twenty consecutive backups can be restored and pass the integrity checks", async () => {
   const container = await shop.findContainer();
   const pauses: number[] = [];
   let rows = await shop.countRows();

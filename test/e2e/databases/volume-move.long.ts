@@ -131,7 +131,7 @@ const faults = [
 
 for (const state of ["copying", "switching"] as const) {
   test.each(faults)(
-    `has one writer and all data when the %s of the %s is killed in the state ${state}`,
+    `keeps a single writer and loses no data when the %s of the %s is killed in the state ${state}`,
     async (kind, role) => {
       const victim = { source, target, leader: "m1" }[role];
       await skein("m1", "service", "move", "--detach", "lite", "--to", target);

@@ -89,7 +89,7 @@ test("sends at most 2 MB from the client and to each node after a change of 1 MB
   expect(Object.entries(traffic).filter(([, bytes]) => bytes < megabyte || bytes > 2 * megabyte)).toEqual([]);
 });
 
-test("uploads and restarts nothing when the source is unchanged", async () => {
+test("uploads no layer and restarts no task when the source is unchanged", async () => {
   const containers = await runningContainers("shop_web");
   expect(await deploy("--dry-run")).toMatch(/^keep +image shop_web:latest\nkeep +service shop_web$/m);
   expect((await measureTraffic(deploy))["client"]).toBeLessThan(megabyte / 10);
@@ -97,7 +97,7 @@ test("uploads and restarts nothing when the source is unchanged", async () => {
   expect(await runningContainers("shop_web")).toEqual(containers);
 });
 
-test("rolls back to the image that has lost its tag", async () => {
+test("rolls back to the previous image after its tag has moved to a newer image", async () => {
   writeVersion(directory, "3");
   await deploy();
   await run(remoteCommand("service", "rollback", "shop_web"));
@@ -131,7 +131,7 @@ test("denies a push to another stack", async () => {
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("blog") });
 });
 
-test("runs the image on a node that joins after the client and the first holder are gone", async () => {
+test("runs the image on a node that joins after the client and the first node that stored the image are gone", async () => {
   // No task uses this image, so only the nodes that store it for the cluster have the new layer.
   writeVersion(directory, "5");
   await run(onClient(lab, ["docker", "build", "--tag=late:v5", directory]));

@@ -77,7 +77,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await lab.up({ managers: 1, workers: 2, agents: true, images: [], engine: engineDirectory });
   });
 
-  test("runs a pushed image on every node, also when the engine has an HTTP proxy that is down", async () => {
+  test("runs a pushed image on every node, even when the engine's HTTP proxy is down", async () => {
     const { Nodes } = await push("app:v1", base, randomLayer(1));
     other = assertPresent(
       hosts.find((host) => !Nodes.includes(host)),
@@ -125,7 +125,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await docker("m1", "service", "rm", "again");
   });
 
-  test("does not run a cached image for a service that names it by its ID or by the engine's name", async () => {
+  test("does not let another stack run a cached image by its image ID or its internal name", async () => {
     const name = `skein.internal/app:${digest.slice(7, 39)}`;
     const id = await engine(other, "image", "inspect", "--format", "{{.Id}}", name);
     for (const reference of ["app:v2", `app@${digest}`, `app:v2@${digest}`])
@@ -140,7 +140,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     }
   });
 
-  test("uses the second holder when the first holder's layer is corrupt, and repairs the first", async () => {
+  test("uses a second node's copy when a layer is corrupt on the first node, and repairs the corrupt copy", async () => {
     const before = listBlobs("m1");
     await push("app:v3", base, randomLayer(2));
     const added = listBlobs("m1").find((path) => !before.includes(path) && statSync(path).size > 2e6);

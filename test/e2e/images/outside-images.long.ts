@@ -153,7 +153,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await docker("m1", "service", "rm", "guest");
   });
 
-  test("polls the tag with HEAD, and downloads only the new blobs when it moves", async () => {
+  test("polls the tag with HEAD requests, and downloads only the new blobs when the tag changes", async () => {
     await takeRequests();
     await docker("m1", "service", "update", "--detach", "--label-add", "skein.follow=10s", "app");
     const checks = await eventually("a check", () => takeRequests().then((lines) => lines.length > 0 && lines));
@@ -182,7 +182,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await docker("m1", "service", "rm", "own");
   });
 
-  test("leaves the pull to the engine when the registry responds too slowly", async () => {
+  test("lets the engine pull the image when the registry responds too slowly", async () => {
     const slow = `${address}/slow:1`;
     const digest = await push(9, slow);
     await fetchFromClient(`http://${address}/faults?manifestDelayMs=6000`);
@@ -195,7 +195,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await takeRequests();
   });
 
-  test("rolls back during a rate limit, although no engine has the previous image", async () => {
+  test("rolls back while the registry is rate-limiting, even though no engine has the previous image", async () => {
     await fetchFromClient(`http://${address}/faults?isRateLimited=1`);
     for (const host of nodeNames) {
       await engine(host, "container", "prune", "--force");

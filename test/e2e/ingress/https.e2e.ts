@@ -41,7 +41,7 @@ afterAll(async () => {
 
 test("runs no proxy while the cluster has no routes", () => waitForNoProxy());
 
-test("gives all five nodes the certificate of one order, although the leader is killed during the order", async () => {
+test("distributes the certificate from a single order to all five nodes when the leader is killed during the order", async () => {
   const gate = startOnClient([process.execPath, `${import.meta.dirname}/validation-gate.ts`, lab.host("w1").address]);
   onTestFinished(gate.stop);
   await eventually("the gate", async () => gate.getOutput().includes("listening"));
@@ -58,7 +58,7 @@ test("gives all five nodes the certificate of one order, although the leader is 
   await waitForContainers("shop", 2);
 });
 
-test("fails no request during a rolling update, and passes on the client's address", async () => {
+test("drops no requests during a rolling update, and forwards the client's address", async () => {
   const results = await expectNoFailedRequest({ host, ca: pebble.ca, method: "POST" }, () => updateSite("shop", 2));
   expect(results.at(-1).body.split(" ")).toEqual(["2", expect.any(String), lab.host("client").address]);
 });

@@ -77,10 +77,10 @@ test("renews a certificate on all nodes under load", async () => {
   await docker("m1", "service", "rm", "short");
 });
 
-test("fails no request during a start-first update", () =>
+test("drops no requests during a start-first update", () =>
   expectNoFailedRequest(shop, () => updateSite("shop", 2, "--update-order", "start-first")));
 
-test("fails no request while a node is drained and activated", () =>
+test("drops no requests while a node is drained and activated", () =>
   expectNoFailedRequest(shop, async () => {
     await docker("m1", "node", "update", "--availability", "drain", "w2");
     await waitForContainers("shop", 4);
@@ -88,7 +88,7 @@ test("fails no request while a node is drained and activated", () =>
     await waitForContainers("shop", 5);
   }));
 
-test("fails no request while skeind restarts on every node, or is killed on the leader", () =>
+test("drops no requests while skeind restarts on every node, or is killed on the leader", () =>
   expectNoFailedRequest(shop, async () => {
     for (const node of nodeNames) await restartWith(node);
     const killed = await leader();
@@ -97,7 +97,7 @@ test("fails no request while skeind restarts on every node, or is killed on the 
     await waitUntilHealthy();
   }));
 
-test.each(["a worker", "the leader"])("fails no GET request on other nodes when %s loses power", async (role) => {
+test.each(["a worker", "the leader"])("drops no GET requests on other nodes when %s loses power", async (role) => {
   const victim = role === "a worker" ? "w2" : await leader();
   const survivor = victim === "m1" ? "m2" : "m1";
   // Use many slow clients, so that the task on the failing node is certain to have requests in progress.
@@ -127,13 +127,13 @@ test.each(["a worker", "the leader"])("fails no GET request on other nodes when 
   await waitUntilRestored();
 });
 
-test("holds requests while the only replica is replaced", async () => {
+test("queues requests while the only replica is replaced", async () => {
   await createSite("single", ...internal);
   await waitForSite("single.test", shop.ca);
   await expectNoFailedRequest({ ...shop, host: "single.test" }, () => updateSite("single", 2));
 });
 
-test("holds GET requests while the only replica restarts after a crash", async () => {
+test("queues GET requests while the only replica restarts after a crash", async () => {
   await expectNoFailedRequest({ ...shop, host: "single.test", method: "GET" }, async () => {
     const [{ host, id }] = await waitForContainers("single", 1);
     await engine(host, "kill", id);

@@ -62,7 +62,7 @@ test("reports the problems of all hosts at once, and changes nothing", async () 
     expect((await lab.try(host, "ls -d /var/lib/skein*/ | grep -v skein-lab")).stdout).toBe("");
 });
 
-test("turns three hosts into a cluster that runs the example stack with two commands", async () => {
+test("creates a cluster from three hosts and deploys the example stack with two commands", async () => {
   await lab.sh("client", `sed 's/== w2/== m3/' ${counterStack} >compose.yml`);
   const startedAt = performance.now();
   await expectSuccess(`init ${managers}`);
@@ -77,7 +77,7 @@ test("turns three hosts into a cluster that runs the example stack with two comm
   for (const secret of ["SWMTKN", sudoPassword.slice(0, 4)]) expect(log).not.toContain(secret);
 });
 
-test("installs Docker Engine, and continues an add that was killed during the installation", async () => {
+test("installs Docker Engine, and resumes a `machine add` that was killed during the installation", async () => {
   const add = new BackgroundCommand(lab, `${skein} machine add bob@w1`);
   await add.waitForOutput(/installing Docker Engine and Skein/);
   await waitForInstallation(lab, "w1");

@@ -65,7 +65,7 @@ async function listUpgradedHosts(): Promise<readonly string[]> {
   return lab.hosts.filter((_, index) => helps[index]?.includes("backup"));
 }
 
-test("upgrades from 6b3cf54 although the SSH connection is cut and the command is killed", async () => {
+test("upgrades from 6b3cf54 even when the SSH connection is cut and the command is killed", async () => {
   const first = new BackgroundCommand(lab, formatUpgrade(`--package ${root}/${current} ${addresses}`));
   await first.waitForOutput(/uploading/);
   const second = upgrade(`--package ${root}/${current} ${addresses}`);
@@ -95,7 +95,7 @@ test("rolls back to the manually installed build", async () => {
   expect(await listUpgradedHosts()).toEqual([]);
 });
 
-test("has restarted no container and failed no request", async () => {
+test("did not restart any container or drop any request during the upgrade and rollback", async () => {
   await load?.finish();
   const report = JSON.parse(load?.output.trim() ?? "");
   console.log(`${report.answered} requests`);

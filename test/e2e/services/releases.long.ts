@@ -87,7 +87,7 @@ const update = (flags: string): string[] => [
   "shop_web",
 ];
 
-test("runs the release command of a first docker stack deploy after its database and before its tasks", async () => {
+test("runs the release command of a first `docker stack deploy` after its database starts and before its tasks start", async () => {
   await docker("m1", "stack", "deploy", "--detach", "--resolve-image", "never", "-c", writeStack(), "shop");
   await waitForResponses("1");
   expect(await listMigrations()).toEqual(["1"]);
@@ -118,7 +118,7 @@ test("runs the command once when skeind is killed on the leader and on the comma
   expect(await listMigrations()).toEqual(["1", "2", "2", "3"]);
 });
 
-test("holds a canary for the docker CLI, and aborts it with a rollback", async () => {
+test("pauses a canary update from the docker CLI, and aborts it with a rollback", async () => {
   const held = await dockerTry("m1", ...update("--env-add VERSION=4 --env-add PAUSE=0 --label-add skein.canary=1"));
   expect(held).toMatchObject({ code: 1, stderr: expect.stringContaining("skein service promote shop_web") });
   await waitForResponses("3,4");
@@ -127,7 +127,7 @@ test("holds a canary for the docker CLI, and aborts it with a rollback", async (
   await waitForResponses("3");
 });
 
-test("serves a blue-green update only on its preview route until the promotion", async () => {
+test("serves the new version of a blue-green update only on its preview route until it is promoted", async () => {
   const labels = ["=100%", ".traffic=0%", ".preview-route=next"].map((label) => `--label-add skein.canary${label}`);
   const output = await skein("m1", ...update(`--env-add VERSION=5 --env-add PAUSE=0 ${labels.join(" ")}`));
   expect(output).toContain("To continue, run: skein service promote shop_web");

@@ -68,7 +68,7 @@ async function expectOneWriterAtATime(): Promise<void> {
 const readSpecs = (): Promise<string> =>
   lab.sh("m1", "docker service inspect --format '{{json .Spec}}' data_db data_shard app_client web_site");
 
-it("lists the objects and changes nothing in a plan", async () => {
+it("`takeover plan` lists the objects and changes nothing", async () => {
   const tasks = await lab.listTasks();
   const output = await run("plan");
   expect(output).toMatch(/data_db +data +1 +w1/);
@@ -77,7 +77,7 @@ it("lists the objects and changes nothing in a plan", async () => {
   expect(await lab.sh("m1", "ls -d /var/lib/skein* 2>/dev/null || :")).toBe("");
 });
 
-it("moves the services when start is aborted after every step", async () => {
+it("moves the services to Skein when `takeover start` is interrupted after every step", async () => {
   const tasks = await lab.listTasks();
   for (const step of ["Creating the Skein", "Copying networks", "Checking the network"]) await run("start", step);
   expect(await lab.listTasks()).toEqual(tasks);
@@ -88,7 +88,7 @@ it("moves the services when start is aborted after every step", async () => {
   expect(await lab.listTasks()).toEqual(started);
 });
 
-it("starts no task when a deployment is sent to Swarm, and follows moved data when back is aborted after every step", async () => {
+it("starts no task for a deploy to Swarm, and keeps tasks with their moved data when `takeover back` is interrupted after every step", async () => {
   await run("start");
   await lab.sh("m1", "docker service scale --detach data_db=1");
   await lab.sh("m1", "skein service move data_db --to m1");
@@ -102,7 +102,7 @@ it("starts no task when a deployment is sent to Swarm, and follows moved data wh
   expect(await readSpecs()).toBe(originalSpecs);
 });
 
-it("moves the services again when the direction changes in the middle of a switch", async () => {
+it("moves the services again when the takeover is reversed partway through", async () => {
   await run("start", "Checking that");
   await run("back", "Removing the");
   await run("start");
@@ -112,7 +112,7 @@ it("moves the services again when the direction changes in the middle of a switc
   await expectServedBy("Skein");
 });
 
-it("restarts no task when finish is aborted after every step", async () => {
+it("restarts no task when `takeover finish` is interrupted after every step", async () => {
   const tasks = await lab.listTasks();
   for (const step of ["Removing the workers", "Removing the managers"]) await run("finish", step);
   await run("finish");
