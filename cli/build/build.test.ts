@@ -53,7 +53,7 @@ describe("stack deploy", () => {
     expect((await deploy()).stdout).toContain("Pushed shop_web:latest to m1, w1");
   });
 
-  test("builds a shared image once, and uses it in every service that names it", async () => {
+  test("builds a shared image once, and uses it in every service that refers to it", async () => {
     const web = { build: ".", image: "app" };
     const { deploy, takeBuilds, getImage } = await setUp({ web, api: web, worker: { image: "app:latest" } });
     await deploy();
@@ -127,7 +127,7 @@ describe("stack deploy", () => {
     });
   });
 
-  test("rejects each unsupported setting by name before it builds", async () => {
+  test("reports each unsupported build setting before building anything", async () => {
     const secrets = [{ source: "token", uid: "1" }, "stored", "absent"];
     const build = {
       sbom: true,
@@ -180,7 +180,7 @@ describe("the docker build command", () => {
     return toBuildCommand(compose.services?.["web"]?.build ?? {}, target);
   }
 
-  test("has a flag for each key", () => {
+  test("passes a flag for each key of the build section", () => {
     const { args, environment } = convert(`
       secrets: { file: { file: "a,b.txt" }, variable: { environment: FROM_SHELL } }
       services:

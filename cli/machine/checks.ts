@@ -61,7 +61,8 @@ export function checkHostnames(machines: readonly Machine[], usedHostnames: read
     const duplicateHost = earlierMachines.find(
       (other) => other.facts.bootId === facts.bootId && other.facts.hostname === facts.hostname,
     );
-    if (duplicateHost !== undefined) return `${host.name}: this is the same host as ${duplicateHost.host.name}. Specify each host once`;
+    if (duplicateHost !== undefined)
+      return `${host.name}: this is the same host as ${duplicateHost.host.name}. Specify each host once`;
     const fix = "Change it with `hostnamectl set-hostname NAME`";
     const hostWithSameName = earlierMachines.find((other) => other.facts.hostname === facts.hostname);
     if (hostWithSameName !== undefined)
@@ -89,7 +90,9 @@ export function throwIfProblems(problems: readonly string[]): void {
   const uniqueProblems = [...new Set(problems)];
   if (uniqueProblems.length === 0) return;
   const list = uniqueProblems.map((problem) => `  - ${problem}\n`).join("");
-  throw new CliError(`Found ${uniqueProblems.length} problem${uniqueProblems.length === 1 ? "" : "s"}:\n${list}Nothing was changed.`);
+  throw new CliError(
+    `Found ${uniqueProblems.length} problem${uniqueProblems.length === 1 ? "" : "s"}:\n${list}Nothing was changed.`,
+  );
 }
 
 /** Prefixes each problem with the host's name, and drops the entries of checks that passed. */

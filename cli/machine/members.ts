@@ -75,7 +75,8 @@ export function resolveNodes(nodes: readonly Node[], names: readonly string[]) {
   const problems: string[] = [];
   for (const name of names) {
     const exactMatches = nodes.filter((node) => node.ID === name || getNodeName(node) === name);
-    const [node, ...others] = exactMatches.length > 0 || name === "" ? exactMatches : nodes.filter(({ ID }) => ID.startsWith(name));
+    const [node, ...others] =
+      exactMatches.length > 0 || name === "" ? exactMatches : nodes.filter(({ ID }) => ID.startsWith(name));
     if (node === undefined) problems.push(`node ${name} not found. Run \`skein node ls\` to list the nodes`);
     else if (others.length > 0) problems.push(`${name} matches several nodes. Specify the node's ID`);
     else found.add(node);

@@ -48,8 +48,15 @@ export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
   session.log("Checking the nodes");
   const specifiedHosts = await inspectHosts(request.addresses.map(request.createHost));
   const hasNoLeader = specifiedHosts.machines.every(({ status }) => status?.Cluster === undefined);
-  const failedMachines = specifiedHosts.machines.filter((machine) => machine.status === undefined && machine.facts.nodeId !== "");
-  if (target === "previous" && hasNoLeader && failedMachines.length > 0 && (await isClusterDown(request, specifiedHosts.machines))) {
+  const failedMachines = specifiedHosts.machines.filter(
+    (machine) => machine.status === undefined && machine.facts.nodeId !== "",
+  );
+  if (
+    target === "previous" &&
+    hasNoLeader &&
+    failedMachines.length > 0 &&
+    (await isClusterDown(request, specifiedHosts.machines))
+  ) {
     throwIfProblems([...specifiedHosts.problems, ...failedMachines.flatMap(checkRollback)]);
     await restoreFailedHosts(request, failedMachines);
     if (request.isDryRun) return;
@@ -58,7 +65,10 @@ export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
   return rollOut(request, specifiedHosts);
 }
 
-async function rollOut(request: UpgradeRequest, specifiedHosts: Awaited<ReturnType<typeof inspectHosts>>): Promise<void> {
+async function rollOut(
+  request: UpgradeRequest,
+  specifiedHosts: Awaited<ReturnType<typeof inspectHosts>>,
+): Promise<void> {
   const { session, target } = request;
   const entry = findEntryPoint(request, specifiedHosts.machines);
   const nodes = await listNodes(entry).catch(getCliMessage);
@@ -67,7 +77,11 @@ async function rollOut(request: UpgradeRequest, specifiedHosts: Awaited<ReturnTy
     return throwIfProblems([...specifiedHosts.problems, `failed to list the nodes: ${nodes}. ${hint}`]);
   }
   const { members, problems } = await findMembers(request, nodes, specifiedHosts.machines);
-  throwIfProblems([...specifiedHosts.problems, ...problems, ...checkUpgrade(members, nodes, target, request.allowQuorumLoss)]);
+  throwIfProblems([
+    ...specifiedHosts.problems,
+    ...problems,
+    ...checkUpgrade(members, nodes, target, request.allowQuorumLoss),
+  ]);
   printTable(session, formatUpgradePlan(sortForUpgrade(members, nodes, target), target));
   if (request.isDryRun) return;
 
@@ -133,7 +147,8 @@ async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<vo
   // Backups are created by the leader, and any manager can be the leader. If one manager has no backup API, copy its
   // state directory instead.
   const legacyManager = managers.find(({ facts }) => facts.isLegacy);
-  if (legacyManager !== undefined) return restart(rollout, legacyManager, () => copyStateDirectory(session, legacyManager));
+  if (legacyManager !== undefined)
+    return restart(rollout, legacyManager, () => copyStateDirectory(session, legacyManager));
   if (managers[0] === undefined) throw new CliError("failed to back up the cluster state: no manager is running");
   await downloadBackup(session, managers[0], backup);
 }

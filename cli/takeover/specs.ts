@@ -77,7 +77,9 @@ export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | un
   const nodes = [...new Set(nodesInSlotOrder)];
   if (replicas === 0 || !hasNodeData(spec)) return [{ replicas }];
   if (nodesInSlotOrder.length !== replicas) return undefined;
-  const hasPerSlotVolume = (spec.TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) => Source?.includes(".Task.Slot"));
+  const hasPerSlotVolume = (spec.TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) =>
+    Source?.includes(".Task.Slot"),
+  );
   if (hasPerSlotVolume && Object.keys(slots).some((slot) => Number(slot) > replicas)) return undefined;
   if (nodes.length === replicas)
     return nodes.map((_, index) => ({ replicas: index + 1, nodes: nodes.slice(0, index + 1) }));
