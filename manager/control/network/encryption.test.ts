@@ -140,7 +140,7 @@ test.each(["ingress", "host"] as const)(
 );
 
 test("rejects encrypted networks when a manager runs an older version", () => {
-  const rejection = /node [mw]2 cannot: .* upgrade the node/;
+  const rejection = /node [mw]2 lacks it: .* upgrade the node/;
   expect(() => swarm().node("m2").network("secret")).toThrow(rejection);
   const harness = swarm().node("w2");
   harness.network("secret");
