@@ -5,6 +5,7 @@ import { getTaggedName } from "../../../model/registry/reference.ts";
 import { getFollowInterval } from "../../../model/service/follow.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 
 /** Reports why a service does not receive updates from the tag that it follows. */
 export function findFollowProblems(service: Service): readonly Problem[] {
@@ -28,7 +29,7 @@ export function findFollowProblems(service: Service): readonly Problem[] {
       },
     ];
   }
-  if (skipped === undefined || image.endsWith(`@${skipped.digest}`)) return [];
+  if (skipped === undefined || image.endsWith(`@${skipped.digest}`) || isRolledBackImageSkipped(service)) return [];
   return [
     {
       ...common,
@@ -39,6 +40,15 @@ export function findFollowProblems(service: Service): readonly Problem[] {
       command: `skein service history ${name}`,
     },
   ];
+}
+
+/**
+ * Whether the followed tag still points to the image of an automatic rollback. The problem about that rollback then also
+ * reports the skipped image, so that one failure causes only one alert.
+ */
+export function isRolledBackImageSkipped(service: Service): boolean {
+  const digest = getFollowInterval(service) === undefined ? undefined : service.follow?.skipped?.digest;
+  return digest !== undefined && getAutomaticRollback(service)?.image.endsWith(`@${digest}`) === true;
 }
 
 /** An event that each webhook receives once. Unlike a problem, it is never resolved. */

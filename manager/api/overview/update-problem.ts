@@ -1,6 +1,7 @@
 import type { Problem } from "../../../model/api/live.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getAutomaticRollback, getUpdateFailure } from "../../../model/service/update-failure.ts";
+import { isRolledBackImageSkipped } from "./follow-problem.ts";
 
 /** Reports a rolling update or a rollback that a failed task has paused. The update must not be held. */
 export function findPausedUpdateProblem(service: Service): Problem | undefined {
@@ -32,6 +33,8 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
   if (rollback === undefined) return [];
   const { at, revision, image, stage, cause, taskId } = rollback;
   const { Name: name } = service.spec;
+  const isSkipped = isRolledBackImageSkipped(service);
+  const hint = isSkipped ? ". This image is not deployed again; push a new image" : "";
   return [
     {
       // Each rollback has its own ID, so that webhooks get an alert if the next release fails too.
@@ -42,11 +45,12 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
         stage === undefined
           ? `The update of ${name} failed and was rolled back`
           : `The ${stageNames[stage]} of ${name} failed, and the update was rolled back`,
-      cause: `${cause} (revision ${revision}, image ${image.replace(/(@sha256:\w{12})\w+$/, "$1")})`,
+      cause: `${cause} (revision ${revision}, image ${image.replace(/(@sha256:\w{12})\w+$/, "$1")})${hint}`,
       since: at,
       command: taskId === undefined ? `skein service history ${name}` : `skein service logs ${taskId}`,
       task: taskId,
-      action: { kind: "dismiss" },
+      // A dismissal would only replace this problem with the problem about the skipped image.
+      action: isSkipped ? undefined : { kind: "dismiss" },
     },
   ];
 }

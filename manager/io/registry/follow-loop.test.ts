@@ -7,7 +7,7 @@ import { isNewDigest } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal, type TaskState } from "../../../model/task/task.ts";
-import { findFollowProblems } from "../../api/overview/follow-problem.ts";
+import { findServiceProblems } from "../../api/overview/problem.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
 import { followTags } from "./follow-loop.ts";
@@ -98,7 +98,8 @@ function update(change: Partial<Command & { kind: "updateService" }>): void {
 
 const getService = (): Service => assertPresent(leader.state.serviceByName("web"), "the service");
 const getImage = (): string => getService().spec.TaskTemplate.ContainerSpec.Image;
-const getProblems = (): readonly string[] => findFollowProblems(getService()).map(({ title }) => title);
+const findProblems = () => findServiceProblems(leader.state, getService(), leader.now);
+const getProblems = (): readonly string[] => findProblems().map(({ title }) => title);
 const getGaps = (): readonly number[] => registry.checkedAt.slice(1).map((at, i) => at - (registry.checkedAt[i] ?? 0));
 
 test("starts no timer when no service follows its tag", async () => {
@@ -161,7 +162,11 @@ test.each<[string, () => void]>([
   brokenImage = cause === "the planner" ? pinned(2) : "";
   await pass(6 * minute);
   rollBack();
-  expect([getImage(), getProblems()]).toEqual([pinned(1), ["The newest image of web was rolled back"]]);
+  const title =
+    cause === "the planner"
+      ? "The update of web failed and was rolled back"
+      : "The newest image of web was rolled back";
+  expect([getImage(), getProblems()]).toEqual([pinned(1), [title]]);
   brokenImage = "";
   changeLeader();
   await pass(12 * minute);
@@ -173,6 +178,18 @@ test.each<[string, () => void]>([
   changeLeader();
   await pass(6 * minute);
   expect([getImage(), getProblems()]).toEqual([pinned(3), ["The newest image of web was rolled back"]]);
+});
+
+test("reports an automatic rollback as one problem, which explains that the digest is skipped", async () => {
+  await create();
+  registry.release = 2;
+  brokenImage = pinned(2);
+  await pass(12 * minute);
+  const [problem, ...others] = findProblems();
+  expect([problem?.action, others]).toEqual([undefined, []]);
+  expect(problem?.cause).toMatch(/\(revision 2, .*\)\. This image is not deployed again; push a new image$/);
+  leader.mustRun({ kind: "dismissRollback", id: getService().id });
+  expect(getProblems()).toEqual(["The newest image of web was rolled back"]);
 });
 
 test("does not undo a user's update to the previous image", async () => {
