@@ -13,19 +13,21 @@ interface Operation {
 
 /**
  * Tracks a cancellable change to the cluster. Leaving the page also cancels it. The name appears in the notice after a
- * cancellation.
+ * cancellation, or after a failure that the component can no longer show.
  */
 export function useOperation(name: string): Operation {
   const running = useRef<{ readonly controller: AbortController; readonly path: string }>(undefined);
+  const isMounted = useRef(false);
   const [error, setError] = useState("");
   const [isBusy, setBusy] = useState(false);
   // An unmount alone does not cancel, because an operation's first change often removes the button that started it.
-  useEffect(
-    () => () => {
+  useEffect(() => {
+    isMounted.current = true;
+    return () => {
+      isMounted.current = false;
       if (running.current?.path !== location.pathname) running.current?.controller.abort();
-    },
-    [],
-  );
+    };
+  }, []);
   const start: Operation["start"] = async (run) => {
     if (running.current !== undefined) return false;
     running.current = { controller: new AbortController(), path: location.pathname };
@@ -38,7 +40,8 @@ export function useOperation(name: string): Operation {
       return true;
     } catch (reason) {
       if (signal.aborted) setNotice(describeCancellation(name, signal));
-      else setError(getErrorMessage(reason));
+      else if (isMounted.current) setError(getErrorMessage(reason));
+      else setNotice(`"${name}" failed: ${getErrorMessage(reason)}`);
       return false;
     } finally {
       running.current = undefined;

@@ -9,8 +9,8 @@ import { useNodeUsage } from "../components/node/node-cards.tsx";
 import { NodeRole, NodeState } from "../components/node/node-status.tsx";
 import { NodeSummary } from "../components/node/node-summary.tsx";
 import { Problems } from "../components/problem/problems.tsx";
-import { DialogButton } from "../components/resource/dialog-button.tsx";
 import { Table } from "../components/table.tsx";
+import { DialogButton } from "../components/ui/dialog-button.tsx";
 import { PageHeader } from "../components/ui/layout.tsx";
 import { Gauges } from "../components/usage/gauges.tsx";
 import { getSortedNodes, groupTasksBy, isRunning } from "../data/derive.ts";
@@ -59,7 +59,12 @@ export function NodesPage(): ReactNode {
     <>
       <PageHeader title="Nodes">
         {isAdmin && (
-          <DialogButton label="Add node" icon={Plus} renderDialog={(close) => <AddNodeDialog onClose={close} />} />
+          <DialogButton
+            className="primary"
+            label="Add node"
+            icon={Plus}
+            renderDialog={(close) => <AddNodeDialog onClose={close} />}
+          />
         )}
       </PageHeader>
       {cluster.isLoaded && <NodeSummary />}

@@ -18,10 +18,9 @@ export interface Choices {
 /** The API lists only the objects that the user may see, so other stacks' objects need no filter here. */
 export function useChoices(spec: ServiceSpec): Choices {
   const isPrivileged = useClusterSelector(({ caller }) => caller?.role === "admin" || caller?.privileged === true);
-  const secrets = useClusterSelector(({ tables }) => tables.secret);
-  const configs = useClusterSelector(({ tables }) => tables.config);
-  const networkTable = useClusterSelector(({ tables }) => tables.network);
-  const { data: listed } = useFetch<readonly Network[]>("/networks", networkTable);
+  const secrets = useNamedObjects("secret");
+  const configs = useNamedObjects("config");
+  const { data: listed } = useFetch<readonly Network[]>("/networks", useNamedObjects("network"));
   const { data: attached } = useNetworks(useMemo(() => [spec], [spec]));
   return useMemo(() => {
     const toNamed = ({ Id, Name }: Network): NamedObject => ({ id: Id, name: Name });
@@ -34,11 +33,18 @@ export function useChoices(spec: ServiceSpec): Choices {
     const attachableNetworks = [...sortByName(allowed.map(toNamed)), ...(isPrivileged ? [host] : [])];
     const catalog = {
       network: [...attachableNetworks, ...used],
-      secret: sortByName(secrets.values()),
-      config: sortByName(configs.values()),
+      secret: secrets,
+      config: configs,
     };
     return { catalog, attachableNetworks, isPrivileged };
   }, [listed, attached, secrets, configs, isPrivileged]);
+}
+
+/** The live tables are changed in place, so this hook compares their IDs to detect added and removed objects. */
+function useNamedObjects(kind: keyof Catalog): readonly NamedObject[] {
+  const ids = useClusterSelector(({ tables }) => [...tables[kind].keys()].join());
+  const table: ReadonlyMap<string, NamedObject> = useClusterSelector(({ tables }) => tables[kind]);
+  return useMemo(() => sortByName(ids.split(",").flatMap((id) => table.get(id) ?? [])), [ids, table]);
 }
 
 function sortByName(objects: Iterable<NamedObject>): readonly NamedObject[] {

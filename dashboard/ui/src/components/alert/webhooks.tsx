@@ -5,8 +5,8 @@ import { callApi } from "../../data/api.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Action } from "../action.tsx";
 import { Badge, LoadingOrError } from "../common.tsx";
-import { DialogButton } from "../resource/dialog-button.tsx";
 import { HiddenText } from "../resource/hidden-text.tsx";
+import { DialogButton } from "../ui/dialog-button.tsx";
 import { Card, EmptyState } from "../ui/layout.tsx";
 import { AddWebhookDialog, getFormatName } from "./add-webhook.tsx";
 import "./webhooks.css";
@@ -20,6 +20,7 @@ export function Webhooks(): ReactNode {
   const refresh = (): void => setChangeCount((before) => before + 1);
   const add = (
     <DialogButton
+      className="primary"
       label="Add webhook"
       icon={Plus}
       renderDialog={(close) => <AddWebhookDialog existing={data ?? []} onAdded={refresh} onClose={close} />}

@@ -3,12 +3,11 @@ import { Link } from "wouter";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Service } from "../../../../../model/api/responses.ts";
 import type { BackupMode, TargetSummary } from "../../../../../model/backup/api.ts";
-import { callApi } from "../../data/api.ts";
-import { sendChange } from "../../data/refresh.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { ActionDialog } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
-import { SelectField, TextField } from "../ui/form.tsx";
+import { PausedUpdateWarning, updateService } from "../service/service-update.tsx";
+import { SelectField, TextAreaField, TextField } from "../ui/form.tsx";
 import { formatCommand } from "../volume/shared.tsx";
 import { applyLabelChanges, type BackupSettings, getLabelChanges, readSettings } from "./labels.ts";
 import { modeEffects } from "./run-actions.tsx";
@@ -29,8 +28,7 @@ export function BackupSettingsDialog({
   readonly service: LiveService;
   readonly onClose: () => void;
 }): ReactNode {
-  const path = `/services/${service.id}`;
-  const { data: inspected, error } = useFetch<Service>(path);
+  const { data: inspected, error } = useFetch<Service>(`/services/${service.id}`);
   const targets = useFetch<readonly TargetSummary[]>(`${backupsPath}/targets`);
   const [edits, setEdits] = useState<Partial<BackupSettings>>({});
   const labels = inspected?.Spec.Labels ?? {};
@@ -41,11 +39,8 @@ export function BackupSettingsDialog({
   const flags = changes.flatMap(([label, value]) =>
     value === undefined ? ["--label-rm", label] : ["--label-add", `${label}=${value}`],
   );
-  const run = async (signal: AbortSignal): Promise<void> => {
-    const { Spec, Version } = await callApi<Service>(path, { signal });
-    const body = { ...Spec, Labels: applyLabelChanges(Spec.Labels, changes) };
-    await sendChange(`${path}/update?version=${Version.Index}`, { body, signal });
-  };
+  const run = (signal: AbortSignal): Promise<void> =>
+    updateService(service.id, ({ Labels }) => ({ Labels: applyLabelChanges(Labels, changes) }), signal);
   return (
     <ActionDialog
       label="Save"
@@ -74,6 +69,7 @@ export function BackupSettingsDialog({
           )}
         </>
       )}
+      <PausedUpdateWarning service={service} />
     </ActionDialog>
   );
 }
@@ -84,6 +80,7 @@ interface SettingFieldsProps {
   readonly update: (part: Partial<BackupSettings>) => void;
 }
 
+/** The commands use text areas, because a single-line input would drop the line breaks of a script. */
 function SettingFields({ settings, targets, update }: SettingFieldsProps): ReactNode {
   const { to, mode } = settings;
   const bind = (key: Exclude<keyof BackupSettings, "mode">) => ({
@@ -129,14 +126,16 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
       />
       {mode === "command" && (
         <>
-          <TextField
+          <TextAreaField
+            rows={2}
             required
             label="Dump command"
             placeholder="pg_dump -U postgres postgres"
             {...bind("command")}
             hint="Runs in the task's container, and writes the dump to standard output."
           />
-          <TextField
+          <TextAreaField
+            rows={2}
             label="Restore command"
             placeholder="psql -U postgres postgres"
             {...bind("restoreCommand")}
@@ -159,7 +158,8 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
             {...bind("verify")}
             hint="A cron expression for test restores of the newest backup, such as @weekly."
           />
-          <TextField
+          <TextAreaField
+            rows={2}
             label="Verification command"
             {...bind("verifyCommand")}
             hint="Checks the restored data in a scratch container."

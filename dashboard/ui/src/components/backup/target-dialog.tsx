@@ -3,11 +3,12 @@ import { type ReactNode, useEffect, useState } from "react";
 import type { TargetRequest, TargetSummary } from "../../../../../model/backup/api.ts";
 import { getTargetKind, type TargetKind } from "../../../../../model/backup/target.ts";
 import { getErrorMessage } from "../../data/api.ts";
+import { downloadFile } from "../../data/download.ts";
 import { sendChange } from "../../data/refresh.ts";
 import { ActionDialog } from "../action.tsx";
 import { CopyButton, LoadingOrError } from "../common.tsx";
 import { CheckboxField, SelectField, TextAreaField, TextField } from "../ui/form.tsx";
-import { downloadText, formatCommand } from "../volume/shared.tsx";
+import { formatCommand } from "../volume/shared.tsx";
 import { backupsPath } from "./status.tsx";
 
 export const targetKinds: Readonly<
@@ -243,7 +244,7 @@ function EncryptionKey({ value, set }: ValueProps): ReactNode {
         <>
           <code className="backup-key">{generated}</code>
           <div className="tools">
-            <button type="button" onClick={() => downloadText("backup.key", `${generated}\n`)}>
+            <button type="button" onClick={() => downloadFile("backup.key", [`${generated}\n`])}>
               <Download /> Download key
             </button>
             <CopyButton text={generated} label="Copy key" />

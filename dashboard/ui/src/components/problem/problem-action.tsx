@@ -1,12 +1,13 @@
 import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import type { LiveNode, LiveService, Problem } from "../../../../../model/api/live.ts";
-import type { Node } from "../../../../../model/api/responses.ts";
 import { callApi } from "../../data/api.ts";
 import { useClusterSelector } from "../../data/live.ts";
 import { getNodePath, getServicePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
 import { Action } from "../action.tsx";
+import { updateNode } from "../node/node-update.ts";
+import { Promote } from "../service/promote.tsx";
 import { RollBack } from "../service/roll-back.tsx";
 
 interface Target {
@@ -59,18 +60,6 @@ function LinkButton({ label, href }: Target): ReactNode {
   );
 }
 
-function Promote({ service: { id, name, stack } }: { readonly service: LiveService }): ReactNode {
-  return (
-    <Action
-      label="Promote"
-      description={`Replaces the remaining tasks of ${name} with the version that its canary tasks run.`}
-      command={`skein service promote ${name}`}
-      stack={stack}
-      run={(signal) => callApi(`/skein/v1/services/${id}/promote`, { method: "POST", signal })}
-    />
-  );
-}
-
 function Dismiss({ service: { id, name, stack } }: { readonly service: LiveService }): ReactNode {
   return (
     <Action
@@ -84,18 +73,13 @@ function Dismiss({ service: { id, name, stack } }: { readonly service: LiveServi
 }
 
 function ActivateNode({ node: { id, name } }: { readonly node: LiveNode }): ReactNode {
-  const run = async (signal: AbortSignal): Promise<void> => {
-    const { Version, Spec } = await callApi<Node>(`/nodes/${id}`, { signal });
-    const body = { ...Spec, Availability: "active" };
-    await callApi(`/nodes/${id}/update?version=${Version.Index}`, { method: "POST", body, signal });
-  };
   return (
     <Action
       label="Activate node"
       description={`Allows tasks to be scheduled on ${name} again.`}
       command={`skein node update --availability active ${id}`}
       requiresAdmin
-      run={run}
+      run={(signal) => updateNode(id, () => ({ Availability: "active" }), signal)}
     />
   );
 }

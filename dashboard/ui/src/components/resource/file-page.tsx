@@ -3,6 +3,7 @@ import { type ReactNode, useMemo } from "react";
 import { Link } from "wouter";
 import type { LiveSecretOrConfig } from "../../../../../model/api/live.ts";
 import type { SecretOrConfig } from "../../../../../model/api/responses.ts";
+import { downloadFile } from "../../data/download.ts";
 import { useCluster } from "../../data/live.ts";
 import { getResourcePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
@@ -10,9 +11,9 @@ import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, CopyButton, DetailList, LoadingOrError, NotFound, RelativeTime, StackLink } from "../common.tsx";
 import { formatBytes } from "../format.ts";
 import { Table } from "../table.tsx";
+import { DialogButton } from "../ui/dialog-button.tsx";
 import { Card, PageHeader } from "../ui/layout.tsx";
 import { decodeBase64, decodeText } from "./content.ts";
-import { DialogButton } from "./dialog-button.tsx";
 import { LabelList, omitAutomaticLabels } from "./label-fields.tsx";
 import { RemoveAction } from "./remove-action.tsx";
 import { RotateDialog } from "./rotate.tsx";
@@ -66,6 +67,7 @@ function FileView({ kind, row }: { readonly kind: FileKind; readonly row: LiveSe
       >
         {mayRotate && (data !== undefined || kind === "secret") && (
           <DialogButton
+            className="primary"
             label="Rotate"
             icon={RefreshCw}
             renderDialog={(close) => (
@@ -118,15 +120,10 @@ function ContentCard({
 }): ReactNode {
   if (content === undefined) return <LoadingOrError />;
   const { bytes, text } = content;
-  const download = (): void => {
-    const href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
-    Object.assign(document.createElement("a"), { href, download: name }).click();
-    URL.revokeObjectURL(href);
-  };
   const actions = (
     <>
       {text !== undefined && <CopyButton text={text} label="Copy content" />}
-      <button type="button" onClick={download}>
+      <button type="button" onClick={() => downloadFile(name, [bytes])}>
         <Download /> Download
       </button>
     </>

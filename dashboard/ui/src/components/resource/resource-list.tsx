@@ -4,8 +4,8 @@ import { useClusterSelector } from "../../data/live.ts";
 import { usePermission } from "../../data/permission.ts";
 import { LoadingOrError } from "../common.tsx";
 import { Table } from "../table.tsx";
+import { DialogButton } from "../ui/dialog-button.tsx";
 import { EmptyState, PageHeader } from "../ui/layout.tsx";
-import { DialogButton } from "./dialog-button.tsx";
 import type { ResourceKind } from "./usage.ts";
 
 interface ResourceListProps<Row> {
@@ -42,7 +42,9 @@ export function ResourceList<Row extends { readonly name: string; readonly stack
   return (
     <>
       <PageHeader title={title} description={description}>
-        {mayCreate && <DialogButton label={`Create ${kind}`} icon={Plus} renderDialog={renderCreateDialog} />}
+        {mayCreate && (
+          <DialogButton className="primary" label={`Create ${kind}`} icon={Plus} renderDialog={renderCreateDialog} />
+        )}
       </PageHeader>
       {(rows.length > 0 || filter !== "") && (
         <div className="tools">

@@ -18,6 +18,7 @@ import type { FetchState } from "../../data/use-fetch.ts";
 import { Action, ActionDialog } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
 import { pluralize, quoteShellArgument } from "../format.ts";
+import { isUpdatePaused } from "../service/service-update.tsx";
 import { Callout } from "./callout.tsx";
 import { createContent, encodeContent, withContentArgument } from "./content.ts";
 import { ContentFields } from "./content-fields.tsx";
@@ -36,6 +37,7 @@ export function RotateDialog(
   const [, navigate] = useLocation();
   const [content, setContent] = useState(() => createContent(text));
   const preview = useCliQuery(({ api }) => planRotation(api, kind, row.id));
+  const newestName = preview.data?.newest.Spec.Name ?? row.name;
   const run = async (signal: AbortSignal): Promise<void> => {
     const context = createBrowserContext(undefined, signal);
     const plan = await planRotation(context.api, kind, row.id);
@@ -56,6 +58,12 @@ export function RotateDialog(
       {...{ run, onClose }}
     >
       <ContentFields kind={kind} content={content} set={setContent} />
+      {text !== "" && content.source === "text" && newestName !== row.name && (
+        <Callout level="warning">
+          The text is the content of {row.name}, not of the newest version, {newestName}. The rotation discards the
+          changes in later versions.
+        </Callout>
+      )}
       <Preview {...preview} isResume={false} />
     </ActionDialog>
   );
@@ -97,7 +105,9 @@ function Preview({
   if (plan === undefined) return <LoadingOrError error={error} />;
   const users = plan.users.filter(({ isOutdated }) => isOutdated || !isResume);
   const describeEffect = ({ service, mountsFile }: RotationUser): string => {
-    const { isStopped, isScheduled, mode = "" } = tables.service.get(service.ID) ?? {};
+    const row = tables.service.get(service.ID);
+    const { isStopped, isScheduled, mode = "" } = row ?? {};
+    if (row !== undefined && isUpdatePaused(row)) return "also continues its paused update";
     if (!mountsFile) return "no restart";
     if (isStopped === true) return "applies at the next start";
     if (isScheduled === true) return "applies to the next run";

@@ -2,12 +2,13 @@ import { Download } from "lucide-react";
 import type { ReactNode } from "react";
 import type { RouteCertificate, RouteSummary } from "../../../../../model/api/route-responses.ts";
 import { compare } from "../../data/derive.ts";
+import { downloadFile } from "../../data/download.ts";
 import { useClusterSelector } from "../../data/live.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { Table } from "../table.tsx";
 import { Card } from "../ui/layout.tsx";
-import { downloadText, ServiceLinks, Timestamp } from "../volume/shared.tsx";
+import { ServiceLinks, Timestamp } from "../volume/shared.tsx";
 
 interface CertificateRow extends RouteCertificate {
   readonly key: string;
@@ -106,7 +107,7 @@ function DownloadCa(): ReactNode {
       <button
         type="button"
         title="skein ingress ca > ingress-ca.pem"
-        onClick={() => downloadText("ingress-ca.pem", data.Certificate)}
+        onClick={() => downloadFile("ingress-ca.pem", [data.Certificate])}
       >
         <Download /> Download internal CA
       </button>

@@ -1,13 +1,13 @@
 import { Server } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { LiveNode } from "../../../../../model/api/live.ts";
-import type { Node } from "../../../../../model/api/responses.ts";
 import { ingressLabel } from "../../../../../model/http/ingress-node.ts";
-import { callApi } from "../../data/api.ts";
+import type { NodeSpec } from "../../../../../model/node/node.ts";
 import { getSortedNodes } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
 import { Action } from "../action.tsx";
 import { Badge } from "../common.tsx";
+import { formatNodeArgument, updateNode } from "../node/node-update.ts";
 import { CheckboxField } from "../ui/form.tsx";
 import { formatCommand, HostLink } from "../volume/shared.tsx";
 
@@ -58,16 +58,16 @@ export function SelectIngressNodes(): ReactNode {
   const [edited, setEdited] = useState<readonly string[]>();
   const enabledIds = edited ?? listEnabledNodes(nodes).map(({ id }) => id);
   const changes = edited === undefined ? [] : planLabels(nodes, edited);
-  const commands = changes.map(([{ id, name, state }, value]) => {
+  const commands = changes.map(([node, value]) => {
     const flags = value === undefined ? ["--label-rm", ingressLabel] : ["--label-add", `${ingressLabel}=${value}`];
-    return formatCommand("node update", ...flags, state === "down" ? id : name);
+    return `${formatCommand("node update", ...flags)} ${formatNodeArgument(node)}`;
   });
   const run = async (signal: AbortSignal): Promise<void> => {
     for (const [{ id }, value] of changes) {
-      const { Version, Spec } = await callApi<Node>(`/nodes/${id}`, { signal });
-      const { [ingressLabel]: _, ...others } = Spec.Labels;
-      const body = { ...Spec, Labels: value === undefined ? others : { ...others, [ingressLabel]: value } };
-      await callApi(`/nodes/${id}/update?version=${Version.Index}`, { method: "POST", body, signal });
+      const change = ({ Labels: { [ingressLabel]: _, ...others } }: NodeSpec): Partial<NodeSpec> => ({
+        Labels: value === undefined ? others : { ...others, [ingressLabel]: value },
+      });
+      await updateNode(id, change, signal);
     }
   };
   return (

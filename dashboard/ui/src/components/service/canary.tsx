@@ -1,4 +1,3 @@
-import { ArrowUpFromLine } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { formatDuration } from "../../../../../cli/text/duration.ts";
@@ -9,15 +8,14 @@ import { type Canary, parseCanary } from "../../../../../model/release/canary.ts
 import type { HoldPhase } from "../../../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../../../model/service/spec.ts";
 import { describeChanges } from "../../../../../model/service/spec-change.ts";
-import { callApi } from "../../data/api.ts";
 import type { ServiceRow } from "../../data/derive.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { usePolling } from "../../data/use-polling.ts";
-import { Action } from "../action.tsx";
 import { Badge, RelativeTime, type Tone } from "../common.tsx";
 import { formatPercent, pluralize, shortenDigests } from "../format.ts";
 import { isActive, useServiceTasks } from "../task/task-list.ts";
 import { Card } from "../ui/layout.tsx";
+import { Promote } from "./promote.tsx";
 import { RollBack } from "./roll-back.tsx";
 import "./canary.css";
 
@@ -49,7 +47,7 @@ export function CanaryPanel({ row }: { readonly row: ServiceRow }): ReactNode {
   );
   const actions = (
     <>
-      <Promote service={service} isHealthy={update.hold === "canary_ready" || update.hold === "canary_observing"} />
+      <Promote service={service} variant="primary" />
       <RollBack service={service} />
     </>
   );
@@ -75,24 +73,6 @@ function describePhase(phase: HoldPhase, canary: Canary | undefined): string {
   if (phase === "canary_observing" && canary?.promoteAfterMs !== undefined)
     return `The update is promoted once the canary tasks have been healthy for ${formatDuration(canary.promoteAfterMs * 1e6)}.`;
   return "The current tasks keep running until the update is promoted.";
-}
-
-function Promote({ service, isHealthy }: { readonly service: LiveService; readonly isHealthy: boolean }): ReactNode {
-  const { id, name, stack } = service;
-  const effect = `Replaces the remaining tasks of ${name} with the new revision in a rolling update.`;
-  // The key closes an open dialog if the canary tasks fail, so that a confirmation never turns into a forced promotion.
-  return (
-    <Action
-      key={String(isHealthy)}
-      label={isHealthy ? "Promote" : "Promote anyway"}
-      icon={ArrowUpFromLine}
-      variant={isHealthy ? "primary" : "danger"}
-      stack={stack}
-      description={isHealthy ? effect : `The canary tasks are not healthy. ${effect}`}
-      command={`skein service promote ${isHealthy ? "" : "--force "}${name}`}
-      run={(signal) => callApi(`/skein/v1/services/${id}/promote?force=${!isHealthy}`, { method: "POST", signal })}
-    />
-  );
 }
 
 interface ComparisonProps {

@@ -6,11 +6,14 @@ import type { Service } from "../../../../../model/api/responses.ts";
 import { callApi } from "../../data/api.ts";
 import { isJob } from "../../data/derive.ts";
 import { getServicePath } from "../../data/navigation.ts";
+import { setNotice } from "../../data/notice.ts";
 import { usePermission } from "../../data/permission.ts";
 import { Action } from "../action.tsx";
+import { pluralize } from "../format.ts";
 import { ActionMenu } from "../ui/action-menu.tsx";
 import { NumberField } from "../ui/form.tsx";
 import { RunNow } from "./runs.tsx";
+import { PausedUpdateWarning, updateService } from "./service-update.tsx";
 
 interface ServiceProps {
   readonly service: LiveService;
@@ -83,12 +86,19 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
   );
 }
 
-function ScaleAction({ service: { id, name, stack, replicas = 1 } }: ServiceProps): ReactNode {
+function ScaleAction({ service }: ServiceProps): ReactNode {
+  const { id, name, stack, replicas = 1 } = service;
   const [input, setInput] = useState("");
   const scale = async (signal: AbortSignal): Promise<void> => {
-    const { Version, Spec } = await callApi<Service>(`/services/${id}`, { signal });
-    const body = { ...Spec, Mode: { Replicated: { Replicas: Number(input) } } };
-    await callApi(`/services/${id}/update?version=${Version.Index}`, { method: "POST", body, signal });
+    const requested = Number(input);
+    await updateService(id, () => ({ Mode: { Replicated: { Replicas: requested } } }), signal);
+    // The managers keep an autoscaled service within its range, and ignore a repeated request for the same count.
+    const { Spec } = await callApi<Service>(`/services/${id}`, { signal });
+    const [range, actual = requested] = [Spec.Labels["skein.autoscale"], Spec.Mode.Replicated?.Replicas];
+    if (range !== undefined && actual !== requested)
+      setNotice(
+        `${name} has ${pluralize(actual, "replica")} instead of ${requested}, because it is autoscaled within the range ${range}. To change the range, edit the service.`,
+      );
   };
   return (
     <Action
@@ -110,6 +120,7 @@ function ScaleAction({ service: { id, name, stack, replicas = 1 } }: ServiceProp
           stack === "" ? undefined : `The next deploy of the stack ${stack} restores the number in its compose file.`
         }
       />
+      <PausedUpdateWarning service={service} />
     </Action>
   );
 }

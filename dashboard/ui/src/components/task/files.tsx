@@ -1,5 +1,6 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { Link, useLocation, useSearch } from "wouter";
+import { downloadFile } from "../../data/download.ts";
 import {
   downloadPath,
   type Entry,
@@ -9,7 +10,7 @@ import {
   readPath,
 } from "../../data/files.ts";
 import { CommandLine } from "../common.tsx";
-import { formatBytes } from "../format.ts";
+import { formatBytes, quoteShellArgument } from "../format.ts";
 import "./files.css";
 
 /** A file browser for a container, with downloads. The path is stored in the URL. */
@@ -64,14 +65,14 @@ function Content({ container, path }: { readonly container: string; readonly pat
     setSaving(true);
     setError(undefined);
     downloadPath({ container, path: found.path, signal: unmountSignal.current }, found.kind)
-      .then((content) => save(content, isDirectory ? `${getBaseName(path)}.tar` : getBaseName(path)))
+      .then((content) => downloadFile(isDirectory ? `${getBaseName(path)}.tar` : getBaseName(path), [content]))
       .catch(setError)
       .finally(() => setSaving(false));
   };
   return (
     <>
       <div className="download">
-        <CommandLine text={`docker cp ${quoteShellWord(`${container.slice(0, 12)}:${found.path}`)} .`} />
+        <CommandLine text={`docker cp ${quoteShellArgument(`${container.slice(0, 12)}:${found.path}`)} .`} />
         <button type="button" disabled={isSaving} onClick={download}>
           {isSaving ? "Downloading…" : `Download (${isDirectory ? "tar" : formatBytes(found.size)})`}
         </button>
@@ -123,15 +124,4 @@ function FilePreview({ text, size }: PathContent & { readonly kind: "file" }): R
       <pre>{text}</pre>
     </>
   );
-}
-
-function save(content: Blob, name: string): void {
-  const href = URL.createObjectURL(content);
-  Object.assign(document.createElement("a"), { href, download: name }).click();
-  URL.revokeObjectURL(href);
-}
-
-/** Quotes a shell argument, because file names are untrusted and users paste the command into a shell. */
-function quoteShellWord(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

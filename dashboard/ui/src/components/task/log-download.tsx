@@ -1,6 +1,7 @@
 import { Download } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { getErrorMessage } from "../../data/api.ts";
+import { downloadFile } from "../../data/download.ts";
 import { compareByTime, containsText, isManagerMessage, type LogLine, readLogs } from "../../data/log-stream.ts";
 import { formatBytes } from "../format.ts";
 import type { LogSelection } from "./use-log-lines.ts";
@@ -32,7 +33,7 @@ export function LogDownload(props: LogDownloadProps): ReactNode {
     setBusy(true);
     try {
       const { lines, problems } = await collectLines(props, signal);
-      saveFile(`${props.name}.log`, [...lines, ...problems.map((problem) => `skein: ${problem}\n`)]);
+      downloadFile(`${props.name}.log`, [...lines, ...problems.map((problem) => `skein: ${problem}\n`)]);
       if (problems.length > 0) props.onProblem(`The downloaded file is incomplete. ${problems.join(". ")}`);
     } catch (error) {
       if (!signal.aborted) props.onProblem(`Failed to download the logs: ${getErrorMessage(error)}`);
@@ -68,10 +69,4 @@ async function collectLines(
       );
   }
   return { lines: lines.sort(compareByTime).map(({ text }) => text), problems };
-}
-
-function saveFile(name: string, parts: string[]): void {
-  const href = URL.createObjectURL(new Blob(parts, { type: "text/plain" }));
-  Object.assign(document.createElement("a"), { href, download: name }).click();
-  URL.revokeObjectURL(href);
 }

@@ -13,8 +13,9 @@ import { getRunsVersion, RunBanners, RunTable, useRuns } from "../backup/runs.ts
 import { backupsPath, LastBackup } from "../backup/status.tsx";
 import { LoadingOrError } from "../common.tsx";
 import { Tabs } from "../tabs.tsx";
+import { DialogButton } from "../ui/dialog-button.tsx";
 import { isMoving, MoveAction, MoveBanner, useMove } from "./move.tsx";
-import { Banner, DialogButton, RequestErrors } from "./shared.tsx";
+import { Banner, RequestErrors } from "./shared.tsx";
 import { type Copies, UnavailableBanner, VolumeHeader, VolumeSummary } from "./volume-layout.tsx";
 import { findBackupStatus, isCurrentCopy, isUnavailableCopy } from "./volumes.ts";
 

@@ -1,10 +1,9 @@
 import type { LucideIcon } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { useClusterSelector } from "../../data/live.ts";
 import { useNode, useService } from "../../data/lookup.ts";
 import { getNodePath, getServicePath } from "../../data/navigation.ts";
-import { usePermission } from "../../data/permission.ts";
 import { useRelativeTime } from "../../data/time.ts";
 import { quoteShellArgument } from "../format.ts";
 import "./storage.css";
@@ -73,31 +72,6 @@ export function RequestErrors({ errors }: { readonly errors: readonly string[] }
   return messages.length > 0 && <p className="said error">{messages.join("\n")}</p>;
 }
 
-interface DialogButtonProps {
-  readonly label: string;
-  readonly icon?: LucideIcon;
-  readonly className?: string;
-  readonly requiresAdmin?: boolean;
-  readonly stack?: string;
-  readonly renderDialog: (onClose: () => void) => ReactNode;
-}
-
-/** Like `Action`, for a dialog that fetches data or has its own state, and must therefore exist only while it is open. */
-export function DialogButton(props: DialogButtonProps): ReactNode {
-  const { label, icon: Icon, className, requiresAdmin = false, stack, renderDialog } = props;
-  const [isOpen, setOpen] = useState(false);
-  if (!usePermission(requiresAdmin ? "admin" : "deploy", stack)) return undefined;
-  return (
-    <>
-      <button type="button" className={className} onClick={() => setOpen(true)}>
-        {Icon !== undefined && <Icon />}
-        {label}
-      </button>
-      {isOpen && renderDialog(() => setOpen(false))}
-    </>
-  );
-}
-
 interface BannerProps {
   readonly tone: "good" | "busy" | "bad";
   readonly icon: LucideIcon;
@@ -124,10 +98,4 @@ export function Banner({ tone, icon: Icon, title, actions, children }: BannerPro
 export function useIsRecent(endedAt: string | undefined): boolean {
   const endMs = Date.parse(endedAt ?? "");
   return useClusterSelector(({ clockOffset }) => Date.now() + clockOffset - endMs < 10 * 60_000);
-}
-
-export function downloadText(fileName: string, text: string): void {
-  const href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
-  Object.assign(document.createElement("a"), { href, download: fileName }).click();
-  URL.revokeObjectURL(href);
 }

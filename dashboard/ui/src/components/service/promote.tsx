@@ -1,0 +1,29 @@
+import { ArrowUpFromLine } from "lucide-react";
+import type { ReactNode } from "react";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import { callApi } from "../../data/api.ts";
+import { Action } from "../action.tsx";
+
+interface PromoteProps {
+  readonly service: LiveService;
+  readonly variant?: "default" | "primary";
+}
+
+/** Promotes a canary update. The promotion is forced if the canary tasks are not healthy. */
+export function Promote({ service: { id, name, stack, update }, variant = "default" }: PromoteProps): ReactNode {
+  const isHealthy = update?.hold === "canary_ready" || update?.hold === "canary_observing";
+  const effect = `Replaces the remaining tasks of ${name} with the new revision in a rolling update.`;
+  // The key closes an open dialog if the canary tasks fail, so that a confirmation never turns into a forced promotion.
+  return (
+    <Action
+      key={String(isHealthy)}
+      label={isHealthy ? "Promote" : "Promote anyway"}
+      icon={ArrowUpFromLine}
+      variant={isHealthy ? variant : "danger"}
+      stack={stack}
+      description={isHealthy ? effect : `The canary tasks are not healthy. ${effect}`}
+      command={`skein service promote ${isHealthy ? "" : "--force "}${name}`}
+      run={(signal) => callApi(`/skein/v1/services/${id}/promote?force=${!isHealthy}`, { method: "POST", signal })}
+    />
+  );
+}

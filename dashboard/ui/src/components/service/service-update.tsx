@@ -1,0 +1,33 @@
+import type { ReactNode } from "react";
+import type { LiveService } from "../../../../../model/api/live.ts";
+import type { Service } from "../../../../../model/api/responses.ts";
+import type { ServiceSpec } from "../../../../../model/service/spec.ts";
+import { callApi } from "../../data/api.ts";
+import { sendChange } from "../../data/refresh.ts";
+
+/** Applies a change to the service's current spec, and shows the managers' warnings. */
+export async function updateService(
+  id: string,
+  change: (spec: ServiceSpec) => Partial<ServiceSpec>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { Version, Spec } = await callApi<Service>(`/services/${id}`, { signal });
+  await sendChange(`/services/${id}/update?version=${Version.Index}`, { body: { ...Spec, ...change(Spec) }, signal });
+}
+
+/** A held update is also reported as paused, but a change to the spec does not release it. */
+export function isUpdatePaused({ update }: LiveService): boolean {
+  return update?.state === "paused" && update.hold === undefined;
+}
+
+/** As in Swarm, every change to the spec clears the pause, even if the change only sets a label or the replica count. */
+export function PausedUpdateWarning({ service }: { readonly service: LiveService }): ReactNode {
+  return (
+    isUpdatePaused(service) && (
+      <p className="error warning">
+        The update of {service.name} is paused because a task failed. Any change to the service continues that update,
+        which can replace healthy tasks. To keep those tasks, roll the update back first.
+      </p>
+    )
+  );
+}

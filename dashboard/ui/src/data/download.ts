@@ -1,0 +1,6 @@
+/** Saves the content as a file. The generic type keeps the browser from adding an extension to the name. */
+export function downloadFile(name: string, parts: BlobPart[]): void {
+  const href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
