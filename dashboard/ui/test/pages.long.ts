@@ -201,7 +201,7 @@ describe("routes", () => {
     expect(await link("https://shop.example.com").getAttribute("href")).toBe("https://shop.example.com");
     await user.waitForText("the A record points to 203.0.113.9");
     await user.waitForText("12 ms");
-    await user.waitForText("2.5 %");
+    await user.waitForText("2.5%");
     await user.open("shop_web");
     await user.waitForText("GET shop.example.com/orders/503/<img src=x>");
   });
@@ -566,7 +566,7 @@ describe("with the real planner", () => {
       .digest("hex");
     expect([...planned.rows.grants()]).toMatchObject([{ stacks: ["shop"], credential: { digest } }]);
     await user.confirmAction("Revoke", "skein access revoke ci");
-    await user.waitForText("No remote access has been granted");
+    await user.waitForText("No access grants yet");
   });
 
   test("allows removing a config once no service uses it", async () => {

@@ -1,9 +1,10 @@
 import type { Page } from "playwright-core";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
+import { sample } from "../../../manager/api/test/fake-manager.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { edgeCaseCluster } from "./edge-case-cluster.ts";
-import type { MemoryCluster } from "./memory-cluster.ts";
+import { type MemoryCluster, put } from "./memory-cluster.ts";
 import { listPages, PlannedCluster, shopFile } from "./planned-cluster.ts";
 import { addRoutes } from "./route-fixtures.ts";
 import { StorageCluster } from "./storage-cluster.ts";
@@ -85,11 +86,16 @@ export const scenes: Readonly<Record<string, (tour: Tour, cluster: MemoryCluster
   release: tourReleases,
   storage: tourStorage,
   routes: tourRoutes,
+  container: tourContainer,
   empty: tourEmptyCluster,
   edge: tourEdgeCases,
 };
 
 async function signIn(tour: Tour, cluster: MemoryCluster): Promise<void> {
+  // The live stream sends keepalives only while the clock advances. Without keepalives, the page goes offline.
+  const { endpoint } = cluster;
+  const offsetMs = endpoint.now() - Date.now();
+  endpoint.now = () => Date.now() + offsetMs;
   await tour.signIn((await cluster.open()).link);
 }
 
@@ -180,7 +186,9 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
   await page.keyboard.type("re");
   await user.waitForText("compose.yml:");
   await tour.show("editor");
-  await user.paste(shopFile.replace("web:1.4", "web:1.5").replace("443:443", "8443:443").replace("  backup:", "  dump:"));
+  await user.paste(
+    shopFile.replace("web:1.4", "web:1.5").replace("443:443", "8443:443").replace("  backup:", "  dump:"),
+  );
   await page.getByLabel("Environment variables").fill("PASSWORD=hunter2");
   await page.getByLabel("Remove services").check();
   await user.plan();
@@ -195,6 +203,7 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
 /** A held canary, a rolling update, an automatic rollback and a paused update. */
 async function tourReleases(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const planned = new PlannedCluster(cluster);
+  cluster.endpoint.manager.states.set(asId("m1"), { leader: true, reachable: true });
   const inStack = (name: string): string => `label=com.docker.stack.namespace:${name}`;
   planned.play(`create web replicas=2 skein.canary=1 ${inStack("shop")}`, "work", "update web image=web:2", "work");
   for (const [name, action] of Object.entries({ api: "rollback", mailer: "pause" })) {
@@ -205,7 +214,10 @@ async function tourReleases(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const failed = [...planned.rows.tasks()].filter(({ status }) => status.state === "failed");
   writeLog(cluster, failed.slice(0, 1), ["starting", "error: cannot connect to the database"]);
   await signIn(tour, cluster);
-  await tour.page.getByRole("button", { name: /^Details/ }).first().click();
+  await tour.page
+    .getByRole("button", { name: /^Details/ })
+    .first()
+    .click();
   await tour.show("overview");
   await tour.showPages({
     stacks: "/stacks",
@@ -222,8 +234,8 @@ async function tourStorage(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const backedUp = "skein.backup.to=offsite";
   const route = (host: string): readonly string[] => [`skein.http.host=${host}`, "skein.http.port=80"];
   storage.addImage("shop/db:16", "shop");
-  const image = `image=shop/db:17@${storage.addImage("shop/db:17", "shop")}`;
-  storage.deploy("shop", backedUp, image, ...route("shop.example.com"));
+  storage.addImage("shop/db:17", "shop");
+  storage.deploy("shop", backedUp, ...route("shop.example.com"));
   storage.deploy("blog", backedUp, ...route("blog.example.com"));
   storage.deploy("wiki");
   storage.backUp("shop_db");
@@ -256,7 +268,30 @@ async function tourRoutes(tour: Tour, cluster: MemoryCluster): Promise<void> {
   await tour.showPages({ list: "/routes", requests: "/services/web/requests" });
 }
 
+/** The terminal and the file browser, with simulated responses of the Docker Engine. */
+async function tourContainer(tour: Tour, cluster: MemoryCluster): Promise<void> {
+  const { page, user } = tour;
+  const service = sample.service("s1", sample.spec("web"));
+  const task = sample.task("t1", service, { nodeId: asId("n1") });
+  const status = { ...task.status, containerId: "4f2a9c1e7b3d" };
+  cluster.write([put("node", sample.node("n1", "w1")), put("service", service), put("task", { ...task, status })]);
+  const stat = btoa(JSON.stringify({ mode: 2 ** 31, size: 0, linkTarget: "" }));
+  const listing = ["41ed 4096 1767322800 /etc//", "41ed 4096 1767322800 /srv//", "81ed 1620 1767322800 /start.sh//"];
+  await page.route("**/archive?*", (route) => route.fulfill({ headers: { "x-docker-container-path-stat": stat } }));
+  await page.route("**/exec", (route) => route.fulfill({ status: 201, json: { Id: "session" } }));
+  await page.route("**/exec/session/start*", (route) => route.fulfill({ body: listing.join("\n") }));
+  await page.routeWebSocket(/terminal/, (socket) => socket.send(Buffer.from("/ # ls\r\netc  srv  start.sh\r\n/ # ")));
+  await signIn(tour, cluster);
+  await tour.go("/tasks/t1/files");
+  await user.waitForText("start.sh");
+  await tour.show("files");
+  await tour.go("/tasks/t1/shell");
+  await page.locator(".shell textarea:focus").waitFor({ state: "attached" });
+  await tour.show("terminal");
+}
+
 async function tourEmptyCluster(tour: Tour, cluster: MemoryCluster): Promise<void> {
+  cluster.write([put("node", sample.node("n1", "m1"))]);
   await signIn(tour, cluster);
   const { create: _create, deploy: _deploy, ...pages } = listPages;
   await tour.showPages({ overview: "/", ...pages });

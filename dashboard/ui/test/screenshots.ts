@@ -69,10 +69,13 @@ async function captureScene(scene: string, run: (tour: Tour) => Promise<void>): 
 }
 
 async function captureView(page: Page, name: string): Promise<void> {
+  await page.mouse.move(0, 0);
   for (const [size, viewport] of Object.entries(sizes)) {
     await page.setViewportSize(viewport);
     // A full-page screenshot would leave virtualized tables blank, so the viewport grows instead.
-    const height = await page.evaluate(() => (document.querySelector(".overlay") ?? document.documentElement).scrollHeight);
+    const height = await page.evaluate(
+      () => (document.querySelector(".overlay") ?? document.documentElement).scrollHeight,
+    );
     if (height > viewport.height) await page.setViewportSize({ ...viewport, height: Math.min(height, maxHeight) });
     for (const colorScheme of ["dark", "light"] as const) {
       await page.emulateMedia({ colorScheme });

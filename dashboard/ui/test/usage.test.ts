@@ -52,15 +52,15 @@ async function expectUsable(): Promise<void> {
 }
 
 test("shows CPU, memory and disk on a node card without loading the chart code", async () => {
-  await page.locator(".gauges").getByText("75 %").waitFor();
-  expect(await page.locator(".gauges > div").allTextContents()).toEqual(["CPU50 %", "Memory27 %", "Disk75 %"]);
+  await page.locator(".gauges").getByText("75%").waitFor();
+  expect(await page.locator(".gauges > div").allTextContents()).toEqual(["CPU50%", "Memory27%", "Disk75%"]);
   expect(loaded.filter((url) => url.includes("/chart-"))).toEqual([]);
 });
 
 test.each([
-  ["/tasks/t1/use", "25 %"],
-  ["/services/s1/use", "50 %"],
-  ["/nodes/n1", "100 %"],
+  ["/tasks/t1/use", "25%"],
+  ["/services/s1/use", "50%"],
+  ["/nodes/n1", "100%"],
 ])("shows hourly and daily charts for %s", async (path, cores) => {
   await open(path);
   const chart = page.getByRole("figure", { name: "CPU" });

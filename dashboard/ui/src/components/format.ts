@@ -7,10 +7,15 @@ export function formatTimeSpan(ms: number): string {
   return `${Math.floor(seconds / 86_400)} days`;
 }
 
+/** Formats an RFC 3339 time in the browser's locale and time zone. */
+export function formatDateTime(at: string): string {
+  return new Date(at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
+}
+
 /** Formats bytes as MiB or GiB. */
 export function formatMemory(bytes: number): string {
   const gib = bytes / 2 ** 30;
-  return gib >= 1 ? `${gib.toFixed(gib < 10 ? 1 : 0)} GiB` : `${Math.round(bytes / 2 ** 20)} MiB`;
+  return gib >= 1 ? `${Number(gib.toFixed(gib < 10 ? 1 : 0))} GiB` : `${Math.round(bytes / 2 ** 20)} MiB`;
 }
 
 export function pluralize(count: number, noun: string): string {
@@ -48,7 +53,7 @@ export function formatBytes(count: number): string {
   return `${Number(number.toFixed(power > 0 && number < 100 ? 1 : 0))} ${units[power]}`;
 }
 
-/** Formats a fraction as "0.4 %" or "150 %". */
+/** Formats a fraction as "0.4%" or "150%". */
 export function formatPercent(fraction: number): string {
-  return `${Number((fraction * 100).toFixed(fraction < 0.1 ? 1 : 0))} %`;
+  return `${Number((fraction * 100).toFixed(fraction < 0.1 ? 1 : 0))}%`;
 }

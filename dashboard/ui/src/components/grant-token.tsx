@@ -1,9 +1,8 @@
-import { Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { Warnings } from "../../../../model/api/responses.ts";
 import { accessRoles } from "../../../../model/cluster/access.ts";
 import { callApi } from "../data/api.ts";
-import { Action } from "./action.tsx";
+import { ActionDialog } from "./action.tsx";
 import { quoteShellArgument } from "./format.ts";
 import { NumberField, SelectField, TextField } from "./ui/form.tsx";
 
@@ -13,10 +12,15 @@ export interface NewToken {
   readonly warnings: readonly string[];
 }
 
+interface GrantTokenProps {
+  readonly onGranted: (granted: NewToken) => void;
+  readonly onClose: () => void;
+}
+
 const nanosPerDay = 86_400e9;
 
 /** Generates the token in the browser. As with the CLI, managers receive only its digest. */
-export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewToken) => void }): ReactNode {
+export function GrantTokenDialog({ onGranted, onClose }: GrantTokenProps): ReactNode {
   const [name, setName] = useState("");
   const [role, setRole] = useState("view");
   const [stacksInput, setStacksInput] = useState("");
@@ -34,7 +38,6 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
     };
     const data = await callApi<Warnings>("/skein/v1/access", { method: "POST", body, signal });
     onGranted({ name, token, warnings: data.Warnings ?? [] });
-    setName("");
   };
   const flags = [
     `--role ${role}`,
@@ -42,10 +45,8 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
     ...(days === "" ? [] : [`--expires ${days}d`]),
   ];
   return (
-    <Action
-      requiresAdmin
-      variant="primary"
-      icon={Plus}
+    <ActionDialog
+      onClose={onClose}
       label="Grant access"
       description="Creates a token for the dashboard and the API. Any existing grant with the same name is replaced."
       command={`skein access grant ${quoteShellArgument(name || "NAME")} ${flags.join(" ")} --token`}
@@ -57,13 +58,13 @@ export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewTok
         <TextField
           label="Restrict to stacks"
           placeholder="all"
-          hint="Separate several stacks with commas."
+          hint="Separate stack names with commas."
           value={stacksInput}
           set={setStacksInput}
         />
       )}
       <NumberField label="Expires in (days)" min={1} placeholder="never" value={days} set={setDays} />
-    </Action>
+    </ActionDialog>
   );
 }
 

@@ -15,8 +15,11 @@ interface TableProps<Row> {
 export function Table<Row>({ columns, rows, renderRow, empty }: TableProps<Row>): ReactNode {
   if (rows.length === 0)
     return isValidElement(empty) && empty.type === EmptyState ? empty : <div className="empty">{empty}</div>;
+  // A phone has no room for the header row, so the stylesheet shows each column's title next to its cells.
+  const titles = Object.keys(columns).map((title, at) => [`--title-${at + 1}`, JSON.stringify(title)]);
+  const style: CSSProperties = Object.fromEntries([["--columns", Object.values(columns).join(" ")], ...titles]);
   return (
-    <table style={{ "--columns": Object.values(columns).join(" ") } as CSSProperties}>
+    <table className="labeled" style={style}>
       <thead>
         <tr>
           {Object.keys(columns).map((title) => (

@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useLayoutEffect, useRef } from "react";
 import { Link } from "wouter";
 
 interface TabsProps {
@@ -9,8 +9,20 @@ interface TabsProps {
 }
 
 export function Tabs({ base, current, names }: TabsProps): ReactNode {
+  const bar = useRef<HTMLElement>(null);
+  // On a phone, the bar scrolls sideways, and the current tab can be out of view.
+  useLayoutEffect(() => {
+    const element = bar.current;
+    if (element === null) return;
+    const observer = new ResizeObserver(() => {
+      const tab = element.querySelector<HTMLElement>(`[href$="/${CSS.escape(current)}"]`);
+      if (tab !== null) element.scrollLeft = tab.offsetLeft - (element.clientWidth - tab.offsetWidth) / 2;
+    });
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, [current]);
   return (
-    <nav className="tabs" aria-label="Tabs">
+    <nav ref={bar} className="tabs" aria-label="Tabs">
       {Object.entries(names).map(([key, name]) => (
         <Link key={key} href={`${base}/${key}`} aria-current={key === current ? "page" : undefined}>
           {name}

@@ -1,10 +1,10 @@
-import { Users } from "lucide-react";
+import { Plus, Users } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { Grant, Whoami } from "../../../../model/api/responses.ts";
 import { Action } from "../components/action.tsx";
 import { Badge, CopyButton, DetailList, LoadingOrError, RelativeTime } from "../components/common.tsx";
 import { quoteShellArgument } from "../components/format.ts";
-import { GrantToken, type NewToken } from "../components/grant-token.tsx";
+import { GrantTokenDialog, type NewToken } from "../components/grant-token.tsx";
 import { Table } from "../components/table.tsx";
 import { Card, EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { callApi } from "../data/api.ts";
@@ -24,23 +24,30 @@ const roleDescriptions = {
 export function AccessPage(): ReactNode {
   const { data: currentUser } = useFetch<Whoami>("/skein/v1/access/whoami");
   const [granted, setGranted] = useState<NewToken>();
+  const [isGranting, setGranting] = useState(false);
   const isAdmin = useRole("admin");
+  const grantButton = (
+    <button type="button" className="primary" onClick={() => setGranting(true)}>
+      <Plus /> Grant access
+    </button>
+  );
   return (
     <>
       <PageHeader title="Access" description={currentUser !== undefined && <CurrentUser user={currentUser} />}>
-        <GrantToken onGranted={setGranted} />
+        {isAdmin && grantButton}
       </PageHeader>
+      {isGranting && <GrantTokenDialog onGranted={setGranted} onClose={() => setGranting(false)} />}
       {granted !== undefined && (
         <div className="fine" role="status">
-          The token for <b>{granted.name}</b> will not be shown again. {granted.warnings.join(" ")}
+          Copy the token for <b>{granted.name}</b> now. It will not be shown again. {granted.warnings.join(" ")}
           <span className="command">
             <code>{granted.token}</code>
             <CopyButton text={granted.token} />
           </span>
         </div>
       )}
-      {isAdmin && <Grants granted={granted} />}
-      <Card title="Roles">
+      {isAdmin && <Grants granted={granted} grantButton={grantButton} />}
+      <Card title="Roles" className="roles">
         <DetailList details={roleDescriptions} />
       </Card>
     </>
@@ -61,7 +68,13 @@ function CurrentUser({ user }: { readonly user: Whoami }): ReactNode {
   );
 }
 
-function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactNode {
+function Grants({
+  granted,
+  grantButton,
+}: {
+  readonly granted: NewToken | undefined;
+  readonly grantButton: ReactNode;
+}): ReactNode {
   const [revoked, setRevoked] = useState("");
   const latest = useEvents().find(({ Type }) => Type === "grant");
   const { data, error } = useFetch<readonly Grant[]>(
@@ -80,6 +93,7 @@ function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactN
           requiresAdmin
           isIrreversible
           label="Revoke"
+          title={`Revoke access for ${grant.Name}`}
           description={`Revokes access for ${grant.Name} immediately and closes their open connections.`}
           command={`skein access revoke ${quoteShellArgument(grant.Name)}`}
           run={(signal) =>
@@ -90,8 +104,8 @@ function Grants({ granted }: { readonly granted: NewToken | undefined }): ReactN
     </tr>
   );
   const empty = (
-    <EmptyState icon={Users} title="No remote access has been granted.">
-      Select <b>Grant access</b> to create a token for a teammate or a CI pipeline.
+    <EmptyState icon={Users} title="No access grants yet" action={grantButton}>
+      Create a token to let a teammate or a CI pipeline use the dashboard, the CLI and the API remotely.
     </EmptyState>
   );
   return <Table columns={columns} rows={data} renderRow={renderRow} empty={empty} />;

@@ -18,7 +18,7 @@ export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
   const isAdmin = usePermission("admin");
   const isAudit = isAdmin && tab === "changes";
   const description = isAudit
-    ? "The changes that users have requested, including rejected requests."
+    ? "Changes made by users, including rejected requests."
     : "Recent changes to services, nodes and other objects, including automatic changes.";
   const noEvents = (
     <EmptyState icon={History} title="No recent events">
@@ -46,7 +46,7 @@ function AuditLog({ events }: { readonly events: readonly SwarmEvent[] }): React
   const { data, error } = usePolling<readonly AuditedChange[]>("/skein/v1/audit", version);
   if (data === undefined) return <LoadingOrError error={error} />;
   const empty = (
-    <EmptyState icon={History} title="No changes have been recorded yet">
+    <EmptyState icon={History} title="No audit log entries yet">
       An entry appears here when a user changes the cluster through the dashboard, the CLI or the API.
     </EmptyState>
   );

@@ -40,7 +40,7 @@ function Backups(): ReactNode {
     return <LoadingOrError error={errors.find(Boolean) ?? ""} />;
   if (targets.data.length === 0 && statuses.data.length === 0)
     return (
-      <EmptyState icon={DatabaseBackup} title="No backup target yet">
+      <EmptyState icon={DatabaseBackup} title="No backup targets yet">
         {isAdmin ? "Add" : "Ask an admin to add"} an S3 bucket, an SFTP server or a shared directory as a target. Then
         open a volume and select “Set up backups”.
       </EmptyState>
@@ -61,7 +61,7 @@ function Backups(): ReactNode {
         <TargetTable targets={targets.data} runs={runs.data} />
       </Card>
       <Card title="Recent runs">
-        <RunTable runs={runs.data} empty="No backup has run yet." />
+        <RunTable runs={runs.data} empty="No backups have run yet." />
       </Card>
     </div>
   );

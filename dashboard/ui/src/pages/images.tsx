@@ -21,7 +21,7 @@ export function ImagesPage(): ReactNode {
   const used = useMemo(() => services.data && listServiceImages(services.data), [services.data]);
   return (
     <>
-      <PageHeader title="Images" />
+      <PageHeader title="Images" description="The cluster's built-in image store, and the images that services run." />
       {stored.data === undefined || used === undefined ? (
         <LoadingOrError error={stored.error || services.error} />
       ) : (
@@ -29,14 +29,14 @@ export function ImagesPage(): ReactNode {
           <RequestErrors errors={[stored.error, services.error]} />
           <Card
             title="Image store"
-            description="Images that were pushed to the cluster, or cached from a registry. Sizes are compressed sizes."
+            description="Images pushed to the cluster or cached from a registry, with their compressed sizes."
             actions={<PruneImages images={stored.data} />}
           >
             <StoredImageTable stored={stored.data} used={used} />
           </Card>
           <Card
-            title="Images of services"
-            description="The image in each service's current spec. The size is known only for images in the store."
+            title="Images in use"
+            description="The current image of each service. Sizes are shown only for images in the store."
           >
             <ServiceImageTable stored={stored.data} used={used} />
           </Card>

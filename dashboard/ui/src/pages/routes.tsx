@@ -19,15 +19,15 @@ export function RoutesPage(): ReactNode {
     <>
       <PageHeader
         title="Routes"
-        description="The host names that the cluster serves over HTTP and HTTPS, with their traffic and certificates."
+        description="HTTP and HTTPS routes to services, with their traffic and certificates."
       />
       <div className="storage-page routes">
         {hasRoutes ? (
           <RoutesAndCertificates />
         ) : (
           <EmptyState icon={Globe} title="No routes yet">
-            To serve a service over HTTPS, point a DNS name at your nodes. Then edit the service and add a route, or add
-            this line to the service in its compose file:
+            To expose a service over HTTPS, point a DNS name at your nodes. Then edit the service and add a route, or
+            add this line to the service in its compose file:
             <br />
             <code>{"x-skein: { http: { host: shop.example.com, port: 3000 } }"}</code>
           </EmptyState>

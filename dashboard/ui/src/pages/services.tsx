@@ -61,7 +61,7 @@ export function ServicesPage(): ReactNode {
         </div>
       )}
       {visibleRows.length === 0 && rows.length > 0 ? (
-        <EmptyState icon={SearchX} title="No services match this filter." action={clear} />
+        <EmptyState icon={SearchX} title="No services match the filters" action={clear} />
       ) : (
         <ServiceTable rows={visibleRows} />
       )}

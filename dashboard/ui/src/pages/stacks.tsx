@@ -1,4 +1,4 @@
-import { Layers, Plus } from "lucide-react";
+import { Layers, Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { LoadingOrError, StackLink } from "../components/common.tsx";
@@ -13,7 +13,7 @@ import { usePermission } from "../data/permission.ts";
 
 const columns = {
   Stack: "2fr",
-  Health: "10rem",
+  Health: "12rem",
   Services: "6rem",
   Tasks: "6rem",
   "URLs and ports": "4fr",
@@ -27,6 +27,11 @@ export function StacksPage(): ReactNode {
   const mayDeploy = usePermission("deploy");
   if (!cluster.isLoaded) return <LoadingOrError />;
   const byStack = Map.groupBy(allRows, ({ service }) => service.stack);
+  const deploy = mayDeploy && (
+    <Link href="/deploy" className="button primary">
+      <Rocket /> Deploy a stack
+    </Link>
+  );
   const renderRow = (name: string): ReactNode => {
     const rows = byStack.get(name) ?? [];
     return (
@@ -37,12 +42,12 @@ export function StacksPage(): ReactNode {
         <td>
           <StackHealth rows={rows} />
         </td>
-        <td data-label="Services">{rows.length}</td>
-        <td data-label="Tasks">{formatTaskCount(rows)}</td>
+        <td>{rows.length}</td>
+        <td>{formatTaskCount(rows)}</td>
         <td>
           <StackEndpoints rows={rows} routes={routes.data ?? []} max={3} />
         </td>
-        <td data-label="Changed">
+        <td>
           <LastChange rows={rows} />
         </td>
       </tr>
@@ -50,12 +55,8 @@ export function StacksPage(): ReactNode {
   };
   return (
     <>
-      <PageHeader title="Stacks">
-        {mayDeploy && (
-          <Link href="/deploy" className="button primary">
-            <Plus /> Deploy a stack
-          </Link>
-        )}
+      <PageHeader title="Stacks" description="A stack is a group of services that are deployed from one compose file.">
+        {deploy}
       </PageHeader>
       <div className="storage-page">
         <RequestErrors errors={[routes.error]} />
@@ -64,9 +65,10 @@ export function StacksPage(): ReactNode {
           rows={getStackNames(cluster)}
           renderRow={renderRow}
           empty={
-            <EmptyState icon={Layers} title="No stacks yet">
-              A stack is a group of services that are deployed together from a compose file.{" "}
-              {mayDeploy && "Select “Deploy a stack” to paste or upload the file."}
+            <EmptyState icon={Layers} title="No stacks yet" action={deploy}>
+              {mayDeploy
+                ? "Paste or upload a compose file to deploy your first stack."
+                : "Stacks appear here after a user with the deploy role deploys them."}
             </EmptyState>
           }
         />

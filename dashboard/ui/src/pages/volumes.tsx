@@ -1,4 +1,4 @@
-import { HardDrive } from "lucide-react";
+import { HardDrive, SearchX } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { VolumeCopy } from "../../../../model/api/volume-responses.ts";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
@@ -17,10 +17,7 @@ export function VolumesPage(): ReactNode {
   );
   return (
     <>
-      <PageHeader
-        title="Volumes"
-        description="The named volumes of all nodes. Each node has its own copy of a volume."
-      />
+      <PageHeader title="Volumes" description="Named volumes on all nodes. Each node has its own copy of a volume." />
       <div className="storage-page">
         <div className="tools">
           <input
@@ -31,7 +28,10 @@ export function VolumesPage(): ReactNode {
             onChange={({ target }) => setQuery(target.value)}
           />
         </div>
-        <VolumeTable filter={matches} empty={text === "" ? empty : "No volume matches the filter."} />
+        <VolumeTable
+          filter={matches}
+          empty={text === "" ? empty : <EmptyState icon={SearchX} title="No volumes match the filter" />}
+        />
       </div>
     </>
   );

@@ -50,7 +50,7 @@ const sectionsByHeading: Readonly<Record<string, readonly Section[]>> = {
     {
       title: "HTTP routes",
       icon: Globe,
-      description: "A route serves the service under a host name, with HTTPS. It needs no published port.",
+      description: "A route exposes the service over HTTPS at a host name, without a published port.",
       lists: [lists.routes],
     },
     { title: "Ports", icon: Cable, lists: [lists.ports] },
@@ -61,7 +61,7 @@ const sectionsByHeading: Readonly<Record<string, readonly Section[]>> = {
       lists: [lists.networks],
     },
   ],
-  Operation: [
+  Deployment: [
     { title: "Resources", icon: Cpu, groups: [fields.resourceFields] },
     {
       title: "Placement",
@@ -83,7 +83,7 @@ const sectionsByHeading: Readonly<Record<string, readonly Section[]>> = {
     {
       title: "Labels",
       icon: Tag,
-      description: "A change to a container label replaces the tasks. A change to a service label does not.",
+      description: "Changing a container label replaces the tasks. Changing a service label does not.",
       lists: [lists.labels, lists.containerLabels],
     },
   ],

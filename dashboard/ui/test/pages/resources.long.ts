@@ -377,11 +377,11 @@ describe("nodes", () => {
     await button("Remove label 1").click();
     await field("Value").fill("ssd");
     await addLabel("disk", markup);
-    await button("Edit labels").click();
+    await button("Save").click();
     await user.waitForText("Another label has this key.");
     await field("Key").fill("note");
     await planned.skein("node", "update", "--label-add=zone=b", "w1");
-    await submit("Edit labels");
+    await submit("Save");
     expect(getNode("w1")?.spec.Labels).toEqual({ disk: "ssd", note: markup, zone: "b" });
     await user.waitForText(`note=${markup}`);
     await choose("w1", "Pause");

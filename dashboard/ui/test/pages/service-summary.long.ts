@@ -70,8 +70,8 @@ describe("the summary", () => {
     await expect.poll(readSummary, { timeout: 30_000 }).toMatchObject({
       Health: "running; No recent task failures",
       Replicas: "2 of 2 running; ",
-      CPU: "0.5 cores of 1 core; Busiest task: 50 % of the limit",
-      Memory: "128 MiB of 512 MiB; Busiest task: 25 % of the limit",
+      CPU: "0.5 cores of 1 core; Busiest task: 50% of the limit",
+      Memory: "128 MiB of 512 MiB; Busiest task: 25% of the limit",
       Image: "shop/web:1.4",
       Digest: expect.stringContaining(`sha256:${"5e".repeat(32)}`),
       Command: `serve '${hostile}'`,
@@ -116,6 +116,12 @@ describe("the summary", () => {
     await user.open("shop_web.2");
     await page.getByRole("heading", { name: "shop_web.2" }).waitFor();
     expect(await link("shop_web").getAttribute("href")).toBe("/services/shop_web");
+  });
+
+  test("scrolls the current tab into view on a phone", async () => {
+    await page.setViewportSize({ width: 390, height: 800 });
+    await open("/services/shop_web/settings");
+    await expect.poll(() => link("Spec").evaluate((tab) => tab.getBoundingClientRect().right)).toBeLessThan(390);
   });
 
   test("rejects an empty replica count instead of scaling to zero", async () => {
@@ -191,15 +197,25 @@ describe("a held canary update", () => {
     await getSide("New revision").getByText("2 of the last 6 requests").waitFor();
     await getSide("New revision").getByText("New revision 2").waitFor();
     expect(await getSide("Current revision").textContent()).toMatch(
-      /revision 1web:12 tasks running.*4 of the last 6.* 0 % 5xx/,
+      /revision 1web:12 tasks running.*4 of the last 6.* 0% 5xx/,
     );
-    expect(await getSide("New revision").textContent()).toMatch(/revision 2web:21 task running.*50 % 5xx/);
+    expect(await getSide("New revision").textContent()).toMatch(/revision 2web:21 task running.*50% 5xx/);
     await expect.poll(readSummary).toMatchObject({ Image: "web:1", Replicas: "2 of 2 running; " });
     expect(await user.findAxeViolations()).toEqual([]);
     await user.confirmAction("Promote", "skein service promote web");
     await getCard("Canary update").waitFor({ state: "detached" });
     expect(getService("web").updateStatus).toMatchObject({ state: "updating" });
     expect(getService("web").updateStatus?.hold).toBeUndefined();
+  });
+
+  test("is not shown as paused in the service's events or in its stack's health", async () => {
+    planned.play("create api skein.canary=1 label=com.docker.stack.namespace:shop", "work");
+    planned.play("update api image=api:2", "work");
+    await open("/services/api");
+    await getCard("Recent events").getByText("Canary ready for promotion").waitFor();
+    expect(await page.getByRole("main").textContent()).not.toContain("paused");
+    await user.open("Stacks");
+    await page.getByRole("row", { name: "shop" }).getByText("awaiting promotion").waitFor();
   });
 
   test("is rolled back", async () => {

@@ -107,9 +107,9 @@ test("summarizes health, capacity and usage on the overview", async () => {
     expect.stringMatching(/^Health 4 problems/),
     "Nodes 3 of 4 ready1 manager, 3 workers",
     expect.stringMatching(/^Services 16 of 19 healthy/),
-    "CPU 50 % 3 of 6 cores",
-    "Memory 27 % 3 GiB of 11.2 GiB",
-    "Disk 75 % 90 GiB of 120 GiB",
+    "CPU 50% 3 of 6 cores",
+    "Memory 27% 3 GiB of 11.2 GiB",
+    "Disk 75% 90 GiB of 120 GiB",
   ]);
 });
 

@@ -13,6 +13,7 @@ import { useUrlFilters } from "../filter/use-url-filters.ts";
 import { Table } from "../table.tsx";
 import { EmptyState } from "../ui/layout.tsx";
 import { type ActivityEntry, type ActivityFilters, activityFilterNames, filterEntries } from "./entries.ts";
+import "./activity.css";
 
 const eventColumns = { Age: "6rem", User: "1.2fr", Event: "3fr", Details: "4fr" };
 const auditColumns = { Age: "6rem", User: "1.2fr", Change: "3fr", Details: "4fr", Result: "7.5rem" };
@@ -111,7 +112,7 @@ function Row({ entry, isAudit }: { readonly entry: ActivityEntry; readonly isAud
   const { at, user, from, action, object, details, error, count } = entry;
   const href = useClusterSelector((cluster) => getObjectPath(cluster, entry));
   return (
-    <tr>
+    <tr className="activity-row">
       <td className="soft">
         <RelativeTime at={at} />
       </td>
@@ -121,7 +122,7 @@ function Row({ entry, isAudit }: { readonly entry: ActivityEntry; readonly isAud
       </td>
       <td className="said">
         <div className="soft">{details}</div>
-        {error}
+        {error !== "" && <span className="failure">{error}</span>}
         {count > 1 && <span className="soft"> ({count} times)</span>}
       </td>
       {isAudit && <td>{error === "" ? <Badge tone="good">succeeded</Badge> : <Badge tone="bad">rejected</Badge>}</td>}

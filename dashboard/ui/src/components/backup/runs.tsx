@@ -74,7 +74,7 @@ function RunRow({ run }: { readonly run: RunSummary }): ReactNode {
       <td>
         <Timestamp at={run.CreatedAt} />
       </td>
-      <td className="said">{describeRun(run)}</td>
+      <td className={run.State === "failed" ? "failure" : "said"}>{describeRun(run)}</td>
       <td className="actions">{isUnfinished(run) && <CancelRun run={run} />}</td>
     </tr>
   );

@@ -38,7 +38,7 @@ export function ScheduleTable({
       empty={
         <EmptyState
           icon={Database}
-          title="No service is backed up yet"
+          title="No services are backed up yet"
           action={
             <Link href="/volumes" className="button">
               Choose a volume
@@ -65,7 +65,7 @@ function ScheduleRow({
   return (
     <tr>
       <th scope="row">{Service === undefined ? "Cluster state" : <ServiceLinks names={[Service]} />}</th>
-      <td data-label="Volumes">
+      <td>
         {volumes.size > 0 && (
           <span className="link-list">
             {[...volumes].map((name) => (

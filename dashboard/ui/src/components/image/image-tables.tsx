@@ -40,13 +40,13 @@ export function StoredImageTable({ stored, used }: ImageTableProps): ReactNode {
         <Digest digest={image.Digest} />
       </td>
       <td>{formatBytes(image.Size)}</td>
-      <td data-label="Copies">
+      <td>
         <StoredCopies nodes={image.Nodes} />
       </td>
-      <td data-label="Used by">
+      <td>
         <ServiceLinks names={image.Services} />
       </td>
-      <td data-label="Updated">
+      <td>
         <Timestamp at={image.UpdatedAt} />
       </td>
       <td className="actions">
@@ -109,9 +109,9 @@ export function ServiceImageTable({ stored, used }: ImageTableProps): ReactNode 
         <th scope="row">{name}</th>
         <td>{digest === "" ? <span className="soft">not pinned</span> : <Digest digest={digest} />}</td>
         <td>{image === undefined ? "Registry" : image.Source === undefined ? "Image store" : "Registry, cached"}</td>
-        <td data-label="Size">{image && formatBytes(image.Size)}</td>
-        <td data-label="Running on">{pluralize(nodes.size, "node")}</td>
-        <td data-label="Used by">
+        <td>{image && formatBytes(image.Size)}</td>
+        <td>{pluralize(nodes.size, "node")}</td>
+        <td>
           <ServiceLinks names={services.map(({ Spec }) => Spec.Name).sort()} />
         </td>
       </tr>

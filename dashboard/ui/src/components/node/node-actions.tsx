@@ -30,6 +30,7 @@ export function NodeActions({
       {availability !== "active" && (
         <Action
           label="Activate"
+          title={`Activate ${name}`}
           icon={Play}
           description={`Allows new tasks to be scheduled on ${name}.`}
           {...availabilityProps("active")}
@@ -38,6 +39,7 @@ export function NodeActions({
       {availability !== "drain" && (
         <Action
           label="Drain"
+          title={`Drain ${name}`}
           icon={LogOut}
           description={`Moves the tasks on ${name} to other nodes and stops scheduling new tasks on it.`}
           {...availabilityProps("drain")}
@@ -55,6 +57,7 @@ export function NodeActions({
         {availability !== "pause" && (
           <Action
             label="Pause"
+            title={`Pause ${name}`}
             icon={Pause}
             description={`Stops scheduling new tasks on ${name}. Its current tasks keep running.`}
             {...availabilityProps("pause")}
@@ -90,6 +93,7 @@ function LabelAction({ node }: { readonly node: LiveNode }): ReactNode {
     <Action
       requiresAdmin
       label="Edit labels"
+      submitLabel="Save"
       icon={Tag}
       description={`Changes the labels of ${node.name}. Tasks whose constraints no longer match are moved off the node.`}
       command={["skein node update", ...flags, formatNodeArgument(node)].join(" ")}

@@ -38,7 +38,7 @@ const Card = memo(function Card({ node, usage, tasks = noTasks }: CardProps): Re
       </h3>
       <NodeState node={node} />
       <p className="soft">
-        <NodeRole node={node} /> · {node.cpus} CPU · {formatMemory(node.memory)}
+        <NodeRole node={node} /> · {pluralize(node.cpus, "CPU")} · {formatMemory(node.memory)}
       </p>
       <Gauges node={node} usage={node.state === "ready" ? usage : undefined} />
       <p className="count">

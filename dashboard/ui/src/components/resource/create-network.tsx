@@ -16,8 +16,7 @@ export function CreateNetworkDialog({ onClose }: { readonly onClose: () => void 
   const [, navigate] = useLocation();
   const nameRejection = useRejection("name", /already exists|names must begin|pre-defined network/);
   const subnetRejection = useRejection("subnet", /subnet \d|Pool overlaps|CIDR/);
-  const stackHint =
-    "Removing the stack also removes the network, and so does a deploy with --prune while it is unused.";
+  const stackHint = "The network is removed with the stack. A deploy with --prune also removes it if it is unused.";
   const { name, stack, fields } = useIdentity("network", stackHint, nameRejection);
   const [subnetInput, setSubnet] = useState("");
   const [Attachable, setAttachable] = useState(false);

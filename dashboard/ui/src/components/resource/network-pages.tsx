@@ -67,7 +67,7 @@ export function NetworkPage({ id }: { readonly id: string }): ReactNode {
         {!row.isIngress && <RemoveAction kind="network" row={row} users={users} stack={row.stack} next="/networks" />}
       </PageHeader>
       <NetworkDetails row={row} />
-      <UsedByCard users={users} empty="No service uses this network. To attach a service, edit the service." />
+      <UsedByCard users={users} empty="No services use this network. Edit a service to attach it." />
     </>
   );
 }

@@ -7,6 +7,7 @@ import { useCluster } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, type Tone } from "../common.tsx";
+import { describeUpdate } from "../service/update-label.ts";
 import { Card } from "../ui/layout.tsx";
 import { ResumeAction } from "./rotate.tsx";
 import { type FileKind, listServices, usesFile } from "./usage.ts";
@@ -66,6 +67,8 @@ function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps)
     }
     if (!isUpdating(service) || !usedOlderVersion(service))
       return { tone: "good", label: "up to date", detail: `Uses ${newest.name}` };
+    if (service.update?.hold === "canary_ready")
+      return { ...describeUpdate(service.update), detail: "Open the service to promote the canary" };
     return state === "paused"
       ? { tone: "bad", label: "update paused", detail: "Open the service to see the cause" }
       : { tone: "busy", label: "updating", detail: "Replacing tasks" };

@@ -135,12 +135,12 @@ function SettingFields({
       <TextField
         type="email"
         label="ACME email"
-        hint="The contact address of the account at the certificate authority."
+        hint="The contact address for your certificate authority account."
         {...bind("AcmeEmail")}
       />
       <TextField
         label="ACME directory"
-        hint="Leave it empty for Let's Encrypt, or enter “staging” for its test environment. A change orders all certificates again, and accepts the terms of service of the new authority."
+        hint="Leave it empty for Let's Encrypt, or enter “staging” for its test environment. Changing it reissues all certificates and accepts the new authority's terms of service."
         {...bind("AcmeDirectory")}
       />
       <SelectField

@@ -98,13 +98,13 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
       <td>
         <Badge tone={tones[route.Status]}>{route.Status.replace("-", " ")}</Badge>
       </td>
-      <td data-unit="backends">
+      <td>
         {route.ReadyBackends}/{route.DesiredBackends}
       </td>
       <td>{describeCertificates(route)}</td>
       <td>{rate !== undefined && `${Number(rate.toFixed(rate < 10 ? 1 : 0))}/s`}</td>
       <td>{latency !== undefined && `${Math.round(latency)} ms`}</td>
-      <td data-unit="5xx">{rate !== undefined && rate > 0 && formatPercent(Math.min(1, errors / rate))}</td>
+      <td>{rate !== undefined && rate > 0 && formatPercent(Math.min(1, errors / rate))}</td>
       {route.Problems.length > 0 && (
         <td className={`route-problems said is-${tones[route.Status]}`} colSpan={Object.keys(columns).length}>
           {route.Problems.join("\n")}

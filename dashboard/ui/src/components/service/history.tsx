@@ -7,7 +7,7 @@ import { useFetch } from "../../data/use-fetch.ts";
 import { Action } from "../action.tsx";
 import { LazyBoundary } from "../boundary.tsx";
 import { Badge, LoadingOrError } from "../common.tsx";
-import { shortenDigests } from "../format.ts";
+import { formatDateTime, shortenDigests } from "../format.ts";
 import { LogTail } from "../problem/log-tail.tsx";
 import "./history.css";
 
@@ -46,7 +46,7 @@ function RevisionItem({ service: { id, name, stack }, revision, before }: Revisi
         {Running && <Badge tone={Failure === undefined ? "good" : "off"}>current</Badge>}
         {Failure !== undefined && <Badge tone="bad">failed</Badge>}
         <span className="soft">
-          <time dateTime={CreatedAt}>{new Date(CreatedAt).toLocaleString()}</time>
+          <time dateTime={CreatedAt}>{formatDateTime(CreatedAt)}</time>
           {[By, shortenDigests(Changes.join(", "))].map((text) => (text ? ` · ${text}` : "")).join("")}
         </span>
         {!Running && (

@@ -6,7 +6,7 @@ import { callApi } from "../../data/api.ts";
 import { type FetchState, useFetch } from "../../data/use-fetch.ts";
 import { Action } from "../action.tsx";
 import { Badge, LoadingOrError, RelativeTime, type Tone } from "../common.tsx";
-import { formatTimeSpan } from "../format.ts";
+import { formatDateTime, formatTimeSpan } from "../format.ts";
 import { Table } from "../table.tsx";
 
 const tones: Readonly<Record<string, Tone>> = { complete: "good", running: "busy", failed: "bad" };
@@ -33,14 +33,14 @@ export function Runs(props: RunsProps): ReactNode {
 function renderRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
   return (
     <tr key={Due}>
-      <td>
-        <time dateTime={Due}>{new Date(Due).toLocaleString()}</time>
-      </td>
+      <th scope="row">
+        <time dateTime={Due}>{formatDateTime(Due)}</time>
+      </th>
       <td>
         <Badge tone={tones[Outcome] ?? "off"}>{Outcome}</Badge>
       </td>
       <td className="soft">{StartedAt && EndedAt && formatTimeSpan(Date.parse(EndedAt) - Date.parse(StartedAt))}</td>
-      <td className="said">{Err}</td>
+      <td className="failure">{Err}</td>
     </tr>
   );
 }
@@ -55,7 +55,7 @@ export function RecentRuns(props: RunsProps): ReactNode {
     <span className="count">
       <span className="pips" aria-hidden="true">
         {runs.map(({ Due, Outcome }) => (
-          <i key={Due} className={tones[Outcome] ?? "off"} title={`${new Date(Due).toLocaleString()}: ${Outcome}`} />
+          <i key={Due} className={tones[Outcome] ?? "off"} title={`${formatDateTime(Due)}: ${Outcome}`} />
         ))}
       </span>
       <span>

@@ -61,7 +61,7 @@ function NoServices(): ReactNode {
         <Rocket /> Deploy a stack
       </Link>
       <Link href="/services/new" className="button">
-        <Plus /> Create a service
+        <Plus /> Create service
       </Link>
     </>
   );
@@ -119,7 +119,7 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
         )}
       </td>
       <td className="soft">
-        <RelativeTime at={service.updatedAt} />
+        <RelativeTime at={service.updatedAt} /> ago
       </td>
     </tr>
   );
@@ -159,7 +159,7 @@ function getUpdateStatus(update: LiveUpdate): readonly [Tone, string] {
 }
 
 function getJobStatus({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
-  if (running > 0) return ["busy", "running"];
+  if (running > 0) return ["good", "running"];
   if (hasProblem) return ["bad", tasks.some(({ state }) => state === "pending") ? "pending" : "failed"];
   if (tasks.some((task) => getTaskTone(task) === "busy")) return ["busy", "starting"];
   if (!service.isScheduled) return ["good", "complete"];

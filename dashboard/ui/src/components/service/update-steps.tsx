@@ -73,7 +73,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
             <span>
               <Badge tone={tone}>{label}</Badge>
             </span>
-            {tone === "bad" && <span className="said soft">{task.error}</span>}
+            {tone === "bad" && <span className="said failure">{task.error}</span>}
           </li>
         ))}
       </ol>

@@ -50,7 +50,7 @@ export function StackResources({
               <td>
                 {kindNames[kind]} {row.stack !== stack && <span className="soft">(external)</span>}
               </td>
-              <td data-label="Used by">
+              <td>
                 <ServiceLinks names={users} />
               </td>
             </tr>

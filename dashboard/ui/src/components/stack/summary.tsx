@@ -5,6 +5,7 @@ import { useCluster } from "../../data/live.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { pluralize } from "../format.ts";
 import { RouteUrl } from "../route/route-url.tsx";
+import { describeUpdate } from "../service/update-label.ts";
 import { Timestamp } from "../volume/shared.tsx";
 
 interface RowsProps {
@@ -26,9 +27,11 @@ function getHealth(
 ): readonly [Tone, string] {
   if (rows.length === 0) return ["off", "no services"];
   if (problemLevels.includes("error")) return ["bad", pluralize(problemLevels.length, "problem")];
-  const updates = rows.map(({ service }) => service.update?.state);
-  if (updates.includes("updating") || updates.includes("rollback_started")) return ["busy", "updating"];
-  if (updates.includes("paused") || updates.includes("rollback_paused")) return ["busy", "update paused"];
+  const updates = rows.flatMap(({ service }) =>
+    service.update === undefined || service.update.state.endsWith("completed") ? [] : describeUpdate(service.update),
+  );
+  const update = updates.find(({ tone }) => tone === "bad") ?? updates[0];
+  if (update !== undefined) return [update.tone, update.label];
   const { running, desired } = countTasks(rows);
   if (running === 0 && desired > 0) return ["bad", "not running"];
   if (rows.some((row) => !isJob(row.service) && row.running < row.desired)) return ["busy", "degraded"];

@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import type { Task } from "../../../../../model/api/responses.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Badge, getTaskTone, type Tone } from "../common.tsx";
+import { formatDateTime } from "../format.ts";
 import "./task-events.css";
 
 /** The relevant fields of `docker inspect`. */
@@ -54,10 +55,10 @@ function Timeline({ events }: { readonly events: readonly TimelineEvent[] }): Re
       {sortedEvents.map(({ at, tone, title, detail }) => (
         <li key={`${at} ${title}`}>
           <time className="soft" dateTime={at}>
-            {new Date(at).toLocaleString()}
+            {formatDateTime(at)}
           </time>
           <Badge tone={tone}>{title}</Badge>
-          <span className="said">{detail}</span>
+          <span className={tone === "bad" ? "failure" : "said"}>{detail}</span>
         </li>
       ))}
     </ol>

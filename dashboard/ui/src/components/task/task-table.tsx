@@ -71,9 +71,9 @@ function Row({ task, hidesNode }: { readonly task: Task; readonly hidesNode: boo
         </td>
       )}
       <td className="soft">
-        <RelativeTime at={Date.parse(Timestamp)} />
+        <RelativeTime at={Date.parse(Timestamp)} /> ago
       </td>
-      <td className="said">{Err}</td>
+      <td className="failure">{Err}</td>
     </tr>
   );
 }

@@ -31,10 +31,10 @@ export function CopyTable({
           </span>
         )}
       </td>
-      <td data-label="Size">
+      <td>
         <VolumeSize bytes={copy.Size} isMeasuring={isMeasuring} />
       </td>
-      <td data-label="Mounted by">
+      <td>
         <Mounts copy={copy} />
       </td>
       <td className="actions">

@@ -81,7 +81,7 @@ export function MoveAction({
       )}
       <ul className="effects">
         <li>The task keeps running while most of the data is copied.</li>
-        <li>The task then stops for the last changes, and starts on the target node.</li>
+        <li>The task then stops while the final changes are copied, and starts on the target node.</li>
         <li>
           If the move fails, the task continues on its current node. After a successful move, the old copy is kept for
           seven days by default.

@@ -116,8 +116,8 @@ export function UnavailableBanner({
     <Banner tone="bad" icon={TriangleAlert} title={`The data is on ${copy.Hostname}, which ${cause}`} actions={recover}>
       <p>Tasks that need this data cannot start on another node. {fix}</p>
       <p className="soft">
-        If the data is lost for good, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin can
-        choose or abandon a copy under “Copies”.
+        If the data is permanently lost, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin
+        can choose or abandon a copy under “Copies”.
       </p>
     </Banner>
   );

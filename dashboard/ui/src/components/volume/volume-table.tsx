@@ -62,16 +62,16 @@ function MeasuredTable({ copies, statuses, filter, empty }: MeasuredTableProps):
       <td>
         <CopyState copy={copy} />
       </td>
-      <td data-label="Node">
+      <td>
         <HostLink id={copy.NodeID} hostname={copy.Hostname} />
       </td>
-      <td data-label="Size">
+      <td>
         <VolumeSize bytes={sizes.get(getCopyKey(copy))} isMeasuring={isMeasuring} />
       </td>
-      <td data-label="Services">
+      <td>
         <ServiceLinks names={copy.Services} />
       </td>
-      <td data-label="Backup">
+      <td>
         {statuses !== undefined && isCurrentCopy(copy) && copy.Services.length > 0 && (
           <LastBackup status={findBackupStatus(copy, statuses)} />
         )}

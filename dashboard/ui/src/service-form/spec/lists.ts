@@ -215,8 +215,8 @@ export const routes: List<Route> = {
         ["off", "None (HTTP only)"],
       ],
     }),
-    routeColumn("name", "Route name", { hint: "Tells the routes of a service apart" }),
-    routeColumn("protocol", "Protocol to the task", {
+    routeColumn("name", "Route name", { hint: "Identifies the route if the service has several routes" }),
+    routeColumn("protocol", "Backend protocol", {
       options: [
         ["", "HTTP/1.1"],
         ["http2", "HTTP/2"],

@@ -29,7 +29,7 @@ export function RecentEvents({
 }): ReactNode {
   const cluster = useCluster();
   const events = [
-    ...useEvents(service.id).flatMap(describeServiceEvent),
+    ...useEvents(service.id).flatMap((event) => describeServiceEvent(event, service)),
     ...tasks.flatMap((task) => describeTask(cluster, task)),
   ]
     .sort((left, right) => right.at - left.at)
@@ -42,7 +42,7 @@ export function RecentEvents({
         {events.map(({ key, at, tone, title, details }) => (
           <li key={key} data-tone={tone}>
             <span>
-              {title} <span className="soft said">{details}</span>
+              {title} <span className={tone === "bad" ? "failure" : "soft said"}>{details}</span>
             </span>
             <span className="soft">
               <RelativeTime at={at} /> ago
@@ -58,17 +58,20 @@ const updateStates: Readonly<Record<string, readonly [Tone, string]>> = {
   updating: ["busy", "Update started"],
   completed: ["good", "Update completed"],
   paused: ["busy", "Update paused"],
+  canary_ready: ["good", "Canary ready for promotion"],
   rollback_started: ["bad", "Rollback started"],
   rollback_paused: ["bad", "Rollback paused"],
   rollback_completed: ["bad", "Update rolled back"],
 };
 
-function describeServiceEvent(event: SwarmEvent): readonly RecentEvent[] {
+function describeServiceEvent(event: SwarmEvent, { update }: LiveService): readonly RecentEvent[] {
   const { "updatestate.new": state = "", "updatestate.old": _, ...Attributes } = event.Actor.Attributes;
   const { key, at, user, details } = convertEvent({ ...event, Actor: { ...event.Actor, Attributes } });
   // The managers also store internal changes, such as a new address, which mean nothing to a user.
   if (event.Action === "update" && user === "" && details === "" && state === "") return [];
-  const [tone, title] = updateStates[state] ?? [
+  // Events report a healthy canary as paused, as Docker clients see it.
+  const isCanaryReady = state === "paused" && update?.hold === "canary_ready" && at >= update.at;
+  const [tone, title] = updateStates[isCanaryReady ? "canary_ready" : state] ?? [
     "off",
     event.Action === "create" ? "Service created" : "Service updated",
   ];

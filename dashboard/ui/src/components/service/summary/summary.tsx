@@ -28,7 +28,9 @@ export function ServiceSummary({ row }: { readonly row: ServiceRow }): ReactNode
   return (
     <div className="service-summary">
       <Statistics row={row} spec={spec} tasks={tasks} />
-      {spec !== data.Spec && <p className="soft">An update is held. These settings belong to the current revision.</p>}
+      {spec !== data.Spec && (
+        <p className="soft">These are the settings of the current revision, not of the pending update.</p>
+      )}
       <div className="summary-columns">
         <ContainerCard spec={spec} />
         <NetworkingCard row={row} spec={spec} endpoint={data.Endpoint} />
