@@ -125,7 +125,8 @@ async function tourShop(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const planned = await deployShop(cluster);
   const limits = ["--limit-memory=256M", "--limit-cpu=0.5", "--reserve-memory=64M"];
   await planned.skein("service", "update", "--detach", "--env-add=WORKERS=6", ...limits, "shop_web");
-  for (let run = 0; run < 4; run += 1) planned.play("work", "wait 890000", "work");
+  planned.play("work");
+  for (const run of ["a", "b", "c"]) planned.play("wait 890000", "work", `report shop_backup.1${run}=complete`);
   await planned.skein("alert", "add", "--format=slack", "https://hooks.example.com/services/T01/B02");
   await planned.skein("node", "update", "--label-add=zone=eu-1a", "w2");
   const web = assertPresent(planned.rows.serviceByName("shop_web"), "shop_web");
@@ -301,6 +302,7 @@ async function tourEmptyCluster(tour: Tour, cluster: MemoryCluster): Promise<voi
 async function tourEdgeCases(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const { page, user } = tour;
   cluster.write(edgeCaseCluster());
+  cluster.endpoint.manager.states.set(asId("n1"), { leader: true, reachable: true });
   await signIn(tour, cluster);
   await tour.showPages({
     overview: "/",
@@ -320,6 +322,7 @@ async function tourEdgeCases(tour: Tour, cluster: MemoryCluster): Promise<void> 
   await user.waitForText("Connection lost");
   await tour.show("disconnected");
   await page.route("**/api/**", (route) => route.fulfill({ status: 401, body: "" }));
+  await page.goto((await cluster.open()).link);
   await user.waitForText("works only in the first browser");
   await tour.show("sign-in");
 }

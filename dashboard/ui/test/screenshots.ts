@@ -69,7 +69,7 @@ async function captureScene(scene: string, run: (tour: Tour) => Promise<void>): 
 }
 
 async function captureView(page: Page, name: string): Promise<void> {
-  await page.mouse.move(0, 0);
+  await page.mouse.move(600, 0);
   for (const [size, viewport] of Object.entries(sizes)) {
     await page.setViewportSize(viewport);
     // A full-page screenshot would leave virtualized tables blank, so the viewport grows instead.

@@ -101,7 +101,7 @@ export function NotFound({ kind }: { readonly kind: string }): ReactNode {
     </Link>
   );
   return (
-    <EmptyState icon={SearchX} title={`This ${kind} does not exist or has been removed.`} action={action}>
+    <EmptyState icon={SearchX} title={`This ${kind} does not exist or has been removed`} action={action}>
       Check the address, or press <kbd>/</kbd> to search the cluster.
     </EmptyState>
   );

@@ -54,6 +54,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         <Action
           isIrreversible
           label="Remove"
+          title={`Remove stack ${name}`}
           icon={Trash2}
           stack={name}
           description={`Removes ${name}, including ${pluralize(rows.length, "service")} and its networks, secrets and configs. Volumes are not removed.`}
@@ -77,11 +78,10 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
 }
 
 function StackServices({ name, rows }: { readonly name: string; readonly rows: readonly ServiceRow[] }): ReactNode {
-  const troubledIds = new Set(useCluster().problems.map(({ about }) => about.id));
   const routes = useRoutes(rows);
   return (
     <>
-      {rows.map(({ service: { id } }) => troubledIds.has(id) && <Problems key={id} about={id} />)}
+      <Problems about={rows.map(({ service }) => service.id)} />
       <RequestErrors errors={[routes.error]} />
       <Card>
         <DetailList

@@ -11,11 +11,12 @@ import "./problems.css";
 
 const LogTail = lazy(async () => ({ default: (await import("./log-tail.tsx")).LogTail }));
 
-/** Lists the current problems, or only those of the object with the ID `about`. Renders nothing if there are none. */
-export function Problems({ about }: { readonly about?: string }): ReactNode {
+/** Lists the current problems, or only the problems of the objects whose IDs are in `about`. Renders nothing if there are none. */
+export function Problems({ about }: { readonly about?: string | readonly string[] }): ReactNode {
   const cluster = useCluster();
   const all = [...getNoLeaderProblems(cluster), ...cluster.problems];
-  const problems = all.filter((problem) => about === undefined || problem.about.id === about);
+  const ids = new Set([about].flat());
+  const problems = all.filter((problem) => about === undefined || ids.has(problem.about.id));
   return problems.length === 0 ? undefined : <ProblemList problems={problems} />;
 }
 

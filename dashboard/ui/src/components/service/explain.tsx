@@ -17,7 +17,7 @@ export function PlacementExplanation({ id }: { readonly id: string }): ReactNode
   const ineligibleNodes = data?.Nodes.filter(({ Reasons }) => (Reasons ?? []).length > 0) ?? [];
   if (ineligibleNodes.length === 0) return undefined;
   return (
-    <details>
+    <details className="card">
       <summary>
         {ineligibleNodes.length} of {data?.Nodes.length} nodes cannot run this service's next task
       </summary>
