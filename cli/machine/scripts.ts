@@ -231,7 +231,9 @@ trap 'exit 1' HUP INT TERM
 kill -STOP $pid
 # A thread stops only when its current system call, such as a write, has finished.
 while grep -hs ^State: /proc/$pid/task/*/status | grep -qv stopped; do sleep 0.01; done
-tar --create --one-file-system --exclude=./network/netns --exclude=./cache --directory=/var/lib/skein --file="$file.part" .
+# After 15 seconds without a heartbeat, the node would be marked down.
+timeout 10 tar --create --one-file-system --exclude=./network/netns --exclude=./cache --directory=/var/lib/skein --file="$file.part" . ||
+  { echo "E: failed to copy /var/lib/skein to $file within 10 seconds. Check the free disk space and the disk load"; exit 1; }
 kill -CONT $pid
 gzip "$file.part"
 sync "$file.part.gz"

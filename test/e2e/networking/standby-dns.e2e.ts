@@ -31,8 +31,8 @@ async function createService(name: string): Promise<string> {
   return (await waitForContainers(name, 1))[0]?.id ?? "";
 }
 
-async function canResolve(container: string, name: string): Promise<boolean> {
-  const query = `nslookup -type=a -timeout=1 -retry=1 ${name}. || true`;
+async function canResolve(container: string, name: string, timeoutSeconds = 10): Promise<boolean> {
+  const query = `nslookup -type=a -timeout=${timeoutSeconds} -retry=1 ${name}. || true`;
   return /^Address: 10\./m.test(await engine("w2", "exec", container, "sh", "-c", query));
 }
 
@@ -56,7 +56,7 @@ test("answers DNS queries while skeind is down, and lets skeind answer them agai
     await lab.exec("w2", ["kill", "-KILL", started.stdout.trim()]);
   }
   await eventually("the kernel to remove the standby rules", async () => !(await hasStandbyTable()));
-  expect(await canResolve(client, "early")).toBe(false);
+  expect(await canResolve(client, "early", 1)).toBe(false);
   await lab.start("w2");
-  await eventually("skeind to answer", () => canResolve(client, "early"));
+  await eventually("skeind to answer", () => canResolve(client, "early", 1));
 });
