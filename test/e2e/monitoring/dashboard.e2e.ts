@@ -64,13 +64,13 @@ afterAll(async () => {
 const script = `while sleep 1; do echo "<img src=x onerror=document.title='taken'> tick"; done`;
 
 test("shows nodes and services in the overview, and updates them live", async () => {
-  await page.getByText("No problems detected.").waitFor();
+  await page.getByText("No problems detected").waitFor();
   await page.getByRole("link", { name: "w2" }).waitFor();
   await docker("m1", "service", "create", "-d", "--name", "late", "--constraint", "node.labels.none==1", "busybox");
   await page.getByRole("link", { name: "late is not running" }).waitFor();
   await page.getByText("scheduling constraints not satisfied").first().waitFor();
   await docker("m1", "service", "rm", "late");
-  await page.getByText("No problems detected.").waitFor();
+  await page.getByText("No problems detected").waitFor();
 });
 
 test("lists a failing service as a problem", async () => {
@@ -79,7 +79,7 @@ test("lists a failing service as a problem", async () => {
   await user.waitForText("broken is not running");
   await user.waitForText(/non-zero exit.*the restart policy does not allow another restart/);
   await docker("m1", "service", "rm", "broken");
-  await user.waitForText("No problems detected.");
+  await user.waitForText("No problems detected");
 });
 
 test("scales a service, and shows the equivalent CLI command", async () => {
@@ -168,7 +168,7 @@ test("plans and deploys a pasted compose file while the leader fails", async () 
   const [store] = await waitForContainers("pasted_store", 1);
   expect(await engine("w1", "exec", store.id, "cat", "/run/secrets/key")).toBe("sesame");
   await user.open("Overview");
-  await user.waitForText("No problems detected.");
+  await user.waitForText("No problems detected");
 });
 
 test("shows the progress of an update, and rolls it back", async () => {
@@ -181,7 +181,7 @@ test("shows the progress of an update, and rolls it back", async () => {
   await user.confirmAction("Roll back", "skein service rollback pasted_page");
   await user.waitForText("Deploy of pasted did not finish");
   await user.open("page", "History");
-  await user.waitForText("The last update was rolled back.");
+  await page.getByRole("listitem").filter({ hasText: "Revision 1" }).getByText("current", { exact: true }).waitFor();
   await page.getByRole("insertion").getByText('VERSION: "2"').waitFor();
   expect(await versions()).toEqual(["1", "1"]);
   await user.open("pasted", "Compose");
@@ -239,6 +239,8 @@ test("restarts, rolls back, stops, starts and removes a service, and removes the
   await user.confirmAction("Remove", "skein service rm web");
   await user.open("pasted");
   await user.confirmAction("Remove", "skein stack rm pasted");
+  await user.waitForText("No stacks yet");
+  await user.open("Services");
   await user.waitForText("No services yet");
   expect(await docker("m1", "secret", "ls")).not.toContain("pasted");
   expect(problems).toEqual([]);
