@@ -1,5 +1,5 @@
 import type { Network, Service, Task } from "../../model/api/responses.ts";
-import { takeoverLabel } from "../../model/labels/takeover.ts";
+import { switchLabel, takeoverLabel } from "../../model/labels/takeover.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 
@@ -85,9 +85,6 @@ export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | un
     return nodes.map((_, index) => ({ replicas: index + 1, nodes: nodes.slice(0, index + 1) }));
   return hasPerSlotVolume && nodes.length > 1 ? undefined : [{ replicas, nodes }];
 }
-
-/** The service label that marks a spec as temporary while the service is switched to the other orchestrator. */
-export const switchLabel = "skein-takeover";
 
 /**
  * Returns the service spec for one scaling step. Constraints cannot express "or", so the allowed nodes are selected by

@@ -1,5 +1,6 @@
 import type { Info, Service, Task } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import { switchLabel } from "../../model/labels/takeover.ts";
 import { CliError } from "../error.ts";
 import { throwIfProblems, withHostName as withName } from "../machine/checks.ts";
 import { getNodeName, listNodes } from "../machine/cluster.ts";
@@ -8,7 +9,7 @@ import { abandonUnusedCopies } from "./import.ts";
 import { createPlan, describePlacementProblem, type Plan } from "./plan.ts";
 import { scripts } from "./scripts.ts";
 import { readerName, readSnapshot, type Snapshot } from "./snapshot.ts";
-import { getPublishedPorts, hasNodeData, isRunning, type ServiceRecord, switchLabel } from "./specs.ts";
+import { getPublishedPorts, hasNodeData, isRunning, type ServiceRecord } from "./specs.ts";
 import { hashJson } from "./state.ts";
 import {
   getApi,

@@ -1,4 +1,5 @@
 import type { Service, Task } from "../../model/api/responses.ts";
+import { switchLabel } from "../../model/labels/takeover.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { CliError } from "../error.ts";
 import { isVersionConflict, listNodes, updateNode } from "../machine/cluster.ts";
@@ -17,7 +18,6 @@ import {
   type Stage,
   stopInSkein,
   stopInSwarm,
-  switchLabel,
   translateSpec,
 } from "./specs.ts";
 import type { Takeover } from "./takeover.ts";

@@ -6,6 +6,7 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
+import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isExclusiveNetwork, lacksLocalNetworks } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
@@ -199,7 +200,9 @@ export function removeService(
 function rollBack(draft: Draft, service: Service, context: Context, by: Origin["by"]): CommandResult {
   const { now } = context;
   const previous = getRollbackTarget(service);
-  if (previous === undefined) throw precondition(`service ${service.id} does not have a previous spec`);
+  // A temporary spec from `skein takeover` would stop the service or pin it to some of its nodes.
+  if (previous === undefined || previous.spec.Labels?.[switchLabel] !== undefined)
+    throw precondition(`service ${service.id} does not have a previous spec`);
   // Validate the previous spec again, because its networks, secrets and configs may have been removed since.
   const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
   const warnings = checkRoutes(draft, previousSpec, { service, context });
