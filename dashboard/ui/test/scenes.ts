@@ -126,7 +126,7 @@ async function tourShop(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const limits = ["--limit-memory=256M", "--limit-cpu=0.5", "--reserve-memory=64M"];
   await planned.skein("service", "update", "--detach", "--env-add=WORKERS=6", ...limits, "shop_web");
   planned.play("work");
-  for (const run of ["a", "b", "c"]) planned.play("wait 890000", "work", `report shop_backup.1${run}=complete`);
+  for (const run of ["a", "b", "c"]) planned.play("wait 890000", "work", `report shop_backup.m1${run}=complete`);
   await planned.skein("alert", "add", "--format=slack", "https://hooks.example.com/services/T01/B02");
   await planned.skein("node", "update", "--label-add=zone=eu-1a", "w2");
   const web = assertPresent(planned.rows.serviceByName("shop_web"), "shop_web");
