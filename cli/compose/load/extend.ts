@@ -20,7 +20,7 @@ interface ExtendsSource {
 
 const maxChainLength = 100;
 /** The cost of copying one line of a service. It is charged to the parse budget, which is measured in characters. */
-const copyCost = 100;
+const budgetPerCopiedLine = 100;
 
 /** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */
 export function resolveExtends(services: Services, file: ParsedFile): Services {
@@ -48,7 +48,7 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   const baseService =
     from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
   const inheritedCompose = { services: { [name]: resolveService(baseService, baseName, from, chain) } };
-  consumeBudget(location.source.budget, copyCost * estimateLineCount(inheritedCompose.services[name] ?? {}));
+  consumeBudget(location.source.budget, budgetPerCopiedLine * estimateLineCount(inheritedCompose.services[name] ?? {}));
   // An !override or !reset tag on the whole service discards the service's definition in earlier files. It does not
   // discard the values inherited through `extends`.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);

@@ -76,13 +76,10 @@ export async function probeMesh(
   const affectsOnlyExternalClients = direct.failure === undefined && forwarded.failure !== undefined;
   const mesh = affectsOnlyExternalClients ? { ...probe, failure: probeFailures.clientsOnly } : direct;
   if (mesh.failure !== undefined) return [mesh];
-  return [
-    mesh,
-    await runProbe({ kind: "fullPacket", peer, subject: `${mtu}` }, () => requirePacketSize(endpoint, mtu)),
-  ];
+  return [mesh, await runProbe({ kind: "fullPacket", peer, subject: `${mtu}` }, () => probePacketSize(endpoint, mtu))];
 }
 
-async function requirePacketSize(endpoint: Destination, mtu: number): Promise<void> {
+async function probePacketSize(endpoint: Destination, mtu: number): Promise<void> {
   const canSendSize = (bytes: number, withinMs: number): Promise<boolean> =>
     exchangeDatagram(Buffer.alloc(bytes - headerBytes), { ...endpoint, withinMs }).then(
       () => true,

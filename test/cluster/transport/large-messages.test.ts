@@ -108,7 +108,7 @@ test.each([
   expect(error).toMatchObject({ code: "INVALID", message: expect.stringMatching(/^invalid label /) });
 });
 
-test("one reply can hold a fully loaded node's usage history for a day", async () => {
+test("one reply can hold 24 hours of usage history from a fully loaded node", async () => {
   const history = new UsageHistory();
   const usage = buildUsage(() => 1);
   const name = (task: number): string => `${task}`.padStart(25, "0");
