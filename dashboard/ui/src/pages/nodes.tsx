@@ -37,7 +37,7 @@ export function NodesPage(): ReactNode {
       <td className="node-workload">
         {pluralize(tasks.get(node.id)?.filter(isRunning).length ?? 0, "task")}
         <small>
-          {node.cpus} CPU, {formatMemory(node.memory)}
+          {pluralize(node.cpus, "CPU")}, {formatMemory(node.memory)}
         </small>
       </td>
       <td className="node-usage">
@@ -57,7 +57,10 @@ export function NodesPage(): ReactNode {
   const columns = { Node: "3fr", Status: "7.5rem", Role: "7rem", Workload: "8rem", Usage: "14rem", Versions: "3fr" };
   return (
     <>
-      <PageHeader title="Nodes">
+      <PageHeader
+        title="Nodes"
+        description="The hosts of the cluster. Managers store its state, and all nodes can run tasks."
+      >
         {isAdmin && (
           <DialogButton
             className="primary"
@@ -68,9 +71,7 @@ export function NodesPage(): ReactNode {
         )}
       </PageHeader>
       {cluster.isLoaded && <NodeSummary />}
-      {getSortedNodes(cluster).map(({ id }) => (
-        <Problems key={id} about={id} />
-      ))}
+      <Problems about={[...cluster.tables.node.keys()]} />
       <Table
         columns={isAdmin ? { ...columns, Actions: "3.5rem" } : columns}
         rows={getSortedNodes(cluster)}

@@ -5,10 +5,11 @@ import type { BackupStatus, BackupSummary } from "../../../../../model/backup/ap
 import { usePermission } from "../../data/permission.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
 import { DetailList, LoadingOrError } from "../common.tsx";
+import { formatDateTime } from "../format.ts";
 import { Table } from "../table.tsx";
 import { DialogButton } from "../ui/dialog-button.tsx";
 import { Card, EmptyState } from "../ui/layout.tsx";
-import { formatDateTime, RequestErrors, Timestamp } from "../volume/shared.tsx";
+import { RequestErrors, Timestamp } from "../volume/shared.tsx";
 import { RestoreDialog, type RestoreKind } from "./restore-dialog.tsx";
 import { getBackupSlot, VerifyBackup } from "./run-actions.tsx";
 import { BackupSettingsDialog } from "./settings-dialog.tsx";
@@ -128,7 +129,7 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
             columns={columns}
             rows={showsAll ? data : data.slice(0, initialCount)}
             renderRow={renderRow}
-            empty="The target has no backup of this service yet."
+            empty="This service has no backups yet."
           />
           {!showsAll && data.length > initialCount && (
             <button type="button" className="show-all" onClick={() => setShowsAll(true)}>

@@ -8,9 +8,9 @@ import { sendChange } from "../../data/refresh.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
 import { ActionDialog } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
-import { formatTimeSpan } from "../format.ts";
+import { formatDateTime, formatTimeSpan } from "../format.ts";
 import { CheckboxField, SelectField } from "../ui/form.tsx";
-import { formatCommand, formatDateTime } from "../volume/shared.tsx";
+import { formatCommand } from "../volume/shared.tsx";
 import { getBackupSlot } from "./run-actions.tsx";
 
 export type RestoreKind = "restore" | "recover";

@@ -4,7 +4,8 @@ import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupMode, BackupSummary, RunRequest } from "../../../../../model/backup/api.ts";
 import { sendChange } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
-import { formatCommand, formatDateTime } from "../volume/shared.tsx";
+import { formatDateTime } from "../format.ts";
+import { formatCommand } from "../volume/shared.tsx";
 import { backupsPath } from "./status.tsx";
 
 export const modeEffects: Readonly<Record<BackupMode, string>> = {

@@ -60,7 +60,7 @@ function TargetRow({
       <td>
         <code>{URL}</code>
       </td>
-      <td data-label="Last backup">
+      <td>
         {lastRun?.EndedAt === undefined ? (
           <span className="soft">no recent run</span>
         ) : (
@@ -70,7 +70,7 @@ function TargetRow({
           </span>
         )}
       </td>
-      <td data-label="Used by">
+      <td>
         {(Services.length > 0 || ClusterSchedule === undefined) && <ServiceLinks names={Services} />}
         {ClusterSchedule !== undefined && <div>Cluster state</div>}
       </td>

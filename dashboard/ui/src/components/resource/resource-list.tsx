@@ -35,7 +35,7 @@ export function ResourceList<Row extends { readonly name: string; readonly stack
     ) : (
       <EmptyState icon={icon} title={`No ${kind}s yet`}>
         {mayCreate
-          ? `Select "Create ${kind}", or declare a ${kind} in a stack's compose file.`
+          ? `Select “Create ${kind}”, or declare a ${kind} in a stack's compose file.`
           : `A user with the deploy role can create ${kind}s.`}
       </EmptyState>
     );

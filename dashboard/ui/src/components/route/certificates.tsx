@@ -61,7 +61,7 @@ function Row({ row }: { readonly row: CertificateRow }): ReactNode {
         {Issuer}
         <span className="cell-note">{sources[tls]}</span>
       </td>
-      <td data-label="Expires">
+      <td>
         {NotAfter !== undefined && (
           <>
             {NotAfter.slice(0, 10)}

@@ -39,6 +39,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
       {isStopped && (
         <Action
           label="Start"
+          title={`Start ${name}`}
           icon={Play}
           description={`Starts ${name} with its previous number of tasks.`}
           {...post("start")}
@@ -49,6 +50,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
       {!isStopped && !isJob(service) && (
         <Action
           label="Restart"
+          title={`Restart ${name}`}
           icon={RotateCw}
           description={`Replaces the tasks of ${name} with a rolling restart.`}
           {...post("restart")}
@@ -58,6 +60,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
         {isScalable && (
           <Action
             label="Rebalance"
+            title={`Rebalance ${name}`}
             icon={Shuffle}
             description={`Moves the fewest tasks needed to spread ${name} evenly across the nodes.`}
             {...post("rebalance")}
@@ -66,6 +69,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
         {!isStopped && (
           <Action
             label="Stop"
+            title={`Stop ${name}`}
             icon={Square}
             variant="danger"
             description={`Stops all tasks of ${name}. You can start the service again later.`}
@@ -75,6 +79,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
         <Action
           isIrreversible
           label="Remove"
+          title={`Remove ${name}`}
           icon={Trash2}
           stack={stack}
           description={`Removes ${name}, including its tasks, logs and history. Volumes are not removed.`}
@@ -103,9 +108,10 @@ function ScaleAction({ service }: ServiceProps): ReactNode {
   return (
     <Action
       label="Scale"
+      title={`Scale ${name}`}
       icon={Scaling}
       stack={stack}
-      description={`Set the number of replicas for ${name}.`}
+      description={`Sets the number of replicas for ${name}.`}
       command={`skein service scale ${name}=${input || "NUMBER"}`}
       run={scale}
       onOpen={() => setInput(String(replicas))}

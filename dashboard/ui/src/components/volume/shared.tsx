@@ -28,10 +28,6 @@ export function Timestamp({ at }: { readonly at: string }): ReactNode {
   );
 }
 
-export function formatDateTime(at: string): string {
-  return new Date(at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
-}
-
 export function formatSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(1)} s`;
 }
