@@ -62,30 +62,39 @@ export function parseDestination(text: string): Destination {
  */
 export async function chooseAddresses(request: AddressRequest): Promise<AddressPlan> {
   const { machines, newManagers, managers, subnet, dataPort } = request;
-  const founder = managers.length === 0 ? machines[0] : undefined;
-  const joiners = machines.filter((machine) => machine !== founder);
-  const targets = founder === undefined ? managers : listCandidates(founder, subnet).map(toControlPort);
-  if (founder !== undefined && targets.length === 0)
-    return { addresses: new Map(), problems: [describeNoAddress(founder, subnet)] };
-  const probes = new Map(await Promise.all(joiners.map(async (from) => [from, await probe(from, targets)] as const)));
+  const firstManager = managers.length === 0 ? machines[0] : undefined;
+  const joiningMachines = machines.filter((machine) => machine !== firstManager);
+  const targets =
+    firstManager === undefined ? managers : listCandidateAddresses(firstManager, subnet).map(toControlPort);
+  if (firstManager !== undefined && targets.length === 0)
+    return { addresses: new Map(), problems: [describeNoAddress(firstManager, subnet)] };
+  const probes = new Map(
+    await Promise.all(joiningMachines.map(async (from) => [from, await probe(from, targets)] as const)),
+  );
   // Nothing is listening on a new manager yet, so "connection refused" proves that the manager is reachable.
-  const reaches = (from: Machine, { address }: Destination): boolean => {
+  const canReach = (from: Machine, { address }: Destination): boolean => {
     const result = probes.get(from)?.get(address)?.result;
-    return result === "open" || (result === "refused" && founder !== undefined);
+    return result === "open" || (result === "refused" && firstManager !== undefined);
   };
-  const countReaching = (target: Destination): number => joiners.filter((from) => reaches(from, target)).length;
-  const [best] = targets.toSorted((left, right) => countReaching(right) - countReaching(left));
+  const countHostsThatCanReach = (target: Destination): number =>
+    joiningMachines.filter((from) => canReach(from, target)).length;
+  const [best] = targets.toSorted((left, right) => countHostsThatCanReach(right) - countHostsThatCanReach(left));
   const addresses = new Map<Machine, string>();
   const problems: string[] = [];
   if (best === undefined) return { addresses, problems };
-  if (founder !== undefined) addresses.set(founder, best.address);
+  if (firstManager !== undefined) addresses.set(firstManager, best.address);
 
-  for (const machine of joiners) {
-    const blocked = (founder === undefined ? managers : [best]).filter((target) => !reaches(machine, target));
-    problems.push(...blocked.map((target) => describeBlocked(machine, target, founder, dataPort)));
-    if (blocked.length > 0) continue;
+  for (const machine of joiningMachines) {
+    const blockedTargets = (firstManager === undefined ? managers : [best]).filter(
+      (target) => !canReach(machine, target),
+    );
+    problems.push(
+      ...blockedTargets.map((target) => describeBlockedConnection(machine, target, firstManager, dataPort)),
+    );
+    if (blockedTargets.length > 0) continue;
     const source = probes.get(machine)?.get(best.address)?.source ?? "";
-    const address = subnet === undefined || subnet.contains(source) ? source : listCandidates(machine, subnet)[0];
+    const address =
+      subnet === undefined || subnet.contains(source) ? source : listCandidateAddresses(machine, subnet)[0];
     if (address === undefined || address === "") problems.push(describeNoAddress(machine, subnet));
     else if (subnet === undefined && isPublic(best.address) && !isPublic(address))
       problems.push(
@@ -95,7 +104,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   }
 
   // Any manager can become the leader, so every host must also reach the other new managers.
-  const peers = [...addresses].filter(([machine]) => machine !== founder && newManagers.has(machine));
+  const peers = [...addresses].filter(([machine]) => machine !== firstManager && newManagers.has(machine));
   const peerProblems = [...addresses.keys()].map(async (from) => {
     const others = peers.filter(([machine]) => machine !== from);
     const results = await probe(
@@ -104,27 +113,30 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
     );
     return others
       .filter(([, address]) => (results.get(address)?.result ?? "blocked") === "blocked")
-      .map(([machine, address]) => describeBlocked(from, toControlPort(address), machine, dataPort));
+      .map(([machine, address]) => describeBlockedConnection(from, toControlPort(address), machine, dataPort));
   });
   return { addresses, problems: [...problems, ...(await Promise.all(peerProblems)).flat()] };
 }
 
 /** Interfaces of containers and virtual machines, whose addresses other hosts cannot reach. */
-const localDevice = /^(lo$|docker|br-[\da-f]{12}$|veth|virbr|lx[cd]br|cni|podman|mesh0$|sk[gu])/;
+const virtualInterfacePattern = /^(lo$|docker|br-[\da-f]{12}$|veth|virbr|lx[cd]br|cni|podman|mesh0$|sk[gu])/;
 
 /** Returns the host's usable addresses, with the preferred address first. */
-function listCandidates({ facts }: Machine, subnet: Subnet | undefined): readonly string[] {
-  const usable = facts.addresses.filter(
-    ({ device, address }) => isIP(address) !== 0 && (subnet?.contains(address) ?? !localDevice.test(device)),
+function listCandidateAddresses({ facts }: Machine, subnet: Subnet | undefined): readonly string[] {
+  const usableAddresses = facts.addresses.filter(
+    ({ device, address }) =>
+      isIP(address) !== 0 && (subnet?.contains(address) ?? !virtualInterfacePattern.test(device)),
   );
-  const publicDevices = usable
+  const publicDevices = usableAddresses
     .filter(({ address }) => isPublic(address) && !isIPv6(address))
     .map(({ device }) => device);
   // Rank a private address lower if it is on a public interface, because some providers add such an address for
   // internal use.
-  const rank = ({ device, address }: (typeof usable)[number]): number =>
+  const getAddressRank = ({ device, address }: (typeof usableAddresses)[number]): number =>
     (isPublic(address) ? 4 : publicDevices.includes(device) ? 2 : 0) + (isIPv6(address) ? 1 : 0);
-  return usable.toSorted((left, right) => rank(left) - rank(right)).map(({ address }) => address);
+  return usableAddresses
+    .toSorted((left, right) => getAddressRank(left) - getAddressRank(right))
+    .map(({ address }) => address);
 }
 
 async function probe(
@@ -137,7 +149,12 @@ async function probe(
   return new Map(rows.map(([address = "", , result = "", source = ""]) => [address, { result, source }]));
 }
 
-function describeBlocked(from: Machine, target: Destination, to: Machine | undefined, dataPort: number): string {
+function describeBlockedConnection(
+  from: Machine,
+  target: Destination,
+  to: Machine | undefined,
+  dataPort: number,
+): string {
   const commands: Readonly<Record<string, string>> = {
     ufw: `ufw allow from SUBNET to any port ${target.port} proto tcp`,
     firewalld: "firewall-cmd --permanent --zone=trusted --add-source=SUBNET",

@@ -1,6 +1,6 @@
 import { CliError } from "../error.ts";
 import type { Machine } from "./facts.ts";
-import type { Catalog } from "./package.ts";
+import type { PackageCatalog } from "./package.ts";
 
 /* The checks that run before a command changes anything. Each problem names the host, the cause and the fix. */
 
@@ -10,7 +10,7 @@ const requiredMbWithEngine = 1_000;
 const maxClockSkewMs = 120_000;
 
 /** Returns the reasons why the package cannot be installed. A host that already has Skein needs no package. */
-export function checkInstallation({ host, facts }: Machine, catalog: Catalog): readonly string[] {
+export function checkInstallation({ host, facts }: Machine, catalog: PackageCatalog): readonly string[] {
   const { architecture, engineVersion, freeMb } = facts;
   if (facts.system !== "Linux") return [`${host.name}: the host runs ${facts.system}, but nodes need Linux`];
   const isSupported = architecture === "amd64" || architecture === "arm64";
@@ -76,7 +76,7 @@ export function checkHostnames(machines: readonly Machine[], usedHostnames: read
  * Whether nodes with these two versions can be in the same cluster. They can if they are at most one minor version
  * apart.
  */
-export function areCompatible(left: string, right: string): boolean {
+export function areVersionsCompatible(left: string, right: string): boolean {
   const [older, newer] = [parseVersion(left), parseVersion(right)].sort(
     (a, b) => a.major - b.major || a.minor - b.minor,
   );

@@ -26,7 +26,7 @@ export function isReachable(node: Node): boolean {
  * Describes why the node is unhealthy, as a phrase that follows "the node is". Returns undefined if the node is
  * healthy.
  */
-export function describeUnhealthy(node: Node): string | undefined {
+export function describeHealthProblem(node: Node): string | undefined {
   const { State, Message } = node.Status;
   if (State !== "ready") return Message ? `${State} (${Message})` : State;
   return node.Spec.Role === "manager" && !isReachable(node) ? "not a reachable manager" : undefined;

@@ -1,6 +1,6 @@
 import type { Node, Outage, Service, Task } from "../../model/api/responses.ts";
 import { getNodeName } from "./cluster.ts";
-import type { Maintenance } from "./members.ts";
+import type { MaintenanceContext } from "./members.ts";
 import type { NodeApi } from "./node-api.ts";
 import { waitFor } from "./session.ts";
 
@@ -27,7 +27,7 @@ export async function findImmovableServices(cluster: NodeApi, node: Node): Promi
 }
 
 export async function waitUntilDrained(
-  { session, timeoutMs }: Maintenance,
+  { session, timeoutMs }: MaintenanceContext,
   cluster: NodeApi,
   node: Node,
 ): Promise<void> {
@@ -54,7 +54,7 @@ export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts
  * service's last task.
  */
 export async function waitForServices(
-  { session, timeoutMs }: Maintenance,
+  { session, timeoutMs }: MaintenanceContext,
   cluster: NodeApi,
   before: RunningCounts | "all",
 ): Promise<void> {

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Machine } from "./facts.ts";
 import type { Host } from "./host.ts";
-import { type Catalog, describePackage, type Package } from "./package.ts";
+import { describePackage, type Package, type PackageCatalog } from "./package.ts";
 import { scripts } from "./scripts.ts";
 
 type Log = (line: string) => void;
@@ -12,7 +12,7 @@ type Log = (line: string) => void;
  */
 export async function installSkein(
   { host, facts }: Pick<Machine, "host" | "facts">,
-  catalog: Catalog,
+  catalog: PackageCatalog,
   { encrypt }: { readonly encrypt: boolean },
   log: Log,
 ): Promise<void> {

@@ -7,13 +7,13 @@ import {
   parseDestination,
   type Subnet,
 } from "./addresses.ts";
-import { areCompatible, checkHostnames, checkInstallation, checkNewNode, throwIfProblems } from "./checks.ts";
+import { areVersionsCompatible, checkHostnames, checkInstallation, checkNewNode, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes } from "./cluster.ts";
 import { inspectHosts, type Machine } from "./facts.ts";
 import type { Host } from "./host.ts";
 import { createNodeApi, type NodeApi } from "./node-api.ts";
-import { type Catalog, describePackage } from "./package.ts";
-import { describeEvenCount } from "./quorum.ts";
+import { describePackage, type PackageCatalog } from "./package.ts";
+import { describeEvenManagerCount } from "./quorum.ts";
 import { getCliMessage } from "./session.ts";
 
 export interface JoinRequest {
@@ -24,7 +24,7 @@ export interface JoinRequest {
    * The cluster to join. If undefined, the first host creates a new cluster, unless that host has already created one.
    */
   readonly cluster: NodeApi | undefined;
-  readonly catalog: Catalog;
+  readonly catalog: PackageCatalog;
   readonly subnet: Subnet | undefined;
   /** By default, a new cluster is encrypted if it uses public addresses. */
   readonly encrypt: boolean | undefined;
@@ -44,7 +44,7 @@ export interface JoinPlan {
   readonly steps: readonly JoinStep[];
   /** Undefined if the first step creates the cluster. */
   readonly cluster: NodeApi | undefined;
-  readonly catalog: Catalog;
+  readonly catalog: PackageCatalog;
   readonly isEncrypted: boolean;
   readonly notes: readonly string[];
 }
@@ -55,8 +55,8 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   const { machines, problems: loginProblems } = await inspectHosts(hosts);
   const problems = [...request.problems, ...loginProblems];
   const first = machines.find(({ host }) => host === hosts[0]);
-  const hasCreated = first !== undefined && first.status?.Node.Role === "manager";
-  const cluster = request.cluster ?? (hasCreated ? createNodeApi(first.host) : undefined);
+  const hasCreatedCluster = first !== undefined && first.status?.Node.Role === "manager";
+  const cluster = request.cluster ?? (hasCreatedCluster ? createNodeApi(first.host) : undefined);
   const state = cluster === undefined ? undefined : await readCluster(cluster).catch(getCliMessage);
   if (typeof state === "string") problems.push(`failed to read the cluster's state: ${state}`);
   const { nodes = [], swarm } = (typeof state === "string" ? undefined : state) ?? {};
@@ -65,10 +65,10 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
 
   const findNode = ({ facts }: Machine): Node | undefined => nodes.find(({ ID }) => ID === facts.nodeId);
   const isNewManager = ({ host }: Machine): boolean => hosts.indexOf(host) < request.managerCount;
-  const newcomers = machines.filter(({ facts }) => facts.nodeId === "");
+  const newMachines = machines.filter(({ facts }) => facts.nodeId === "");
   const dataPort = swarm?.DataPathPort ?? 4789;
   for (const machine of machines) {
-    if (newcomers.includes(machine)) {
+    if (newMachines.includes(machine)) {
       const ports = [...(isNewManager(machine) ? [`${controlPort}/tcp`] : []), `${dataPort}/udp`];
       problems.push(...checkInstallation(machine, catalog), ...checkNewNode(machine, ports));
       problems.push(...checkVersion(machine, catalog, nodes));
@@ -78,12 +78,12 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
       );
     }
   }
-  problems.push(...checkHostnames(newcomers, nodes.map(getNodeName)));
+  problems.push(...checkHostnames(newMachines, nodes.map(getNodeName)));
 
-  const canProbe = isClusterKnown && (cluster !== undefined || newcomers[0] === first);
+  const canProbe = isClusterKnown && (cluster !== undefined || newMachines[0] === first);
   const { addresses, problems: addressProblems } = await chooseAddresses({
-    machines: canProbe ? newcomers : [],
-    newManagers: new Set(newcomers.filter(isNewManager)),
+    machines: canProbe ? newMachines : [],
+    newManagers: new Set(newMachines.filter(isNewManager)),
     managers: listManagerAddresses(nodes),
     subnet,
     dataPort,
@@ -114,7 +114,9 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
       : isEncrypted
         ? "The nodes use public addresses, so their traffic is encrypted with WireGuard."
         : `Warning: the nodes use public addresses without encryption. Allow ${dataPort}/udp only between the nodes.`,
-    addedManagers.length === 0 ? undefined : describeEvenCount(nodes.filter(isManager).length + addedManagers.length),
+    addedManagers.length === 0
+      ? undefined
+      : describeEvenManagerCount(nodes.filter(isManager).length + addedManagers.length),
   ];
   return { steps, cluster, catalog, isEncrypted, notes: notes.filter((note) => note !== undefined) };
 }
@@ -146,10 +148,10 @@ async function readCluster(api: NodeApi): Promise<{ readonly nodes: readonly Nod
   return { nodes: await listNodes(api), swarm: await api.get<Swarm>("/swarm") };
 }
 
-function checkVersion({ host, facts }: Machine, catalog: Catalog, nodes: readonly Node[]): readonly string[] {
+function checkVersion({ host, facts }: Machine, catalog: PackageCatalog, nodes: readonly Node[]): readonly string[] {
   const version = catalog.get(facts.architecture)?.version ?? facts.version;
   const versions = nodes.flatMap((node) => node.Description.Engine?.Labels?.["skein.version"] ?? []);
-  const other = versions.find((candidate) => !areCompatible(candidate, version));
+  const other = versions.find((candidate) => !areVersionsCompatible(candidate, version));
   if (version === "" || other === undefined) return [];
   return [
     `${host.name}: version ${version} cannot join a cluster that runs ${other}. Pass the cluster's package with --package`,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseSubnet } from "./addresses.ts";
-import { areCompatible } from "./checks.ts";
+import { areVersionsCompatible } from "./checks.ts";
 import { applyJoin } from "./join.ts";
 import { type JoinRequest, planJoin } from "./join-plan.ts";
 import { catalogOf, FakeFleet, interruptAfter } from "./test/fake-fleet.ts";
@@ -45,18 +45,21 @@ test("reports the problems of all hosts at once, and changes nothing", async () 
   expect(fleet.events).toEqual([]);
 });
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("completes the cluster when repeated after change %i", async (count) => {
-  const fleet = new FakeFleet("a b c");
-  expect(await interruptAfter(fleet, count, () => join(fleet, "a b c", { managerCount: 2 }))).toBe(true);
-  await join(fleet, "a b c", { managerCount: 2 });
-  expect(listJoins(fleet)).toEqual([
-    "init a manager 10.0.0.1:2377",
-    "join b manager 10.0.0.2:2377",
-    "join c worker 10.0.0.3:2377",
-  ]);
-  for (const { name, labels } of fleet.servers) expect(labels).toEqual({ disk: "ssd", "skein.ssh": name });
-  expect([...fleet.arguments, ...fleet.output].join()).not.toContain("SWMTKN");
-});
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
+  "finishes creating the cluster when run again after an interruption at change %i",
+  async (count) => {
+    const fleet = new FakeFleet("a b c");
+    expect(await interruptAfter(fleet, count, () => join(fleet, "a b c", { managerCount: 2 }))).toBe(true);
+    await join(fleet, "a b c", { managerCount: 2 });
+    expect(listJoins(fleet)).toEqual([
+      "init a manager 10.0.0.1:2377",
+      "join b manager 10.0.0.2:2377",
+      "join c worker 10.0.0.3:2377",
+    ]);
+    for (const { name, labels } of fleet.servers) expect(labels).toEqual({ disk: "ssd", "skein.ssh": name });
+    expect([...fleet.arguments, ...fleet.output].join()).not.toContain("SWMTKN");
+  },
+);
 
 function createCloud(): FakeFleet {
   const fleet = new FakeFleet("a b");
@@ -65,7 +68,7 @@ function createCloud(): FakeFleet {
   return fleet;
 }
 
-test("prefers a private network, and does not encrypt it", async () => {
+test("prefers a private network, and does not enable encryption on it", async () => {
   const fleet = createCloud();
   await join(fleet, "a b");
   expect([listJoins(fleet), fleet.swarmLabels]).toEqual([
@@ -120,6 +123,6 @@ test.each([
   ["0.3.0", "0.1.0", false],
   ["0.9.0", "1.0.0", true],
   ["0.9.0", "1.1.0", false],
-])("compatibility of %s and %s is %s", (left, right, expected) => {
-  expect(areCompatible(left, right)).toBe(expected);
+])("checks whether versions %s and %s are compatible (expected: %s)", (left, right, expected) => {
+  expect(areVersionsCompatible(left, right)).toBe(expected);
 });

@@ -3,11 +3,11 @@ import type { DoctorReport, Finding } from "../../model/network/doctor.ts";
 import { CliError } from "../error.ts";
 import { emptySwarmSpec } from "../swarm/spec-flags.ts";
 import { controlPort, formatDestination } from "./addresses.ts";
-import { addLabels, describeUnhealthy, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
+import { addLabels, describeHealthProblem, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
 import { readStatus } from "./facts.ts";
 import { installSkein } from "./install.ts";
 import { type JoinPlan, type JoinStep, listManagerAddresses } from "./join-plan.ts";
-import { createNodeApi, ifFound, type NodeApi } from "./node-api.ts";
+import { createNodeApi, type NodeApi, undefinedIfNotFound } from "./node-api.ts";
 import { runOnAll, type Session, waitFor } from "./session.ts";
 
 const startTimeoutMs = 120_000;
@@ -45,16 +45,18 @@ export async function applyJoin(
   );
   await waitFor(session, "the nodes to be ready", startTimeoutMs, async () => {
     const unhealthyNode = (await listNodes(cluster)).find(
-      (node) => ids.has(node.ID) && describeUnhealthy(node) !== undefined,
+      (node) => ids.has(node.ID) && describeHealthProblem(node) !== undefined,
     );
-    return unhealthyNode && `${getNodeName(unhealthyNode)} is ${describeUnhealthy(unhealthyNode)}`;
+    return unhealthyNode && `${getNodeName(unhealthyNode)} is ${describeHealthProblem(unhealthyNode)}`;
   });
   return cluster;
 }
 
 /** Returns the findings of `skein doctor`. Build 984c749 has no doctor. */
 export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
-  return (await ifFound(cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })))?.Findings ?? [];
+  return (
+    (await undefinedIfNotFound(cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })))?.Findings ?? []
+  );
 }
 
 async function createCluster(session: Session, { steps: [first], isEncrypted }: JoinPlan): Promise<NodeApi> {

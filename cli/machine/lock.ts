@@ -4,7 +4,7 @@ import type { SecretOrConfig } from "../../model/api/responses.ts";
 import { ApiError } from "../api/client.ts";
 import { CliError } from "../error.ts";
 import { isVersionConflict } from "./cluster.ts";
-import { ifFound, type NodeApi } from "./node-api.ts";
+import { type NodeApi, undefinedIfNotFound } from "./node-api.ts";
 import { getCliMessage, type Session } from "./session.ts";
 
 /*
@@ -94,7 +94,7 @@ async function acquire(session: Session, api: NodeApi, holder: Holder): Promise<
 }
 
 function readLease(api: NodeApi): Promise<SecretOrConfig | undefined> {
-  return ifFound(api.get<SecretOrConfig>(`/configs/${lockName}`));
+  return undefinedIfNotFound(api.get<SecretOrConfig>(`/configs/${lockName}`));
 }
 
 async function writeLease(api: NodeApi, { ID, Version, Spec }: SecretOrConfig, Labels: Holder): Promise<void> {

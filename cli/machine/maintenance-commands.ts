@@ -6,7 +6,7 @@ import { boolFlag, durationFlag, type FlagValues, stringFlag, stringListFlag } f
 import { parseSshAddress } from "../ssh/address.ts";
 import { getNodeName, sshLabel } from "./cluster.ts";
 import { createHostFactory, passwordStdinFlag } from "./host.ts";
-import type { Maintenance } from "./members.ts";
+import type { MaintenanceContext } from "./members.ts";
 import { toNodeApi } from "./node-api.ts";
 import { findPackages, packageFlag } from "./package.ts";
 import { allowQuorumLossFlag } from "./quorum.ts";
@@ -49,7 +49,7 @@ export const upgrade = command({
     if (recipient !== undefined && !/^age1[a-z\d]+$/.test(recipient))
       throw new CliError("invalid --recipient: specify an age public key, which starts with age1", 125);
     await upgradeCluster({
-      ...createMaintenance(context, values),
+      ...createMaintenanceContext(context, values),
       target: rollback === true ? "previous" : findPackages(context, values.package),
       addresses: targets.map(parseSshAddress),
       skip: values.skip,
@@ -76,7 +76,7 @@ export const reboot = command({
   run: async (context, values, names) => {
     if ((values.all === true) === names.length > 0) throw new CliError("specify either nodes or --all", 125);
     await rebootNodes({
-      ...createMaintenance(context, values),
+      ...createMaintenanceContext(context, values),
       names: values.all === true ? "all" : names,
       allowQuorumLoss: values["allow-quorum-loss"] === true,
     });
@@ -102,7 +102,7 @@ export const remove = command({
   arguments: { min: 1 },
   run: async (context, values, names) => {
     await removeNodes({
-      ...createMaintenance(context, values),
+      ...createMaintenanceContext(context, values),
       names,
       force: values.force === true,
       onRemoved: (node) => removeFromContext(context, node),
@@ -111,7 +111,7 @@ export const remove = command({
   },
 });
 
-function createMaintenance(context: Context, values: FlagValues<typeof maintenanceFlags>): Maintenance {
+function createMaintenanceContext(context: Context, values: FlagValues<typeof maintenanceFlags>): MaintenanceContext {
   const timeoutMs = values.timeout === undefined ? 300_000 : values.timeout / 1e6;
   if (timeoutMs <= 0) throw new CliError("invalid --timeout: specify a positive duration, such as 10m", 125);
   return {

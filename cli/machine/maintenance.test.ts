@@ -45,7 +45,7 @@ describe("upgrade", () => {
   });
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
-    "can be repeated or rolled back when interrupted after change %i",
+    "can be run again or rolled back after an interruption at change %i",
     async (count) => {
       for (const isRollback of count > 5 ? [false, true] : [false]) {
         const fleet = new FakeFleet("m1 m2 m3 w1");
@@ -62,7 +62,7 @@ describe("upgrade", () => {
     },
   );
 
-  test("stops at a node that does not start, also when repeated, and rolls back only that node", async () => {
+  test("stops at a node that fails to start, even when run again, and rolls back only that node", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1");
     for (const _ of ["first", "repeated"])
       await expect(upgrade(fleet, { target: catalogOf("broken") })).rejects.toThrow(
@@ -105,7 +105,7 @@ describe("upgrade", () => {
     expect(listEvents(fleet, /^install/)).toBe("");
   });
 
-  test("unlocks each manager after its restart, and passes the key in no argument", async () => {
+  test("unlocks each manager after its restart without passing the key as a command-line argument", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.unlockKey = "SWMKEY-1-secret";
     await upgrade(fleet);
@@ -207,7 +207,7 @@ describe("reboot", () => {
     expect([fleet.hasLostQuorum, fleet.server("w1").labels]).toEqual([false, { "skein.ssh": "w1" }]);
   });
 
-  test.each([1, 2])("reboots the host once when repeated after change %i", async (count) => {
+  test.each([1, 2])("reboots the host only once when run again after an interruption at change %i", async (count) => {
     const fleet = new FakeFleet("m1 m2 m3");
     expect(await interruptAfter(fleet, count, () => reboot(fleet, ["m2"]))).toBe(true);
     await reboot(fleet, ["m3", "m2"]);
@@ -215,7 +215,7 @@ describe("reboot", () => {
     expect(fleet.hasLostQuorum).toBe(false);
   });
 
-  test("leaves the rebooted node out of the hint when the services do not recover", async () => {
+  test("omits the rebooted node from the suggested command when the services do not recover", async () => {
     const fleet = new FakeFleet("m1 w1 w2");
     const getStatus = () => ({ DesiredTasks: 1, RunningTasks: fleet.events.length === 0 ? 1 : 0 });
     fleet.respond = (route) =>
@@ -223,7 +223,7 @@ describe("reboot", () => {
     await expect(reboot(fleet, ["w1", "w2"])).rejects.toThrow(/web runs 0 of 1[\s\S]*`skein machine reboot w2`/);
   });
 
-  test("rejects a manager when another manager is unreachable", async () => {
+  test("refuses to reboot a manager when another manager is unreachable", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.server("m3").isOff = true;
     await expect(reboot(fleet, ["m2", "m9"])).rejects.toThrow(/m9 not found.*\n.*loss of quorum/);
@@ -263,7 +263,7 @@ describe("rm", () => {
     expect(fleet.events.join(", ")).toBe("drain w1, leave w1, delete w1");
   });
 
-  test("needs --force for an unreachable host, and removes that manager first", async () => {
+  test("requires --force for an unreachable manager, and removes that manager first", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.server("m3").isOff = true;
     await expect(remove(fleet, ["m2", "m3"])).rejects.toThrow("pass --force");

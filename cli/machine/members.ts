@@ -1,7 +1,7 @@
 import type { Node, UnlockKey } from "../../model/api/responses.ts";
 import { CliError } from "../error.ts";
 import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
-import { describeUnhealthy, getNodeName, isManager, sshLabel } from "./cluster.ts";
+import { describeHealthProblem, getNodeName, isManager, sshLabel } from "./cluster.ts";
 import { inspectHost, type Machine, readStatus } from "./facts.ts";
 import type { Host } from "./host.ts";
 import { runDoctor } from "./join.ts";
@@ -9,7 +9,7 @@ import { createNodeApi, type NodeApi, withFailover } from "./node-api.ts";
 import { getCliMessage, type Session, waitFor } from "./session.ts";
 
 /** The inputs shared by all commands that operate on existing nodes. */
-export interface Maintenance {
+export interface MaintenanceContext {
   readonly session: Session;
   /** The API of the current context. */
   readonly api: NodeApi;
@@ -30,7 +30,7 @@ export function toMember(machine: Machine, node: Node): Member {
 }
 
 /** Connects over SSH to the address in the node's label. Returns a description of the problem if that fails. */
-export async function connectNode({ createHost }: Maintenance, node: Node): Promise<Member | string> {
+export async function connectNode({ createHost }: MaintenanceContext, node: Node): Promise<Member | string> {
   const name = getNodeName(node);
   const fix = `Set it with \`skein node update --label-add ${sshLabel}=USER@HOST ${name}\``;
   const address = node.Spec.Labels?.[sshLabel];
@@ -53,7 +53,7 @@ export async function connectNode({ createHost }: Maintenance, node: Node): Prom
  * `members`, because the command does not restart those managers. `fallback` is tried last.
  */
 export function connectManagers(
-  { createHost }: Maintenance,
+  { createHost }: MaintenanceContext,
   nodes: readonly Node[],
   members: readonly Member[],
   fallback: NodeApi,
@@ -91,7 +91,7 @@ export async function readUnlockKey(cluster: NodeApi): Promise<string> {
 
 /** Waits until a restarted node has rejoined the cluster. Unlocks a locked manager. */
 export async function waitUntilHealthy(
-  { session, timeoutMs }: Maintenance,
+  { session, timeoutMs }: MaintenanceContext,
   cluster: NodeApi,
   { host, node: { ID }, name }: Member,
   unlockKey: string,
@@ -105,7 +105,7 @@ export async function waitUntilHealthy(
     if (Role === "manager" && status.Cluster === undefined) return status.ClusterError ?? "it cannot reach the leader";
     // Query a restarted manager directly. It responds to a read only after it has caught up with the leader.
     const node = await (Role === "manager" ? createNodeApi(host) : cluster).get<Node>(`/nodes/${ID}`);
-    const unhealthy = describeUnhealthy(node);
+    const unhealthy = describeHealthProblem(node);
     if (unhealthy !== undefined) return `it is ${unhealthy}`;
     // A node's status stays "ready" during a short restart, so send a request through the leader to confirm that the
     // node has reconnected.

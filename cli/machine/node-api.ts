@@ -72,7 +72,7 @@ export function withFailover(managers: readonly NodeApi[]): NodeApi {
 }
 
 /** Converts a 404 response to undefined. */
-export async function ifFound<Body>(request: Promise<Body>): Promise<Body | undefined> {
+export async function undefinedIfNotFound<Body>(request: Promise<Body>): Promise<Body | undefined> {
   try {
     return await request;
   } catch (error) {

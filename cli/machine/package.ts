@@ -18,7 +18,7 @@ export interface Package {
 }
 
 /** The available packages by Debian architecture. */
-export type Catalog = ReadonlyMap<string, Package>;
+export type PackageCatalog = ReadonlyMap<string, Package>;
 
 export const packageFlag = stringListFlag(
   "Skein's Debian package, or a directory of packages (default $SKEIN_PACKAGE, the current directory or ./dist)",
@@ -28,7 +28,7 @@ export const packageFlag = stringListFlag(
 export function findPackages(
   { directory, environment }: Pick<Context, "directory" | "environment">,
   paths: readonly string[],
-): Catalog {
+): PackageCatalog {
   const explicitPaths = paths.length > 0 ? paths : [environment["SKEIN_PACKAGE"] ?? ""].filter((path) => path !== "");
   const files =
     explicitPaths.length > 0

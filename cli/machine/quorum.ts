@@ -38,7 +38,7 @@ export function assumeReachable(nodes: readonly Node[], recovering: readonly Nod
   );
 }
 
-export function describeEvenCount(managers: number): string | undefined {
+export function describeEvenManagerCount(managers: number): string | undefined {
   if (managers % 2 === 1) return undefined;
   return `Warning: ${managers} managers tolerate no more failures than ${managers - 1}. Use an odd number of managers.`;
 }

@@ -1,6 +1,6 @@
 import type { Node } from "../../model/api/responses.ts";
 import { throwIfProblems } from "./checks.ts";
-import { describeUnhealthy, isManager, listNodes, updateNode } from "./cluster.ts";
+import { describeHealthProblem, isManager, listNodes, updateNode } from "./cluster.ts";
 import {
   countRunningTasks,
   findImmovableServices,
@@ -12,7 +12,7 @@ import { type Lock, withLock } from "./lock.ts";
 import {
   connectManagers,
   connectNode,
-  type Maintenance,
+  type MaintenanceContext,
   type Member,
   readUnlockKey,
   resolveNodes,
@@ -23,7 +23,7 @@ import { assumeReachable, checkRestart } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
 import { waitFor, withHint } from "./session.ts";
 
-export interface RebootRequest extends Maintenance {
+export interface RebootRequest extends MaintenanceContext {
   readonly names: readonly string[] | "all";
   readonly allowQuorumLoss: boolean;
 }
@@ -41,17 +41,17 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   const results = await Promise.all(found.map((node) => connectNode(request, node)));
   const members = results
     .filter((result) => typeof result !== "string")
-    .sort((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
+    .sort((left, right) => getRebootRank(left) - getRebootRank(right) || left.name.localeCompare(right.name));
   // Treat a manager with an interrupted reboot as reachable in the quorum check, because its reboot is finished before
   // any other reboot starts.
-  const expected = assumeReachable(
+  const nodesAfterRecovery = assumeReachable(
     nodes,
-    members.map(({ node }) => node).filter((node) => readProgress(node) !== undefined),
+    members.map(({ node }) => node).filter((node) => readInterruptedReboot(node) !== undefined),
   );
   throwIfProblems([
     ...problems,
     ...results.filter((result) => typeof result === "string"),
-    ...found.flatMap(({ ID }) => checkRestart(expected, ID, request.allowQuorumLoss) ?? []),
+    ...found.flatMap(({ ID }) => checkRestart(nodesAfterRecovery, ID, request.allowQuorumLoss) ?? []),
   ]);
   session.log(`Reboot order: ${members.map(({ name }) => name).join(", ")}`);
   for (const { node, name } of members) {
@@ -64,18 +64,18 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   const cluster = connectManagers(request, nodes, members.toReversed(), request.api);
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
-      const remaining = members.slice(index).map(({ name }) => name);
-      const running = await withHint(
+      const remainingNames = members.slice(index).map(({ name }) => name);
+      const runningTaskCounts = await withHint(
         () =>
-          `To continue, run \`skein machine reboot ${remaining.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
+          `To continue, run \`skein machine reboot ${remainingNames.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
         () => rebootNode(request, cluster, lock, member),
       );
       // The node is back in service, so a command that includes it would reboot it again.
-      const next = remaining.slice(1).join(" ");
+      const next = remainingNames.slice(1).join(" ");
       await withHint(
         () =>
           `${member.name} has rebooted. Repair the services${next === "" ? "" : `, and then run \`skein machine reboot ${next}\``}.`,
-        () => waitForServices(request, cluster, running),
+        () => waitForServices(request, cluster, runningTaskCounts),
       );
       session.log(`${member.name}: ready`);
     }
@@ -94,13 +94,13 @@ async function rebootNode(
   const readBootId = async (): Promise<string> => (await host.run(scripts.readBootId)).trim();
   await host.run(scripts.waitForJob, [], { isRepeatable: true });
   const node = await cluster.get<Node>(`/nodes/${member.node.ID}`);
-  const { availability, bootId } = readProgress(node) ?? {
+  const { availability, bootId } = readInterruptedReboot(node) ?? {
     availability: node.Spec.Availability,
     bootId: await readBootId(),
   };
   const unlockKey = await readUnlockKey(cluster);
   // When resuming an interrupted reboot, the task counts from before the drain are unknown, so wait for all tasks.
-  const running = readProgress(node) === undefined ? await countRunningTasks(cluster) : "all";
+  const runningTaskCounts = readInterruptedReboot(node) === undefined ? await countRunningTasks(cluster) : "all";
 
   if ((await readBootId()) === bootId) {
     await lock.confirm();
@@ -130,14 +130,14 @@ async function rebootNode(
     Labels,
     Availability: availability,
   }));
-  return running;
+  return runningTaskCounts;
 }
 
 /**
  * Returns the saved state of an interrupted reboot. Returns undefined if the node is no longer drained, which is how a
  * user cancels that reboot.
  */
-function readProgress({ Spec }: Node) {
+function readInterruptedReboot({ Spec }: Node) {
   const [text, bootId] = Spec.Labels?.[rebootLabel]?.split(" ") ?? [];
   const availability = (["active", "pause", "drain"] as const).find((known) => known === text);
   return Spec.Availability !== "drain" || availability === undefined || bootId === undefined
@@ -146,9 +146,9 @@ function readProgress({ Spec }: Node) {
 }
 
 /** Sorts the leader after the other managers, so that the reboots cause only one election. */
-function rank({ node }: Member): number {
-  if (readProgress(node) !== undefined) return 0;
-  if (describeUnhealthy(node) !== undefined) return 1;
+function getRebootRank({ node }: Member): number {
+  if (readInterruptedReboot(node) !== undefined) return 0;
+  if (describeHealthProblem(node) !== undefined) return 1;
   if (!isManager(node)) return 4;
   return node.ManagerStatus?.Leader === true ? 3 : 2;
 }

@@ -6,12 +6,12 @@ import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cl
 import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
 import { readStatus } from "./facts.ts";
 import { type Lock, withLock } from "./lock.ts";
-import { connectManagers, connectNode, type Maintenance, type Member, resolveNodes } from "./members.ts";
-import { createNodeApi, ifFound, type NodeApi } from "./node-api.ts";
-import { checkRemoval, describeEvenCount } from "./quorum.ts";
+import { connectManagers, connectNode, type MaintenanceContext, type Member, resolveNodes } from "./members.ts";
+import { createNodeApi, type NodeApi, undefinedIfNotFound } from "./node-api.ts";
+import { checkRemoval, describeEvenManagerCount } from "./quorum.ts";
 import { waitFor, withHint } from "./session.ts";
 
-export interface RemoveRequest extends Maintenance {
+export interface RemoveRequest extends MaintenanceContext {
   readonly names: readonly string[];
   /**
    * Removes the node even if its host is unreachable, or if it has data or tasks that cannot be moved. A removal that
@@ -31,17 +31,17 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   const members = results.filter((result) => typeof result !== "string");
   const risks = [
     ...results.filter((result) => typeof result === "string"),
-    ...(await Promise.all(targets.map((node) => findLosses(api, node)))).flat(),
+    ...(await Promise.all(targets.map((node) => describeLostDataAndTasks(api, node)))).flat(),
   ];
   throwIfProblems([
     ...problems,
-    ...targets.flatMap(({ ID }, index) => checkRemoval(without(nodes, targets.slice(0, index)), ID) ?? []),
+    ...targets.flatMap(({ ID }, index) => checkRemoval(excludeNodes(nodes, targets.slice(0, index)), ID) ?? []),
     ...(force ? [] : risks.map(withForceHint)),
   ]);
-  const remaining = without(nodes, targets);
+  const remaining = excludeNodes(nodes, targets);
   session.log(`Removal order: ${targets.map(getNodeName).join(", ")}`);
   for (const risk of risks) session.log(`Warning: ${risk}`);
-  const note = targets.some(isManager) ? describeEvenCount(remaining.filter(isManager).length) : undefined;
+  const note = targets.some(isManager) ? describeEvenManagerCount(remaining.filter(isManager).length) : undefined;
   if (note !== undefined) session.log(note);
   if (request.isDryRun) return;
 
@@ -68,7 +68,7 @@ async function removeNode(
   const { session, timeoutMs } = request;
   const name = getNodeName(node);
   // The first check assumed that tasks can move to the nodes that this command has removed since then.
-  const losses = request.force ? [] : await findLosses(cluster, node);
+  const losses = request.force ? [] : await describeLostDataAndTasks(cluster, node);
   if (losses.length > 0) throw new CliError(losses.map(withForceHint).join("\n"));
   const running = await countRunningTasks(cluster);
   await lock.confirm();
@@ -92,16 +92,16 @@ async function removeNode(
     // The node may not have noticed its demotion yet. It is no longer a Raft member, so forcing it to leave is safe.
     await createNodeApi(member.host).post("/swarm/leave?force=1");
   }
-  await ifFound(cluster.delete(`/nodes/${node.ID}?force=1`));
+  await undefinedIfNotFound(cluster.delete(`/nodes/${node.ID}?force=1`));
   request.onRemoved(node);
   const hasLeft = member !== undefined && (member.status !== undefined || member.facts.nodeId === "");
   session.log(`${name}: removed${hasLeft ? "" : ". Before you reuse the host, run `skein swarm leave --force` on it"}`);
 }
 
 /** Describes the data and the tasks that would be lost by removing the node. */
-async function findLosses(api: NodeApi, node: Node): Promise<readonly string[]> {
+async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<readonly string[]> {
   // Build 6b3cf54 does not track volumes.
-  const copies = (await ifFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];
+  const copies = (await undefinedIfNotFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];
   const volumes = copies.filter(
     ({ Content, Stale, Superseded, Services }) =>
       (Content === "data" || Content === "mounted") && !Stale && Superseded !== true && Services.length > 0,
@@ -119,6 +119,6 @@ function withForceHint(risk: string): string {
   return `${risk}. To remove the node anyway, pass --force`;
 }
 
-function without(nodes: readonly Node[], removed: readonly Node[]): readonly Node[] {
+function excludeNodes(nodes: readonly Node[], removed: readonly Node[]): readonly Node[] {
   return nodes.filter((node) => !removed.includes(node));
 }

@@ -1,13 +1,13 @@
 import type { Node } from "../../model/api/responses.ts";
-import { areCompatible, checkInstallation, describeMissingPackage, withHostName } from "./checks.ts";
-import { describeUnhealthy, isManager } from "./cluster.ts";
+import { areVersionsCompatible, checkInstallation, describeMissingPackage, withHostName } from "./checks.ts";
+import { describeHealthProblem, isManager } from "./cluster.ts";
 import type { Machine } from "./facts.ts";
 import type { Member } from "./members.ts";
-import { type Catalog, describePackage, shortenBuild } from "./package.ts";
+import { describePackage, type PackageCatalog, shortenBuild } from "./package.ts";
 import { assumeReachable, checkRestart } from "./quorum.ts";
 
 /** The packages to install, or "previous" for a rollback. */
-export type UpgradeTarget = Catalog | "previous";
+export type UpgradeTarget = PackageCatalog | "previous";
 
 export function getTargetBuild({ facts }: Machine, target: UpgradeTarget): string {
   return target === "previous" ? facts.previousBuild : (target.get(facts.architecture)?.build ?? "");
@@ -34,7 +34,7 @@ export function sortForUpgrade(
 ): readonly Member[] {
   const rank = (member: Member): number => {
     const node = nodes.find(({ ID }) => ID === member.node.ID) ?? member.node;
-    if (describeUnhealthy(node) !== undefined || member.status?.Node.State !== "active") return 0;
+    if (describeHealthProblem(node) !== undefined || member.status?.Node.State !== "active") return 0;
     if (!needsInstallation(member, target)) return 1;
     if (!isManager(node)) return 4;
     return node.ManagerStatus?.Leader === true ? 3 : 2;
@@ -50,15 +50,15 @@ export function checkUpgrade(
 ): readonly string[] {
   // Treat the managers being upgraded as reachable in the quorum check, because the upgrade stops if one of them does
   // not become healthy. Only the other managers can stay unreachable throughout the upgrade.
-  const expected = assumeReachable(
+  const nodesAfterRecovery = assumeReachable(
     nodes,
     members.map(({ node }) => node),
   );
-  const restarts = members.filter((member) => needsInstallation(member, target));
+  const membersToRestart = members.filter((member) => needsInstallation(member, target));
   return [
     ...members.flatMap((member) => (target === "previous" ? checkRollback(member) : checkPackage(member, target))),
-    ...(target === "previous" ? restarts.flatMap((member) => checkWasUpgraded(member, members)) : []),
-    ...restarts.flatMap(({ node }) => checkRestart(expected, node.ID, allowQuorumLoss) ?? []),
+    ...(target === "previous" ? membersToRestart.flatMap((member) => checkWasUpgraded(member, members)) : []),
+    ...membersToRestart.flatMap(({ node }) => checkRestart(nodesAfterRecovery, node.ID, allowQuorumLoss) ?? []),
   ];
 }
 
@@ -66,18 +66,18 @@ export function formatUpgradePlan(members: readonly Member[], target: UpgradeTar
   const rows = members.map((member) => {
     const { name, node, host, facts } = member;
     const role = node.ManagerStatus?.Leader === true ? "leader" : node.Spec.Role;
-    const installed = facts.build === "" ? "incomplete" : `${facts.version} (${shortenBuild(facts.build)})`;
+    const installedVersion = facts.build === "" ? "incomplete" : `${facts.version} (${shortenBuild(facts.build)})`;
     const action = needsInstallation(member, target) ? `install ${describeTarget(member, target)}` : "none";
-    return [name, host.name, role, installed, action].join("\t");
+    return [name, host.name, role, installedVersion, action].join("\t");
   });
   return ["NODE\tHOST\tROLE\tINSTALLED\tACTION", ...rows];
 }
 
-function checkPackage(member: Member, catalog: Catalog): readonly string[] {
+function checkPackage(member: Member, catalog: PackageCatalog): readonly string[] {
   const { name, node, facts } = member;
   const found = catalog.get(facts.architecture);
   if (found?.build === facts.build) return [];
-  const unhealthy = describeUnhealthy(node);
+  const unhealthy = describeHealthProblem(node);
   const isInterrupted = facts.isBusy || facts.build === "" || member.status?.Node.State === "locked";
   return [
     ...checkInstallation(member, catalog),
@@ -85,7 +85,7 @@ function checkPackage(member: Member, catalog: Catalog): readonly string[] {
       found === undefined && facts.build !== "" && describeMissingPackage(facts.architecture),
       found !== undefined &&
         facts.version !== "" &&
-        !areCompatible(facts.version, found.version) &&
+        !areVersionsCompatible(facts.version, found.version) &&
         `version ${facts.version} cannot be upgraded directly to ${found.version}. Upgrade by one minor version at a time`,
       unhealthy !== undefined && !isInterrupted && `the node is ${unhealthy}. Recover it, or pass --skip ${name}`,
     ]),

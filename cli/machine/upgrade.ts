@@ -10,7 +10,7 @@ import { type Lock, withLock } from "./lock.ts";
 import {
   connectManagers,
   connectNode,
-  type Maintenance,
+  type MaintenanceContext,
   type Member,
   readUnlockKey,
   resolveNodes,
@@ -18,7 +18,7 @@ import {
   waitUntilHealthy,
 } from "./members.ts";
 import { createNodeApi, type NodeApi, withFailover } from "./node-api.ts";
-import type { Catalog } from "./package.ts";
+import type { PackageCatalog } from "./package.ts";
 import { checkRestart } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
 import { getCliMessage, printTable, runOnAll, waitFor, withHint } from "./session.ts";
@@ -33,7 +33,7 @@ import {
   type UpgradeTarget,
 } from "./upgrade-plan.ts";
 
-export interface UpgradeRequest extends Maintenance {
+export interface UpgradeRequest extends MaintenanceContext {
   readonly target: UpgradeTarget;
   /** These addresses take precedence over the nodes' labels. */
   readonly addresses: readonly SshAddress[];
@@ -70,7 +70,7 @@ async function rollOut(
   specifiedHosts: Awaited<ReturnType<typeof inspectHosts>>,
 ): Promise<void> {
   const { session, target } = request;
-  const entry = findEntryPoint(request, specifiedHosts.machines);
+  const entry = selectClusterApi(request, specifiedHosts.machines);
   const nodes = await listNodes(entry).catch(getCliMessage);
   if (typeof nodes === "string") {
     const hint = "If the context does not work, specify the SSH addresses of the managers";
@@ -119,7 +119,7 @@ interface Rollout {
  * Runs the uploads, downloads and the backup before the first installation, so that a failure in these steps does no
  * harm.
  */
-async function prepareRollout(rollout: Rollout, members: readonly Member[], catalog: Catalog): Promise<void> {
+async function prepareRollout(rollout: Rollout, members: readonly Member[], catalog: PackageCatalog): Promise<void> {
   const { request, cluster } = rollout;
   const { session } = request;
   const outdatedMembers = members.filter((member) => needsInstallation(member, catalog));
@@ -218,7 +218,7 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], spec
  * Returns the API to use. If managers are given on the command line, their cluster is used, so that the command works
  * without a context.
  */
-function findEntryPoint({ api }: UpgradeRequest, specifiedHosts: readonly Machine[]): NodeApi {
+function selectClusterApi({ api }: UpgradeRequest, specifiedHosts: readonly Machine[]): NodeApi {
   const managers = specifiedHosts.filter(({ status }) => status?.Node.Role === "manager");
   const [first] = managers;
   if (first === undefined) return api;
@@ -227,7 +227,7 @@ function findEntryPoint({ api }: UpgradeRequest, specifiedHosts: readonly Machin
 }
 
 async function isClusterDown(request: UpgradeRequest, specifiedHosts: readonly Machine[]): Promise<boolean> {
-  const nodes = await listNodes(findEntryPoint(request, specifiedHosts)).catch(getCliMessage);
+  const nodes = await listNodes(selectClusterApi(request, specifiedHosts)).catch(getCliMessage);
   return typeof nodes === "string";
 }
 

@@ -20,15 +20,15 @@ import { removeSecretReader } from "./secrets.ts";
 import { readState, type State, writeState } from "./state.ts";
 import {
   discardUnusedRecord,
-  getBackSteps,
   getFinishSteps,
   getStartSteps,
-  readSwarm,
-  recordSkein,
-  recordSwarm,
+  getSwitchBackSteps,
+  readSwarmSnapshot,
+  saveSkeinState,
+  saveSwarmState,
 } from "./steps.ts";
 import { findContainer } from "./switch.ts";
-import { connectMembers, identify, type Member, runSteps, type Step, type Takeover } from "./takeover.ts";
+import { connectMembers, identifyMember, type Member, runSteps, type Step, type Takeover } from "./takeover.ts";
 
 const hostArguments = "[OPTIONS] [USER@]MANAGER [[USER@]HOST...]";
 const loginFlags = { "password-stdin": passwordStdinFlag };
@@ -86,12 +86,12 @@ export const start = command({
       const { phase } = takeover.state;
       if (phase === "finishing" || phase === "finished") throw new CliError(describePhase(phase));
       if (phase === "skein") return;
-      const preparation = phase === "swarm" ? await getPreparationSteps(context, takeover, values) : [];
+      const preparationSteps = phase === "swarm" ? await getPreparationSteps(context, takeover, values) : [];
       const getHint = (): string =>
         takeover.state.phase === "swarm"
           ? "The services are still running in Swarm. Fix the problem, and run the command again."
           : describePhase(takeover.state.phase);
-      await withHint(getHint, () => runSteps(takeover, [...preparation, ...getStartSteps(takeover)]));
+      await withHint(getHint, () => runSteps(takeover, [...preparationSteps, ...getStartSteps(takeover)]));
     });
     context.terminal.printLine(describePhase("skein"));
     context.terminal.printLine(
@@ -119,10 +119,10 @@ export const back = command({
       const { phase } = takeover.state;
       if (phase === "finishing" || phase === "finished" || !takeover.hasState) throw new CliError(describePhase(phase));
       if (phase === "swarm") return await removeSecretReader(takeover);
-      await recordSkein(takeover);
+      await saveSkeinState(takeover);
       await withHint(
         () => describePhase("returning"),
-        () => runSteps(takeover, getBackSteps(takeover)),
+        () => runSteps(takeover, getSwitchBackSteps(takeover)),
       );
     });
     context.terminal.printLine(
@@ -205,16 +205,16 @@ async function connect(
   const host = createHost(parseSshAddress(first));
   const hosts = [host, ...others.map(parseSshAddress).map(createHost)] as const;
   const stored = await readState(host);
-  const listRemaining = async ({ nodes, phase }: State): Promise<readonly [Member, ...Member[]]> => {
+  const listRemainingMembers = async ({ nodes, phase }: State): Promise<readonly [Member, ...Member[]]> => {
     const addresses = phase === "finished" ? [] : Object.values(nodes).map(({ ssh }) => ssh);
     const [manager, all] = await Promise.all([
-      identify(host),
-      Promise.all(addresses.map(parseSshAddress).map(createHost).map(identify)),
+      identifyMember(host),
+      Promise.all(addresses.map(parseSshAddress).map(createHost).map(identifyMember)),
     ]);
     return [manager, ...all.filter(({ id }) => id !== manager.id && Object.hasOwn(nodes, id))];
   };
   const members = await (stored !== undefined && isSwarmRemoved(stored)
-    ? listRemaining(stored)
+    ? listRemainingMembers(stored)
     : connectMembers(hosts, stored, createHost));
   const takeover: Connection = {
     session: createSession(context),
@@ -252,7 +252,7 @@ async function runLocked(takeover: Connection, name: string, work: () => Promise
 async function inspect(context: Context, takeover: Connection, values: FlagValues<typeof planFlags>) {
   const catalog = findPackages(context, values.package);
   const [snapshot, { machines, problems }] = await Promise.all([
-    readSwarm(takeover),
+    readSwarmSnapshot(takeover),
     inspectHosts(takeover.members.map(({ host }) => host)),
   ]);
   const plan = createPlan(snapshot, { discardsAnonymousVolumes: values["discard-anonymous-volumes"] === true });
@@ -309,7 +309,7 @@ async function getPreparationSteps(
       title: "Checking the network and locating volume data",
       run: async () => {
         await checkNetwork(takeover);
-        await recordSwarm(takeover, plan, values["discard-anonymous-volumes"] === true);
+        await saveSwarmState(takeover, plan, values["discard-anonymous-volumes"] === true);
       },
     },
   ];

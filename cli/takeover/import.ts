@@ -6,13 +6,13 @@ import type { DoctorReport } from "../../model/network/doctor.ts";
 import { requestsEncryption } from "../../model/network/encryption.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { CliError } from "../error.ts";
-import { describeUnhealthy, getNodeName, listNodes, sshLabel, updateNode } from "../machine/cluster.ts";
-import { createNodeApi, ifFound } from "../machine/node-api.ts";
+import { describeHealthProblem, getNodeName, listNodes, sshLabel, updateNode } from "../machine/cluster.ts";
+import { createNodeApi, undefinedIfNotFound } from "../machine/node-api.ts";
 import { getCliMessage, waitFor } from "../machine/session.ts";
 import { type Plan, ports } from "./plan.ts";
 import { readSecrets } from "./secrets.ts";
 import { getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
-import { getPublishedPorts, stopInSkein, toNetworkRequest, translateSpec } from "./specs.ts";
+import { getPublishedPorts, toNetworkRequest, toStoppedSkeinSpec, translateSpec } from "./specs.ts";
 import type { Member, Takeover } from "./takeover.ts";
 
 /* The steps that prepare Skein while Swarm still runs the services. */
@@ -52,8 +52,8 @@ export async function createCluster(takeover: Takeover, { cluster, nodes }: Snap
     await updateNode(skein, ids[member.id] ?? "", (current) => ({ ...current, ...spec, Labels, Availability }));
   }
   await waitFor(session, "the nodes", joinTimeoutMs, async () => {
-    const node = (await listNodes(skein)).find((node) => describeUnhealthy(node) !== undefined);
-    return node && `${getNodeName(node)} is ${describeUnhealthy(node)}`;
+    const node = (await listNodes(skein)).find((node) => describeHealthProblem(node) !== undefined);
+    return node && `${getNodeName(node)} is ${describeHealthProblem(node)}`;
   });
   await takeover.save({ ids });
 }
@@ -95,10 +95,10 @@ export async function importObjects(
   const ingress = networks.find(({ Ingress }) => Ingress);
   const keepsIngress = ingress !== undefined && isSuitableIngress(ingress, snapshot);
   if (ingress !== undefined && !keepsIngress)
-    await withSubject("the ingress network", () => skein.delete(`/networks/${ingress.Id}`));
+    await withErrorPrefix("the ingress network", () => skein.delete(`/networks/${ingress.Id}`));
   for (const network of getUserNetworks(snapshot)) {
     const old = networks.find(({ Name }) => Name === network.Name);
-    ids[network.Id] = await withSubject(`network ${network.Name}`, async () => {
+    ids[network.Id] = await withErrorPrefix(`network ${network.Name}`, async () => {
       if (old?.Labels[takeoverLabel] === network.Id) return old.Id;
       if (old !== undefined) await skein.delete(`/networks/${old.Id}`);
       return (await skein.post<{ Id: string }>("/networks/create", toNetworkRequest(network))).Id;
@@ -109,7 +109,7 @@ export async function importObjects(
     const Options = hasEncryptedIngress(snapshot.networks) ? { encrypted: "" } : {};
     const Name = snapshot.networks.find(({ Ingress }) => Ingress)?.Name ?? "ingress";
     const request = { Name, Driver: "overlay", Ingress: true, Options };
-    await withSubject("the ingress network", () => skein.post("/networks/create", request));
+    await withErrorPrefix("the ingress network", () => skein.post("/networks/create", request));
   }
 
   const secrets = snapshot.secrets.map((secret, index) => ({
@@ -123,8 +123,8 @@ export async function importObjects(
     const existing = await skein.get<readonly SecretOrConfig[]>(`/${kind}s`);
     for (const { ID, Spec } of objects) {
       const old = existing.find((other) => other.Spec.Name === Spec.Name);
-      ids[ID] = await withSubject(`${kind} ${Spec.Name}`, async () => {
-        if (old !== undefined) await ifFound(skein.delete(`/${kind}s/${old.ID}`));
+      ids[ID] = await withErrorPrefix(`${kind} ${Spec.Name}`, async () => {
+        if (old !== undefined) await undefinedIfNotFound(skein.delete(`/${kind}s/${old.ID}`));
         return (await skein.post<{ ID: string }>(`/${kind}s/create`, Spec)).ID;
       });
     }
@@ -132,7 +132,9 @@ export async function importObjects(
 
   const swarmPorts = getPublishedPorts(plan.services);
   for (const { spec } of plan.services)
-    await withSubject(`service ${spec.Name}`, () => create(stopInSkein(translateSpec(spec, ids), swarmPorts)));
+    await withErrorPrefix(`service ${spec.Name}`, () =>
+      create(toStoppedSkeinSpec(translateSpec(spec, ids), swarmPorts)),
+    );
   await takeover.save({ ids });
   session.log(
     `Imported ${plan.services.length} services, ${secrets.length} secrets and ${snapshot.configs.length} configs`,
@@ -146,14 +148,16 @@ export async function importObjects(
 export async function abandonUnusedCopies({ skein, state, session }: Takeover, { volumes }: Plan): Promise<void> {
   const all = await skein.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false");
   for (const [name, nodes] of volumes) {
-    const used = [...nodes].map((id) => state.ids[id]);
+    const mountingNodeIds = [...nodes].map((id) => state.ids[id]);
     const copies = all.filter(({ Name, Content }) => Name === name && Content !== "remote");
-    const unused = copies.filter(({ NodeID, Stale }) => !used.includes(NodeID) && !Stale);
+    const unusedCopies = copies.filter(({ NodeID, Stale }) => !mountingNodeIds.includes(NodeID) && !Stale);
     const path = `/skein/v1/volumes/${encodeURIComponent(name)}`;
-    const isUsedAbandoned = copies.some(({ NodeID, Stale }) => used.includes(NodeID) && Stale);
-    if (used.length === 1 && isUsedAbandoned) await skein.post(`${path}/use?node=${used[0]}&empty=true`);
-    else for (const { NodeID } of unused) await skein.post(`${path}/forget?node=${NodeID}`);
-    for (const { Hostname } of unused) session.log(`Volume ${name}: Skein ignores the unused copy on ${Hostname}`);
+    const isUsedCopyAbandoned = copies.some(({ NodeID, Stale }) => mountingNodeIds.includes(NodeID) && Stale);
+    if (mountingNodeIds.length === 1 && isUsedCopyAbandoned)
+      await skein.post(`${path}/use?node=${mountingNodeIds[0]}&empty=true`);
+    else for (const { NodeID } of unusedCopies) await skein.post(`${path}/forget?node=${NodeID}`);
+    for (const { Hostname } of unusedCopies)
+      session.log(`Volume ${name}: Skein ignores the unused copy on ${Hostname}`);
   }
 }
 
@@ -171,7 +175,7 @@ function hasEncryptedIngress(networks: readonly Network[]): boolean {
   return networks.some(({ Ingress, Options }) => Ingress && requestsEncryption(Options ?? {}));
 }
 
-async function withSubject<Result>(subject: string, work: () => Promise<Result>): Promise<Result> {
+async function withErrorPrefix<Result>(subject: string, work: () => Promise<Result>): Promise<Result> {
   try {
     return await work();
   } catch (error) {

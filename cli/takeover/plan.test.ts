@@ -4,7 +4,14 @@ import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { createPlan } from "./plan.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { applyStage, getStages, recordService, stopInSkein, stopInSwarm, translateSpec } from "./specs.ts";
+import {
+  applyStage,
+  getStages,
+  recordService,
+  toStoppedSkeinSpec,
+  toStoppedSwarmSpec,
+  translateSpec,
+} from "./specs.ts";
 import { getNextStage } from "./switch.ts";
 
 const meta = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
@@ -120,15 +127,18 @@ describe("stages", () => {
     ["data-{{.Task.Slot}}", 3, "aba", undefined],
     ["data-{{.Task.Slot}}", 2, "a-b", undefined],
     ["data", 2, "a-", undefined],
-  ])("volume %s with %i replicas on %s gives %s", (source, replicas, layout, expected) => {
-    const stages = getStages(recordService(createService(replicas, source), createTasks(layout)));
-    expect(stages?.map(({ replicas, nodes }) => `${replicas}:${nodes?.join("") ?? "any"}`).join(" ")).toBe(expected);
-  });
+  ])(
+    "computes the scaling steps (volume %s, %i replicas, nodes %s, expected steps %s)",
+    (source, replicas, layout, expected) => {
+      const stages = getStages(recordService(createService(replicas, source), createTasks(layout)));
+      expect(stages?.map(({ replicas, nodes }) => `${replicas}:${nodes?.join("") ?? "any"}`).join(" ")).toBe(expected);
+    },
+  );
 
-  it("adds a replica only when the previous replica has a node", () => {
+  it("adds a replica only after the previous replica has been assigned to a node", () => {
     const record = recordService(createService(2, "data"), createTasks("ba"));
     const stage = { replicas: 1, nodes: ["b"] };
-    expect(getNextStage(record, stopInSwarm(record.spec), [])).toEqual(stage);
+    expect(getNextStage(record, toStoppedSwarmSpec(record.spec), [])).toEqual(stage);
     const first = applyStage(record.spec, stage, ["a", "b", "c"]);
     expect(first.TaskTemplate.Placement?.Constraints).toEqual(["node.id!=a", "node.id!=c"]);
     expect(getNextStage(record, first, [])).toBeUndefined();
@@ -144,7 +154,9 @@ describe("specs", () => {
     const Ports = [{ ...port, PublishedPort: 30_000 }];
     const { spec } = recordService({ ...service, Endpoint: { Spec: {}, Ports } }, []);
     expect(
-      [spec, stopInSwarm(spec), stopInSkein(spec, [30_000])].map(({ EndpointSpec }) => EndpointSpec?.Ports),
+      [spec, toStoppedSwarmSpec(spec), toStoppedSkeinSpec(spec, [30_000])].map(
+        ({ EndpointSpec }) => EndpointSpec?.Ports,
+      ),
     ).toEqual([Ports, [], []]);
   });
 

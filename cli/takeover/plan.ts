@@ -7,7 +7,7 @@ import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network
 import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { findSpecError } from "../compose/convert/validate-spec.ts";
 import { withHostName as withName } from "../machine/checks.ts";
-import { describeUnhealthy, getNodeName } from "../machine/cluster.ts";
+import { describeHealthProblem, getNodeName } from "../machine/cluster.ts";
 import { getOrchestrator, getServiceName, getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
 import {
   getStages,
@@ -33,10 +33,10 @@ export interface Plan {
 
 export function createPlan(snapshot: Snapshot, options: { readonly discardsAnonymousVolumes: boolean }): Plan {
   // Plugin services have no container spec.
-  const supported = snapshot.services.filter(({ Spec }) => Spec.TaskTemplate.ContainerSpec !== undefined);
-  const services = supported.map((service) => recordService(service, snapshot.tasks));
+  const supportedServices = snapshot.services.filter(({ Spec }) => Spec.TaskTemplate.ContainerSpec !== undefined);
+  const services = supportedServices.map((service) => recordService(service, snapshot.tasks));
   const mounts = listVolumeMounts(snapshot);
-  const anonymous = mounts
+  const anonymousVolumeMessages = mounts
     .filter(({ name }) => isAnonymousVolumeName(name))
     .map(
       ({ service, target }) =>
@@ -57,14 +57,17 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
     ...snapshot.services.flatMap((service) =>
       withName(
         `service ${service.Spec.Name}`,
-        supported.includes(service)
+        supportedServices.includes(service)
           ? checkService(service, snapshot)
           : ["plugin services are not supported. Remove the service"],
       ),
     ),
-    ...(options.discardsAnonymousVolumes ? [] : anonymous.map((text) => `${text}. ${anonymousFix}`)),
+    ...(options.discardsAnonymousVolumes ? [] : anonymousVolumeMessages.map((text) => `${text}. ${anonymousFix}`)),
   ];
-  const warnings = [...listWarnings(snapshot, services), ...(options.discardsAnonymousVolumes ? anonymous : [])];
+  const warnings = [
+    ...listWarnings(snapshot, services),
+    ...(options.discardsAnonymousVolumes ? anonymousVolumeMessages : []),
+  ];
   return {
     services,
     volumes: new Map([...named].map(([name, users]) => [name, new Set(users.map(({ nodeId }) => nodeId))])),
@@ -97,7 +100,7 @@ function checkNodes({ nodes, tasks, cluster }: Snapshot): readonly string[] {
       ? [`Swarm's data path port is ${cluster.DataPathPort}/udp, which Skein needs. Migrate manually`]
       : []),
     ...nodes.flatMap((node) => {
-      const state = describeUnhealthy(node);
+      const state = describeHealthProblem(node);
       const hasTasks = tasks.some((task) => task.NodeID === node.ID && isActive(task));
       return withName(`node ${getNodeName(node)}`, [
         state !== undefined && `the node is ${state}. Repair it, or remove it with \`docker node rm\``,
@@ -142,10 +145,10 @@ function checkSecret({ Spec }: SecretOrConfig): readonly string[] {
 function checkService(service: Service, { tasks }: Snapshot): readonly (string | false | undefined)[] {
   const record = recordService(service, tasks);
   const { spec } = record;
-  const changingId =
+  const unstableIdPattern =
     spec.Mode.Global === undefined ? /\.(Node\.ID|Service\.ID|Task\.(ID|Name))/ : /\.(Node\.ID|Service\.ID|Task\.)/;
-  const renamed = spec.TaskTemplate.ContainerSpec.Mounts?.find(
-    ({ Source = "" }) => Source.includes("{{") && changingId.test(Source),
+  const renamedMount = spec.TaskTemplate.ContainerSpec.Mounts?.find(
+    ({ Source = "" }) => Source.includes("{{") && unstableIdPattern.test(Source),
   );
   const port = spec.EndpointSpec?.Ports?.find(({ Protocol, PublishedPort }) =>
     Protocol === "tcp"
@@ -159,8 +162,8 @@ function checkService(service: Service, { tasks }: Snapshot): readonly (string |
     isJob(spec) &&
       tasks.some((task) => task.ServiceID === service.ID && isActive(task)) &&
       "the job is running. Wait until it has completed",
-    renamed !== undefined &&
-      `the mount source ${renamed.Source} contains an ID that is different in Skein. Use a fixed name or {{.Node.Hostname}}`,
+    renamedMount !== undefined &&
+      `the mount source ${renamedMount.Source} contains an ID that is different in Skein. Use a fixed name or {{.Node.Hostname}}`,
     port !== undefined &&
       `Skein needs the published port ${port.PublishedPort}/${port.Protocol}. Publish a different port`,
     hasFinishedTask(
@@ -190,7 +193,7 @@ export function describePlacementProblem(record: ServiceRecord): string | undefi
 function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): readonly string[] {
   const { cluster, containers, nodes } = snapshot;
   const overlays = new Set(getUserNetworks(snapshot).map(({ Name }) => Name));
-  const standalone = nodes.flatMap((node) =>
+  const standaloneContainerWarnings = nodes.flatMap((node) =>
     (containers.get(node.ID) ?? [])
       .filter((container) => getOrchestrator(container) === undefined)
       .filter(({ NetworkSettings }) => Object.keys(NetworkSettings?.Networks ?? {}).some((name) => overlays.has(name)))
@@ -203,7 +206,7 @@ function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): r
     ...(cluster.Spec.EncryptionConfig.AutoLockManagers
       ? ["autolock is not copied. Turn it on with `skein swarm update --autolock`"]
       : []),
-    ...standalone,
+    ...standaloneContainerWarnings,
     ...snapshot.services.flatMap(({ Spec, UpdateStatus }) =>
       withName(`service ${Spec.Name}`, [
         UpdateStatus?.State.endsWith("paused") && "its update is paused. All tasks will start with the newest spec",

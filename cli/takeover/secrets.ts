@@ -1,9 +1,9 @@
 import type { SecretOrConfig, Task } from "../../model/api/responses.ts";
 import { CliError } from "../error.ts";
-import { ifFound } from "../machine/node-api.ts";
+import { undefinedIfNotFound } from "../machine/node-api.ts";
 import { waitFor } from "../machine/session.ts";
 import { scripts } from "./scripts.ts";
-import { readerName } from "./snapshot.ts";
+import { secretReaderName } from "./snapshot.ts";
 import { isRunning } from "./specs.ts";
 import type { Takeover } from "./takeover.ts";
 
@@ -19,9 +19,11 @@ export async function readSecrets(takeover: Takeover, secrets: readonly SecretOr
     throw new CliError("failed to read the secrets: no node of the Swarm is active. Make a node active");
   await removeSecretReader(takeover);
   try {
-    const [Image, ...directories] = (await member.host.run(scripts.createEmptyImage, [readerName])).trim().split("\n");
+    const [Image, ...directories] = (await member.host.run(scripts.createEmptyImage, [secretReaderName]))
+      .trim()
+      .split("\n");
     const { ID } = await swarm.post<{ ID: string }>("/services/create", {
-      Name: readerName,
+      Name: secretReaderName,
       TaskTemplate: {
         ContainerSpec: {
           Image,
@@ -58,5 +60,5 @@ export async function readSecrets(takeover: Takeover, secrets: readonly SecretOr
 }
 
 export async function removeSecretReader({ swarm }: Takeover): Promise<void> {
-  await ifFound(swarm.delete(`/services/${readerName}`));
+  await undefinedIfNotFound(swarm.delete(`/services/${secretReaderName}`));
 }

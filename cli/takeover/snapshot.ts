@@ -27,7 +27,7 @@ export interface Snapshot {
 }
 
 /** The name of the temporary service that mounts the secrets, and of its image. */
-export const readerName = "skein-takeover-secrets";
+export const secretReaderName = "skein-takeover-secrets";
 
 export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, NodeApi>): Promise<Snapshot> {
   const [cluster, nodes, networks, secrets, configs, services, tasks] = await Promise.all([
@@ -43,17 +43,18 @@ export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, 
     [...engines].map(async ([id, engine]) => [id, await listContainers(engine)] as const),
   );
   // The network list omits the IDs that services use to refer to the predefined networks.
-  const listed = new Set(networks.map(({ Id }) => Id));
-  const unlisted = new Set(services.flatMap(getNetworkIds).filter((id) => !listed.has(id)));
-  const predefined: Network[] = [];
-  for (const id of unlisted) predefined.push({ ...(await swarm.get<Network>(`/networks/${id}`)), Id: id });
+  const listedNetworkIds = new Set(networks.map(({ Id }) => Id));
+  const unlistedNetworkIds = new Set(services.flatMap(getNetworkIds).filter((id) => !listedNetworkIds.has(id)));
+  const predefinedNetworks: Network[] = [];
+  for (const id of unlistedNetworkIds)
+    predefinedNetworks.push({ ...(await swarm.get<Network>(`/networks/${id}`)), Id: id });
   return {
     cluster,
     nodes,
-    networks: [...networks.filter(({ Scope }) => Scope === "swarm"), ...predefined],
+    networks: [...networks.filter(({ Scope }) => Scope === "swarm"), ...predefinedNetworks],
     secrets,
     configs: configs.filter(({ Spec }) => Spec.Name !== lockName),
-    services: services.filter(({ Spec }) => Spec.Name !== readerName),
+    services: services.filter(({ Spec }) => Spec.Name !== secretReaderName),
     tasks,
     containers: new Map(containers),
   };

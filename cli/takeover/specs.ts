@@ -111,7 +111,7 @@ export function applyStage(spec: ServiceSpec, { replicas, nodes }: Stage, allNod
  * Returns a spec that makes Swarm stop the service's tasks and release its ports. A global service cannot be scaled to
  * zero, so it gets a constraint that no node satisfies.
  */
-export function stopInSwarm(spec: ServiceSpec): ServiceSpec {
+export function toStoppedSwarmSpec(spec: ServiceSpec): ServiceSpec {
   const Placement = { ...spec.TaskTemplate.Placement, Constraints: ["node.id==skein-takeover"] };
   return {
     ...spec,
@@ -127,7 +127,7 @@ export function stopInSwarm(spec: ServiceSpec): ServiceSpec {
  * Returns a spec that makes Skein stop the service's tasks. A stopped service keeps its published ports, so the ports
  * that Swarm needs are removed from the spec.
  */
-export function stopInSkein(spec: ServiceSpec, swarmPorts: readonly number[]): ServiceSpec {
+export function toStoppedSkeinSpec(spec: ServiceSpec, swarmPorts: readonly number[]): ServiceSpec {
   const Ports = (spec.EndpointSpec?.Ports ?? []).filter(({ PublishedPort = 0 }) => !swarmPorts.includes(PublishedPort));
   return {
     ...spec,

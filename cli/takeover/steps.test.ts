@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { NodeApi } from "../machine/node-api.ts";
-import { stopInSwarm } from "./specs.ts";
+import { toStoppedSwarmSpec } from "./specs.ts";
 import type { State } from "./state.ts";
-import { discardUnusedRecord, recordSkein } from "./steps.ts";
+import { discardUnusedRecord, saveSkeinState } from "./steps.ts";
 import type { Takeover } from "./takeover.ts";
 
 const spec: ServiceSpec = {
@@ -50,8 +50,8 @@ it.each([
   ["swarm", "Swarm is unchanged", createTakeover("starting", "active", "pause")],
   ["starting", "Swarm is paused", createTakeover("starting", "pause", "pause")],
   ["starting", "Skein is active", createTakeover("starting", "active", "active")],
-  ["returning", "Swarm has a temporary spec", createTakeover("returning", "active", "pause", stopInSwarm(spec))],
-])("repeats an interrupted start from the phase %s when %s", async (phase, _, takeover) => {
+  ["returning", "Swarm has a temporary spec", createTakeover("returning", "active", "pause", toStoppedSwarmSpec(spec))],
+])("continues an interrupted takeover from the phase %s when %s", async (phase, _, takeover) => {
   await discardUnusedRecord(takeover);
   expect(takeover.state.phase).toBe(phase);
 });
@@ -60,17 +60,17 @@ it.each([
   ["active", "b"],
   ["pause", "a"],
 ])(
-  "locates the data again in a repeated back only if Skein has kept running (availability %s)",
+  "locates the data again when `takeover back` is rerun, but only if Skein has kept running (availability %s)",
   async (skein, node) => {
     const takeover = createTakeover("returning", "pause", skein);
-    await recordSkein(takeover);
+    await saveSkeinState(takeover);
     expect(takeover.state.services[0]?.slots).toEqual({ 1: node });
   },
 );
 
-it("rejects a return when the data is on a node that is not active in Swarm", async () => {
+it("rejects `takeover back` when the data is on a node that is not active in Swarm", async () => {
   const takeover = createTakeover("skein", "pause", "active");
   await takeover.save({ nodes: { ...takeover.state.nodes, b: { ssh: "b", isActive: false } } });
-  await expect(recordSkein(takeover)).rejects.toThrow("its data is on b, which is not active in Swarm");
+  await expect(saveSkeinState(takeover)).rejects.toThrow("its data is on b, which is not active in Swarm");
   expect(takeover.state.phase).toBe("skein");
 });

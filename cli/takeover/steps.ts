@@ -8,14 +8,14 @@ import { runOnAll } from "../machine/session.ts";
 import { abandonUnusedCopies } from "./import.ts";
 import { createPlan, describePlacementProblem, type Plan } from "./plan.ts";
 import { scripts } from "./scripts.ts";
-import { readerName, readSnapshot, type Snapshot } from "./snapshot.ts";
+import { readSnapshot, type Snapshot, secretReaderName } from "./snapshot.ts";
 import { getPublishedPorts, hasNodeData, isRunning, type ServiceRecord } from "./specs.ts";
 import { hashJson } from "./state.ts";
 import {
   getApi,
   isSkeinActive,
   isSwarmPaused,
-  listSwitched,
+  listSwitchedServices,
   restoreSpecs,
   type Side,
   startServices,
@@ -25,7 +25,7 @@ import {
 } from "./switch.ts";
 import type { Member, Step, Takeover } from "./takeover.ts";
 
-export function readSwarm({ swarm, members }: Pick<Takeover, "swarm" | "members">): Promise<Snapshot> {
+export function readSwarmSnapshot({ swarm, members }: Pick<Takeover, "swarm" | "members">): Promise<Snapshot> {
   return readSnapshot(swarm, new Map(members.map(({ id, engine }) => [id, engine])));
 }
 
@@ -33,12 +33,12 @@ export function readSwarm({ swarm, members }: Pick<Takeover, "swarm" | "members"
  * Saves the service specs and the node of each task. Swarm's state is read again, because a task may have moved while
  * Skein was being prepared.
  */
-export async function recordSwarm(
+export async function saveSwarmState(
   takeover: Takeover,
   imported: Plan,
   discardsAnonymousVolumes: boolean,
 ): Promise<void> {
-  const snapshot = await readSwarm(takeover);
+  const snapshot = await readSwarmSnapshot(takeover);
   const plan = createPlan(snapshot, { discardsAnonymousVolumes });
   const describe = ({ services }: Plan): string =>
     services
@@ -71,7 +71,7 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
       title: "Stopping the services in Swarm",
       run: async () => {
         if (takeover.state.phase === "returning")
-          await takeover.save({ phase: "starting", services: await locate(takeover, "Swarm") });
+          await takeover.save({ phase: "starting", services: await locateReplicas(takeover, "Swarm") });
         await stopSwarm(takeover);
       },
     },
@@ -81,7 +81,7 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
       title: "Removing the temporary constraints",
       run: async () => {
         await restoreSpecs(takeover, "Skein");
-        await runOnAll(takeover.members, ({ host }) => host.run(scripts.removeImage, [readerName]));
+        await runOnAll(takeover.members, ({ host }) => host.run(scripts.removeImage, [secretReaderName]));
         const services = await takeover.skein.get<readonly Service[]>("/services");
         await takeover.save({
           phase: "skein",
@@ -93,7 +93,7 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
 }
 
 /** Checks that Swarm can run the services again, and saves which nodes currently have each service's data. */
-export async function recordSkein(takeover: Takeover): Promise<void> {
+export async function saveSkeinState(takeover: Takeover): Promise<void> {
   const { skein, swarm, state, session } = takeover;
   // After an interruption, data can have moved only if Skein has kept running.
   if (state.phase === "returning" && !(await isSkeinActive(takeover))) return;
@@ -110,7 +110,7 @@ export async function recordSkein(takeover: Takeover): Promise<void> {
         (node) =>
           `node ${getNodeName(node)}: the node is not part of the Swarm. Move its data, and remove it from Skein`,
       ),
-    ...listSwitched(takeover)
+    ...listSwitchedServices(takeover)
       .filter(({ spec }) => !swarmServices.some(({ Spec }) => Spec.Name === spec.Name))
       .map(({ spec }) => `service ${spec.Name}: the service was removed from Swarm. Create it there with 0 replicas`),
     ...services
@@ -120,7 +120,7 @@ export async function recordSkein(takeover: Takeover): Promise<void> {
           `service ${Spec.Name}: its HTTP routes use ports 80 and 443, which Swarm needs. Remove the routes`,
       ),
   ]);
-  const located = await locate(takeover, "Skein");
+  const locatedServices = await locateReplicas(takeover, "Skein");
   if (state.phase === "skein") {
     const hashes = new Map(services.map(({ Spec }) => [Spec.Name, hashJson(Spec)]));
     const before = new Map(Object.entries(state.hashes ?? {}));
@@ -130,10 +130,10 @@ export async function recordSkein(takeover: Takeover): Promise<void> {
         session.log(`Warning: service ${name} was ${change} in Skein. This change is not copied to Swarm`);
     }
   }
-  await takeover.save({ phase: "returning", services: located });
+  await takeover.save({ phase: "returning", services: locatedServices });
 }
 
-export function getBackSteps(takeover: Takeover): readonly Step[] {
+export function getSwitchBackSteps(takeover: Takeover): readonly Step[] {
   return [
     {
       title: "Stopping the services in Skein",
@@ -163,7 +163,7 @@ export function getBackSteps(takeover: Takeover): readonly Step[] {
  * Returns the saved services, each with the nodes on which its replicas last ran. The nodes are looked up again,
  * because either orchestrator may have moved a replica and its data.
  */
-async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceRecord[]> {
+async function locateReplicas(takeover: Takeover, side: Side): Promise<readonly ServiceRecord[]> {
   const { state } = takeover;
   const api = getApi(takeover, side);
   const [services, tasks] = await Promise.all([
@@ -173,7 +173,7 @@ async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceR
   const copies = side === "Skein" ? await api.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false") : [];
   const toSwarmId = (id = ""): string => Object.keys(state.nodes).find((swarmId) => state.ids[swarmId] === id) ?? id;
   const problems: string[] = [];
-  const located = state.services.map((record) => {
+  const locatedServices = state.services.map((record) => {
     const { Name } = record.spec;
     if (!hasNodeData(record.spec)) return record;
     const id = services.find(({ Spec }) => Spec.Name === Name)?.ID;
@@ -189,12 +189,12 @@ async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceR
       // be outdated.
       const isCurrent = task !== undefined && (side === "Skein" || isRunning(task));
       slots[slot] = isCurrent ? toSwarmId(task.NodeID) : before;
-      const outdated = copies.find(
+      const outdatedCopy = copies.find(
         ({ NodeID, Stale, Services }) => Stale && Services.includes(Name) && toSwarmId(NodeID) === slots[slot],
       );
-      if (outdated !== undefined && state.phase !== "starting" && !(task !== undefined && isRunning(task)))
+      if (outdatedCopy !== undefined && state.phase !== "starting" && !(task !== undefined && isRunning(task)))
         problems.push(
-          `service ${Name}: the copy of ${outdated.Name} on ${outdated.Hostname} is outdated. Start the service in Skein first`,
+          `service ${Name}: the copy of ${outdatedCopy.Name} on ${outdatedCopy.Hostname} is outdated. Start the service in Skein first`,
         );
     }
     const inactive = takeover.members.find(
@@ -210,7 +210,7 @@ async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceR
     return { ...record, slots };
   });
   throwIfProblems(problems);
-  return located;
+  return locatedServices;
 }
 
 export function getFinishSteps(takeover: Takeover): readonly Step[] {

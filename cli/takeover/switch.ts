@@ -16,8 +16,8 @@ import {
   isRunning,
   type ServiceRecord,
   type Stage,
-  stopInSkein,
-  stopInSwarm,
+  toStoppedSkeinSpec,
+  toStoppedSwarmSpec,
   translateSpec,
 } from "./specs.ts";
 import type { Takeover } from "./takeover.ts";
@@ -36,11 +36,11 @@ export function getApi({ swarm, skein }: Takeover, side: Side): NodeApi {
  */
 export async function stopSwarm(takeover: Takeover): Promise<void> {
   await setAvailability(takeover, "Swarm", "pause");
-  const names = new Set(listSwitched(takeover).map(({ spec }) => spec.Name));
+  const names = new Set(listSwitchedServices(takeover).map(({ spec }) => spec.Name));
   const isStopped = (spec: ServiceSpec): boolean =>
     spec.Labels?.[switchLabel] === "stopped" && !spec.Mode.Replicated?.Replicas;
   await updateServices(takeover.swarm, (spec) =>
-    names.has(spec.Name) && !isStopped(spec) ? stopInSwarm(spec) : undefined,
+    names.has(spec.Name) && !isStopped(spec) ? toStoppedSwarmSpec(spec) : undefined,
   );
 }
 
@@ -54,7 +54,7 @@ export async function stopSkein(takeover: Takeover): Promise<void> {
   const swarmPorts = getPublishedPorts(state.services);
   const isStopped = ({ Labels }: ServiceSpec): boolean =>
     Labels[switchLabel] === "stopped" && Labels["skein.stopped"] === "true";
-  await updateServices(skein, (spec) => (isStopped(spec) ? undefined : stopInSkein(spec, swarmPorts)));
+  await updateServices(skein, (spec) => (isStopped(spec) ? undefined : toStoppedSkeinSpec(spec, swarmPorts)));
 }
 
 /** Whether `startServices` has activated Skein's nodes, and `stopSkein` has not paused all of them since. */
@@ -86,7 +86,7 @@ async function setAvailability(takeover: Takeover, side: Side, Availability: "ac
  */
 export async function waitUntilStopped(takeover: Takeover, source: Side, target: Side): Promise<void> {
   const services = await getApi(takeover, target).get<readonly Service[]>("/services");
-  const stopped = services.filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped");
+  const stoppedServices = services.filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped");
   await waitFor(takeover.session, "the containers to stop", takeover.timeoutMs, async () => {
     // The tasks are checked first, because an active task can still start a container.
     const [sourceTasks, targetTasks] = await Promise.all(
@@ -94,14 +94,14 @@ export async function waitUntilStopped(takeover: Takeover, source: Side, target:
     );
     const tasks = [
       ...(sourceTasks ?? []).filter(({ ServiceID }) => ServiceID),
-      ...(targetTasks ?? []).filter(({ ServiceID }) => stopped.some(({ ID }) => ID === ServiceID)),
+      ...(targetTasks ?? []).filter(({ ServiceID }) => stoppedServices.some(({ ID }) => ID === ServiceID)),
     ];
-    const active = tasks.find(isActive);
+    const activeTask = tasks.find(isActive);
     const container = await findContainer(
       takeover,
-      (side, name) => side === source || stopped.some(({ Spec }) => Spec.Name === name),
+      (side, name) => side === source || stoppedServices.some(({ Spec }) => Spec.Name === name),
     );
-    return container ?? (active && `task ${active.ID} is ${active.Status.State}`);
+    return container ?? (activeTask && `task ${activeTask.ID} is ${activeTask.Status.State}`);
   });
 }
 
@@ -127,7 +127,7 @@ export async function findContainer(
 export async function startServices(takeover: Takeover, side: Side): Promise<void> {
   await setAvailability(takeover, side, "active");
   const api = getApi(takeover, side);
-  const records = listSwitched(takeover).map((record) => translateRecord(takeover, side, record));
+  const records = listSwitchedServices(takeover).map((record) => translateRecord(takeover, side, record));
   const allNodes = (await listNodes(api)).map(({ ID }) => ID);
   await waitFor(takeover.session, `the services to start in ${side}`, takeover.timeoutMs, async () => {
     const [services, tasks] = await Promise.all([
@@ -160,13 +160,13 @@ export async function startServices(takeover: Takeover, side: Side): Promise<voi
 export function getNextStage(record: ServiceRecord, current: ServiceSpec, tasks: readonly Task[]): Stage | undefined {
   const stages = getStages(record);
   if (stages === undefined) throw new CliError(`failed to determine which nodes store the data of ${record.spec.Name}`);
-  const mark = current.Labels?.[switchLabel];
-  if (mark !== "starting") return mark === "stopped" ? stages[0] : undefined;
+  const switchState = current.Labels?.[switchLabel];
+  if (switchState !== "starting") return switchState === "stopped" ? stages[0] : undefined;
   const replicas = current.Mode.Replicated?.Replicas ?? 0;
-  const placed = new Set(
+  const placedSlots = new Set(
     tasks.filter((task) => task.DesiredState === "running" && isActive(task)).map(({ Slot }) => Slot),
   );
-  return placed.size < replicas ? undefined : stages.find((stage) => stage.replicas > replicas);
+  return placedSlots.size < replicas ? undefined : stages.find((stage) => stage.replicas > replicas);
 }
 
 function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readonly Task[]): string | undefined {
@@ -184,7 +184,7 @@ function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readon
 /** Restores the original service specs. Neither orchestrator restarts a task when a constraint is removed. */
 export async function restoreSpecs(takeover: Takeover, side: Side): Promise<void> {
   const specs = new Map(
-    listSwitched(takeover).map((record) => [record.spec.Name, translateRecord(takeover, side, record).spec]),
+    listSwitchedServices(takeover).map((record) => [record.spec.Name, translateRecord(takeover, side, record).spec]),
   );
   await updateServices(getApi(takeover, side), ({ Name, Labels }) =>
     Labels?.[switchLabel] === "starting" ? specs.get(Name) : undefined,
@@ -195,7 +195,7 @@ export async function restoreSpecs(takeover: Takeover, side: Side): Promise<void
  * Lists the services that move between the orchestrators. Jobs are excluded, because starting or updating a job would
  * run it again.
  */
-export function listSwitched({ state }: Takeover): readonly ServiceRecord[] {
+export function listSwitchedServices({ state }: Takeover): readonly ServiceRecord[] {
   return state.services.filter(({ spec }) => !isJob(spec));
 }
 

@@ -59,10 +59,10 @@ export async function connectMembers(
   state: State | undefined,
   createHost: (address: SshAddress) => Host,
 ): Promise<readonly [Member, ...Member[]]> {
-  const manager = await identify(hosts[0]);
+  const manager = await identifyMember(hosts[0]);
   if (!manager.isManager)
     throw new CliError(`${manager.host.name} is not a manager of a Docker Swarm. Specify a manager first`);
-  const specifiedMembers = [manager, ...(await Promise.all(hosts.slice(1).map(identify)))];
+  const specifiedMembers = [manager, ...(await Promise.all(hosts.slice(1).map(identifyMember)))];
   const nodes = await listNodes(manager.engine);
   const otherNodes = nodes.filter(({ ID }) => ID !== manager.id);
   const results = await Promise.all(
@@ -75,7 +75,8 @@ export async function connectMembers(
       const host = node.ManagerStatus?.Addr.replace(/^\[|\]?:\d+$/g, "") ?? node.Status.Addr;
       const address = stored === undefined ? { ...manager.host.address, host } : parseSshAddress(stored);
       const found =
-        specifiedMembers.find(({ id }) => id === node.ID) ?? (await identify(createHost(address)).catch(getCliMessage));
+        specifiedMembers.find(({ id }) => id === node.ID) ??
+        (await identifyMember(createHost(address)).catch(getCliMessage));
       if (typeof found !== "string" && found.id === node.ID) return found;
       const cause = typeof found === "string" ? found : `${found.host.name} is a different host`;
       return `${name}: ${cause}. If the node has another SSH address, add that address as an argument`;
@@ -89,7 +90,7 @@ export async function connectMembers(
   return [manager, ...results.filter((result) => typeof result !== "string")];
 }
 
-export async function identify(host: Host): Promise<Member> {
+export async function identifyMember(host: Host): Promise<Member> {
   const engine = createEngineApi(host);
   const { Name = host.name, Swarm } = await engine.get<Info>("/info");
   return { id: Swarm.NodeID, hostname: Name, address: Swarm.NodeAddr, isManager: Swarm.ControlAvailable, host, engine };

@@ -2,9 +2,9 @@ import { ApiError } from "../../api/client.ts";
 import { CliError } from "../../error.ts";
 import type { SshAddress } from "../../ssh/address.ts";
 import type { Host } from "../host.ts";
-import type { Maintenance } from "../members.ts";
+import type { MaintenanceContext } from "../members.ts";
 import { createNodeApi } from "../node-api.ts";
-import type { Catalog } from "../package.ts";
+import type { PackageCatalog } from "../package.ts";
 import { scripts } from "../scripts.ts";
 import type { Session } from "../session.ts";
 
@@ -26,7 +26,7 @@ export interface FakeServer {
   facts: Record<string, string>;
 }
 
-export function catalogOf(build: string, version = "0.1.0"): Catalog {
+export function catalogOf(build: string, version = "0.1.0"): PackageCatalog {
   return new Map([["amd64", { path: "skein.deb", version, architecture: "amd64", build, sha256: "" }]]);
 }
 
@@ -107,7 +107,7 @@ export class FakeFleet {
     },
   });
 
-  maintenance(via = "m1"): Maintenance {
+  maintenance(via = "m1"): MaintenanceContext {
     const api = createNodeApi(this.createHost({ host: via }));
     return { session: this.session, api, createHost: this.createHost, isDryRun: false, timeoutMs: 120_000 };
   }
