@@ -16,8 +16,8 @@ const startupTimeoutMs = 15_000;
  */
 const maxLifetimeMs = 300_000;
 /**
- * How long to wait for pending queries before exiting. This is enough for a query that was forwarded to an external
- * nameserver.
+ * How long to wait for pending queries before exiting. The time is long enough for an external nameserver to answer a
+ * forwarded query.
  */
 const drainMs = 4_000;
 const pollMs = 250;

@@ -28,13 +28,19 @@ export interface RotationPlan {
   readonly nextName: string;
   /** The services that use any version, sorted by name. */
   readonly users: readonly RotationUser[];
-  /** The ingress settings that refer to a version. A rotation does not change them. */
+  /**
+   * The flags of `skein ingress update` whose current value is one of the versions. A rotation does not change these
+   * settings.
+   */
   readonly ingressFlags: readonly string[];
 }
 
 export interface RotationUser {
   readonly service: Service;
-  /** The paths in the container, and "HTTP route" if a route refers to a version. */
+  /**
+   * Where the service uses a version: each file path in the container, plus "HTTP route" if one of its routes refers to
+   * a version.
+   */
   readonly targets: readonly string[];
   readonly mountsFile: boolean;
   /** Whether the service uses a version other than the newest. */
@@ -50,8 +56,8 @@ export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: s
     api.get<readonly Service[]>("/services"),
     kind === "secret" ? readIngress(api) : undefined,
   ]);
-  // Filter by name, because if the first version was removed, looking up its name can match the ID prefix of an
-  // unrelated object.
+  // List the objects and filter them by name instead of inspecting the first version. If that version was removed, the
+  // API could treat its name as the ID prefix of an unrelated object.
   const versions = found.filter(({ Spec }) => (Spec.Labels[versionLabel] ?? Spec.Name) === baseName);
   const newest = versions.at(-1) ?? selectedVersion;
   const names = new Set(versions.map(({ Spec }) => Spec.Name));
@@ -76,7 +82,7 @@ async function readIngress(api: Api): Promise<IngressResponse | undefined> {
     const { Role } = await api.get<{ readonly Role: string }>("/skein/v1/access/whoami");
     return Role === "admin" ? await api.get<IngressResponse>("/skein/v1/ingress") : undefined;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return undefined; // Older managers have no ingress.
+    if (error instanceof ApiError && error.status === 404) return undefined; // Managers that run an older version do not have this API route.
     throw error;
   }
 }

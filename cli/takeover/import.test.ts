@@ -13,7 +13,7 @@ function createNetwork(Name: string, Subnet: string, rest: Partial<Network> = {}
   return { Id: `${Name}-id`, Name, Driver: "overlay", IPAM: { Config: [{ Subnet }] }, ...rest } as Network;
 }
 
-/** Imports the networks twice, as a repeated command does, and returns Skein's networks. */
+/** Imports the networks twice, to simulate running the command again, and returns Skein's networks. */
 async function importNetworks(networks: readonly Network[]): Promise<readonly Network[]> {
   const server = await Cluster.start();
   onTestFinished(() => server.stop());

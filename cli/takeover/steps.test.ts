@@ -28,7 +28,7 @@ function createApi(ids: readonly string[], Availability: string, Spec = spec): N
   return { get: async (path) => responses[path] ?? [] } as NodeApi;
 }
 
-/** The stored state has the database on the first node. */
+/** Creates a takeover whose stored state places the database on the first node. */
 function createTakeover(phase: State["phase"], swarm: string, skein: string, swarmSpec = spec): Takeover {
   const state: State = {
     phase,

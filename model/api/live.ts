@@ -13,7 +13,7 @@ import type { DesiredState, TaskState } from "../task/task.ts";
 export interface LiveNode {
   readonly id: string;
   readonly name: string;
-  /** The desired role. `isManager` is the node's current role. */
+  /** The desired role. `isManager` indicates whether the node is currently a manager. */
   readonly role: Role;
   readonly isManager: boolean;
   readonly availability: Availability;
@@ -46,7 +46,10 @@ export interface LiveSecretOrConfig {
   readonly createdAt: Instant;
   /** The name of the first version, if this object is a later version. */
   readonly versionOf?: string | undefined;
-  /** The stack whose users may use this object, although the stack did not create it. */
+  /**
+   * The stack that this object is shared with. Users of that stack may use the object, although the stack did not
+   * create it.
+   */
   readonly owner?: string | undefined;
 }
 
@@ -79,7 +82,10 @@ export interface LiveService {
 }
 
 export interface LiveUpdate {
-  /** The state that Docker clients see. It is `paused` for canary tasks that wait for a promotion, so check `hold` first. */
+  /**
+   * The update state that Docker clients see. It is also `paused` while a canary update waits for promotion, so check
+   * `hold` first.
+   */
   readonly state: UpdateStatus["state"];
   readonly message: string;
   readonly at: Instant;
@@ -123,7 +129,7 @@ export interface Problem {
   readonly command: string;
   /** The failed task whose log may explain the problem. Log lines are fetched separately, with the caller's permissions. */
   readonly task?: string | undefined;
-  /** The most useful next step. Without it, the dashboard links to the affected object. */
+  /** The most useful next step. If no action is set, the dashboard links to the affected object. */
   readonly action?: ProblemAction | undefined;
 }
 

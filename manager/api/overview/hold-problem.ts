@@ -4,9 +4,12 @@ import { isCanaryPhase, isHeld, type UpdateHold } from "../../../model/release/h
 import type { Service } from "../../../model/service/service.ts";
 import { getUpdateFailure } from "../../../model/service/update-failure.ts";
 
-/** How long a held update may wait for a node, an image or another service before that is a problem. */
+/**
+ * How long a release command or canary task may wait for a node, an image or another service before a problem is
+ * reported.
+ */
 const startTimeoutMs = 5 * 60_000;
-/** How long canary tasks may wait for a user. */
+/** How long a canary update may wait for manual promotion before a reminder is reported. */
 const reminderMs = 60 * 60_000;
 
 type Finding = Pick<Problem, "level" | "title" | "command" | "action">;
@@ -19,7 +22,7 @@ export function findHoldProblems(service: Service, now: Instant): readonly Probl
   const found = checkHold(spec.Name, hold, now - since);
   if (found === undefined) return [];
   const failure = getUpdateFailure(service);
-  // A first deploy has no spec to roll back to.
+  // A service's first deploy has no previous spec to roll back to, so suggest editing the service instead.
   const fix = failure && ({ task: failure.taskId, action: { kind: previousSpec ? "rollback" : "edit" } } as const);
   return [{ id: `hold/${id}`, about: { kind: "service", id, name: spec.Name }, cause, since, ...found, ...fix }];
 }

@@ -2,7 +2,10 @@ import type { Problem } from "../../../model/api/live.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 
-/** Reports a stale node entry whose hostname now belongs to another node. This replaces the "node is down" error. */
+/**
+ * Reports a stale node entry whose hostname now belongs to another node. This problem is reported instead of "node is
+ * down".
+ */
 export function findPreviousEntryProblems(node: Node): readonly Problem[] {
   const { id, status, spec, meta } = node;
   if (status.state !== "down") return [];

@@ -56,7 +56,7 @@ describe("service problems", () => {
     expect(found(fill)).toMatchObject([{ level: "error", title: "web is not running", cause: /preparing/ }]);
   });
 
-  test("are dated from the first failure", () => {
+  test("report the time of the first consecutive failure as their start time", () => {
     const manager = new FakeManager();
     manager.put("service", web);
     const ended = (id, state, minutes) =>

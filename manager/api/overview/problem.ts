@@ -78,7 +78,8 @@ function checkNode(node: Node): readonly Problem[] {
       title: `Node ${name} is ${status.state === "disconnected" ? "locked" : "down"}`,
       cause,
       since,
-      // Hostnames are untrusted, and users paste this command into a shell.
+      // Use the node ID if the hostname contains special characters. Hostnames are untrusted, and users paste this
+      // command into a shell.
       command: `skein node ps ${/^\w[\w.-]*$/.test(name) ? name : node.id}`,
     },
   ];

@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 
-/** The managers that can vote, from the point of view of a manager that has no leader. */
+/** A loss of quorum, as observed by a manager that has no leader. */
 export interface QuorumLoss {
   readonly since: Instant;
   readonly self: string;
@@ -20,9 +20,10 @@ export function describeQuorumLoss({ since, self, voters, fullDisks }: QuorumLos
     `Manager ${self} has no leader. It can reach ${reachable} of ${voters.length} managers, including itself, and quorum requires ${quorum}.`,
     unreachable.length > 0 && `Unreachable: ${unreachable.sort().join(", ")}.`,
     fullDisks !== undefined && `There is ${fullDisks}.`,
-    "Tasks keep running, but services cannot be updated or rescheduled.",
-    // An isolated manager cannot distinguish the failure of the other managers from its own.
-    unreachable.length >= quorum && `If the unreachable managers are running, only ${self} may be disconnected.`,
+    "Tasks keep running, but services cannot be updated and tasks cannot be rescheduled.",
+    // A manager cannot determine whether the other managers have failed or whether it has lost its own network
+    // connection.
+    unreachable.length >= quorum && `If the unreachable managers are running, ${self} itself may be disconnected from the network.`,
     "On each manager, run:",
   ];
   return {

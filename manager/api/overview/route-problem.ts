@@ -14,13 +14,13 @@ import { listVisibleServices } from "../rows.ts";
 const ownCertificateNoticeMs = 14 * 24 * 3_600_000;
 const listedNodesMax = 3;
 
-/** Reports the failed orders and the expiring certificates of a service's routes. */
+/** Reports failed certificate orders and expiring certificates for a service's HTTP routes. */
 export function findSiteCertificateProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { routes } = getServiceSettings(service.spec);
   return listServiceCertificates(view, routes).flatMap((state) => checkCertificate(service, state, now));
 }
 
-/** Reports proxies that do not run, and the routes and certificates that proxies have rejected. */
+/** Reports proxies that are not running, as well as routes and certificates that a proxy has rejected. */
 export function findProxyProblems(view: View): readonly Problem[] {
   const services = listVisibleServices(view).filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
   if (services.length === 0) return [];
@@ -43,7 +43,7 @@ export function checkProxies({ nodes, failedNodes }: ProxyReports, since: Instan
       level: "error",
       about: { kind: "swarm", id: "", name: "ingress" },
       title: "No node serves the HTTP routes",
-      cause: `every node is down, is excluded by the label ${ingressLabel}, or runs a version of Skein without routes`,
+      cause: `every node is down, is excluded by the label ${ingressLabel}, or runs a version of Skein that does not support routes`,
       since,
       command: `skein node update --label-add ${ingressLabel}=true NODE`,
     },
@@ -81,7 +81,10 @@ export function checkRejections(reports: ProxyReports, service: Service, route: 
   ];
 }
 
-/** An error has another ID than a warning, so that webhooks get a second alert when clients start to fail. */
+/**
+ * Reports a problem with a certificate. The problem ID includes the severity, so that webhooks get a second alert when
+ * the certificate expires and the warning becomes an error.
+ */
 export function checkCertificate(service: Service, state: CertificateState, now: Instant): readonly Problem[] {
   const found = describeCertificateProblem(state, now);
   if (found === undefined) return [];
@@ -108,7 +111,10 @@ function describeCertificateProblem(
   return { title: `The ${subject} ${expiry}`, cause: source === "secret" ? replace : "its renewal is overdue", since };
 }
 
-/** Skein renews a certificate when a third of its lifetime remains, so a sixth means that the renewal is overdue. */
+/**
+ * Returns how long before a certificate's expiry a warning is reported. Skein renews a certificate when a third of its
+ * lifetime remains, so the renewal is overdue if only a sixth remains.
+ */
 function getNoticeMs(source: CertificateState["source"], { notBefore, notAfter }: Validity): number {
   const lifetimeMs = notAfter - notBefore;
   return source === "secret" ? Math.min(ownCertificateNoticeMs, lifetimeMs / 3) : lifetimeMs / 6;

@@ -34,8 +34,8 @@ import { ownerLabel } from "../../authz/rbac/stack-owner.ts";
 import { getStack } from "./problem.ts";
 
 /*
- * Converts a table's rows to summaries for cluster-wide lists and maps. They are small, because the dashboard holds all
- * of them in memory.
+ * Converts a table's rows to summaries for cluster-wide lists and maps. The summaries are small, because the dashboard
+ * holds all of them in memory.
  */
 
 interface TableSummarizer {
@@ -180,7 +180,7 @@ function summarizeService(service: Service): LiveService | undefined {
 
 /** Returns undefined for tasks that have exited and been replaced. The service page requests those separately. */
 function summarizeTask(task: Task): LiveTask | undefined {
-  // The dashboard counts these tasks as the service's replicas.
+  // Also omit release command tasks, because the dashboard would count them as replicas of the service.
   if ((!isDesiredAlive(task) && isTerminal(task)) || task.release !== undefined) return undefined;
   const { id, serviceId, slot, nodeId, status, desiredState, away, restart } = task;
   return {

@@ -4,7 +4,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { isOutOfMemoryError } from "../../../model/task/out-of-memory.ts";
 import type { Task } from "../../../model/task/task.ts";
 
-/** Returns the newest failed task, unless it had no container and therefore has no log. */
+/** Returns the newest failed task. Returns undefined if that task never had a container, because it then has no log. */
 export function findLastFailedTask(tasks: readonly Task[]): Task | undefined {
   const last = tasks
     .filter(({ status }) => status.state === "failed" || status.state === "rejected")
@@ -23,11 +23,15 @@ export function suggestAction(view: View, task: Task, failed: Task | undefined):
   }
   const error = status.error ?? restart?.error;
   if (error === undefined) return undefined;
-  // A missing image, an invalid mount and a low memory limit are all fixed in the spec.
+  // Suggest editing the service if the task had no container (a missing image or an invalid mount) or ran out of
+  // memory, because these failures are fixed by changing the spec.
   return { kind: failed === undefined || isOutOfMemoryError(error) ? "edit" : "logs" };
 }
 
-/** Returns a drained or paused node if the task is pinned to that node, or if no node is active. */
+/**
+ * Returns a drained or paused node that should be activated so that the task can run: the node that the task is pinned
+ * to, or any such node if no node is active.
+ */
 function findNodeToActivate(view: View, { homeId, nodeId }: Task): Node | undefined {
   const pinnedId = homeId ?? nodeId;
   const candidates = pinnedId === undefined ? view.nodes() : [view.node(pinnedId)];

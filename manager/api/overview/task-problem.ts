@@ -75,7 +75,7 @@ function findCause(
 ): { readonly task: Task; readonly cause: string } | undefined {
   const desiredTasks = tasks.filter(isDesiredAlive);
   const onLiveNodes = desiredTasks.filter(({ away }) => away === undefined);
-  // A task that fails before its start time keeps its desired state until the next retry.
+  // Include tasks that failed while they were being prepared. Their desired state stays "ready" until the next retry.
   const waiting = onLiveNodes.filter((task) =>
     isTerminal(task) ? task.desiredState === "ready" && hasFailed(task) : task.status.state !== "running",
   );
@@ -96,7 +96,10 @@ function findCause(
   return unreplacedTask && { task: unreplacedTask, cause: "the service is waiting for a node that is down" };
 }
 
-/** A task that waits for its restart has no log yet, so the cause is in the log of the slot's last failed task. */
+/**
+ * Returns the suggested action and the task whose log to show. A task that is waiting to restart has no log yet, so use
+ * the last failed task in the same slot.
+ */
 function getNextStep(view: View, task: Task, tasks: readonly Task[]): Pick<Problem, "task" | "action"> {
   const hasFailure = task.status.state !== "pending" && getError(task) !== "";
   const failed = hasFailure ? findLastFailedTask([task, ...getPreviousTasks(task, tasks)]) : undefined;
@@ -116,8 +119,8 @@ function suggestCommand({ status, away }: Task): string {
 }
 
 /**
- * Returns the last task of each replica slot that stays empty because the restart policy allows no more restarts. Tasks
- * that exited with code 0 are excluded.
+ * Finds the replica slots that stay empty because the restart policy allows no more restarts, and returns the last task
+ * of each. Tasks that exited with code 0 are excluded.
  */
 function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[]): readonly Task[] {
   const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};

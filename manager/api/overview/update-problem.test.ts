@@ -43,12 +43,12 @@ describe("an automatic rollback", () => {
     expect(listFailures()).toEqual([undefined, error, undefined]);
   });
 
-  test("is resolved by the next update, and does not return with a manual rollback", () => {
+  test("is no longer reported after the next update, even if that update is rolled back manually", () => {
     expect(play("update web image=web:3", "work", "work", "wait 60000")).toEqual([]);
     expect(play("rollback web", "work", "work", "wait 60000")).toEqual([]);
   });
 
-  test("is resolved by a dismissal, which keeps the revision marked", () => {
+  test("is no longer reported after it is dismissed, but its revision stays marked as failed", () => {
     const dismiss = () => script.world.turn([{ kind: "dismissRollback", id: getWeb().id }]).results[0];
     dismiss();
     expect(play()).toEqual([]);
@@ -63,14 +63,14 @@ describe("an automatic rollback", () => {
     expect(second?.id).not.toBe(first?.id);
   });
 
-  test("leaves no mark on a revision that is deployed again successfully", () => {
+  test("does not mark a revision as failed once it has been redeployed successfully", () => {
     expect(play("rollbackto web 2", "work", "work", "wait 60000")).toEqual([]);
     expect(play("rollback web", "work", "work", "wait 60000")).toEqual([]);
     expect(listFailures()).toEqual([undefined, undefined]);
   });
 });
 
-test("a paused update reports the task's error, and keeps Docker's message", () => {
+test("reports the task's error for a paused update, and leaves Docker's update message unchanged", () => {
   expect(failUpdate("onfail=pause")).toMatchObject([
     { title: "The update of web is paused", cause: error, action: { kind: "rollback" } },
   ]);
@@ -78,26 +78,26 @@ test("a paused update reports the task's error, and keeps Docker's message", () 
   expect(listFailures()).toEqual([undefined, error]);
 });
 
-test("a manual rollback of a paused update is not a problem, and keeps the revision marked", () => {
+test("reports no problem after a paused update is rolled back manually, but keeps the revision marked as failed", () => {
   failUpdate("onfail=pause");
   expect(play("rollback web", "work", "wait 60000")).toEqual([]);
   expect(listFailures()).toEqual([undefined, error]);
 });
 
-test("a paused update reports why it could not be rolled back", () => {
+test("reports why a paused update could not be rolled back", () => {
   play("create web order=start-first onfail=rollback port=80:80", "work");
   const problems = play("update web image=web:2 port=none", "create other port=80:80", "report web.1b=failed:7");
   expect(problems.map(({ cause }) => cause)).toEqual([expect.stringMatching(/exit \(7\); failed to roll back: .*80/)]);
 });
 
-test("a canary that waits for its promotion is not a paused update or a failed revision", () => {
+test("does not report a canary that is waiting for promotion as a paused update or a failed revision", () => {
   expect(play("create web label=skein.canary:1", "work", "update web image=web:2", "work")).toEqual([]);
   expect(getWeb().updateStatus?.hold?.phase).toBe("canary_ready");
   expect(listFailures()).toEqual([undefined, undefined]);
   expect(play("wait 3600000")).toMatchObject([{ action: { kind: "promote" } }]);
 });
 
-test("suggests activating a drained node only if the task has no other node", () => {
+test("suggests activating a drained node only if the task cannot run on any other node", () => {
   const activate = { kind: "activate", node: "m1" };
   expect(play("availability m1 drain", "create web cpus=100")).toMatchObject([{ action: activate }]);
   expect(play("nodes w1")).toMatchObject([{ action: { kind: "explain" } }]);

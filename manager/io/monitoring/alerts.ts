@@ -25,8 +25,8 @@ const settleMs = 30_000;
 const maxRetryDelayMs = 600_000;
 
 /**
- * Notifies webhooks once when a problem starts and once when it is resolved. Each webhook's row records the alerts
- * already sent.
+ * Notifies webhooks once when a problem starts and once when it is resolved. The alerts that were already sent are
+ * stored with each webhook in the cluster state.
  */
 export class AlertNotifier {
   readonly #port: AlertsPort;
@@ -56,7 +56,8 @@ export class AlertNotifier {
       .concat([...notifiedIds].filter((id) => !problems.has(id)));
     this.#changedAt = new Map(changingIds.map((id) => [id, this.#changedAt.get(id) ?? now]));
     const isSettled = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= settleMs;
-    // A newly added webhook immediately receives the alerts that other webhooks already have.
+    // Problems that were already sent to any webhook skip the delay, so a newly added webhook receives them
+    // immediately.
     const isLasting = ({ id }: Problem): boolean => notifiedIds.has(id) || isSettled(id);
     const lasting = [...problems.values()].filter(isLasting);
     const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);

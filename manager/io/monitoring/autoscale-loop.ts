@@ -95,7 +95,7 @@ export class AutoscaleLoop {
   }
 }
 
-/** Whether the service is autoscaled. Returns false if its row is invalid. */
+/** Whether the service is autoscaled. Returns false if the stored service is invalid. */
 function isAutoscaled({ spec, removedAt }: Service): boolean {
   try {
     return removedAt === undefined && parseAutoscale(spec) !== undefined && !isStopped(spec);

@@ -12,7 +12,10 @@ import { CanaryMonitor } from "./canary-monitor.ts";
 const route = "skein.http.host=shop.test skein.http.port=80 skein.http.tls=off";
 const { signal } = new AbortController();
 
-/** A service with two replicas and a held update, and a proxy whose access log the test fills. */
+/**
+ * A service with two replicas and an update that is waiting for promotion, and a proxy whose access log is written by
+ * the test.
+ */
 class Fixture {
   readonly script = new ScenarioRunner();
   readonly world = this.script.world;
@@ -47,7 +50,10 @@ class Fixture {
     return assertPresent(this.world.state.serviceByName("web"), "web");
   }
 
-  /** Logs requests that a canary task or an old task has served. The proxy's clock differs from the leader's. */
+  /**
+   * Adds access log entries for requests served by a canary task or an old task. The proxy's clock differs from the
+   * leader's clock.
+   */
   respond(by: "canary" | "old", status: number, count: number): void {
     const tasks = [...this.world.state.tasks()].filter(isAvailable);
     const taskAddress = tasks.find(({ canary }) => (canary !== undefined) === (by === "canary"))?.gatewayAddress;
@@ -55,7 +61,7 @@ class Fixture {
     for (let at = 0; at < count; at += 1) this.#log.push({ ...common, time: this.#log.length, status, taskAddress });
   }
 
-  /** Returns the phase of the hold, or the state of the update if the hold has ended. */
+  /** Returns the canary phase while the update is waiting for promotion, and the update state afterwards. */
   async checkAfter(ms: number): Promise<string | undefined> {
     this.run(`wait ${ms}`);
     await this.monitor.runOnce(signal);
@@ -107,7 +113,7 @@ test("rolls back before the period ends when many responses are errors", async (
   expect(titles(fixture.world.now + 3_600_000)).toEqual(titles(fixture.world.now));
 });
 
-test("fails at the end of the period when the few responses were errors", async () => {
+test("fails the canary at the end of the observation period when there were only a few responses and they were errors", async () => {
   const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
   await fixture.checkAfter(0);
   fixture.respond("canary", 500, 2);
@@ -130,7 +136,7 @@ test("never promotes a manual canary, but applies its error limit", async () => 
   expect(await fixture.checkAfter(2_000)).toBe("canary_failed");
 });
 
-test("observes for a whole period after a leader change, and does not promote while no proxy replies", async () => {
+test("restarts the observation period after a leader change, and does not promote while no proxy replies", async () => {
   const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
   await fixture.checkAfter(0);
   fixture.monitor = fixture.createMonitor();

@@ -29,10 +29,10 @@ const replyTimeoutMs = 3_000;
 /** The name under which automatic decisions appear in the audit log. */
 const auditName = "skein.canary";
 
-/** The responses of one attempt's canary tasks. */
+/** Counts the requests and errors of the canary tasks during one update attempt. */
 interface Tally {
   readonly attempt: string;
-  /** When a proxy first replied. */
+  /** The time of the first reply from any proxy. */
   since: Instant | undefined;
   requests: number;
   errors: number;
@@ -41,8 +41,9 @@ interface Tally {
 }
 
 /**
- * Promotes canary updates that stay healthy, and fails those that return too many errors. The errors are counted from
- * the proxies' access logs, which name the task of each request. The counts are kept only in memory.
+ * Promotes canary updates that stay healthy, and marks an update as failed if its tasks return too many errors. Errors
+ * are counted from the proxies' access logs, which record the task that served each request. The counts are kept only
+ * in memory.
  */
 export class CanaryMonitor {
   readonly #port: CanaryPort;
@@ -53,7 +54,7 @@ export class CanaryMonitor {
     this.#port = port;
   }
 
-  /** Whether the change requires a call of `run`. */
+  /** Whether `run` must be called after this change. */
   static isAffectedBy(change: Change): boolean {
     return change.table === "service" && change.row !== undefined && getMonitoredCanary(change.row) !== undefined;
   }
@@ -128,7 +129,8 @@ export class CanaryMonitor {
 
   async #readProxy(node: NodeId, service: Service, tally: Tally, signal: AbortSignal): Promise<void> {
     const cursor = tally.cursors.get(node);
-    // The first reply only sets the cursor. Earlier requests may have gone to another task with the same address.
+    // Use a proxy's first reply only to initialize the cursor, because earlier requests may have gone to another task
+    // that had the same address.
     const limit = cursor === undefined ? 1 : accessLogTailMax;
     const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
     const request = { serviceId: service.id, since: 0, endedAfter: cursor ?? 0, limit };
@@ -149,7 +151,10 @@ export class CanaryMonitor {
   }
 }
 
-/** Returns the canary settings of a held update that the leader may have to promote or fail. Never throws. */
+/**
+ * Returns the service's canary settings if its update is in a canary phase and the leader must monitor the error rate.
+ * Never throws.
+ */
 function getMonitoredCanary(service: Service): Canary | undefined {
   if (!isHeld(service) || service.removedAt !== undefined) return undefined;
   const { hold } = service.updateStatus;
@@ -158,6 +163,6 @@ function getMonitoredCanary(service: Service): Canary | undefined {
     const { canary } = getServiceSettings(service.spec);
     return canary?.maxErrorRate === undefined ? undefined : canary;
   } catch {
-    return undefined; // The planner quarantines a service with an invalid label.
+    return undefined; // A label is invalid. The planner quarantines such a service.
   }
 }

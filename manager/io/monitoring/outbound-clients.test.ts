@@ -114,7 +114,7 @@ test("trusts a webhook's certificate only if its CA is in the host's trust store
   const request = { url: "https://hooks.invalid/path", headers: {}, body: "{}" };
   await expect(post(request, new AbortController().signal)).rejects.toThrow("self-signed certificate");
 
-  // Node reads the store once per process. SSL_CERT_FILE is OpenSSL's setting for its location.
+  // Node.js reads the trust store only once per process. OpenSSL takes the store's location from SSL_CERT_FILE.
   received = [];
   const script = `import { post } from "${import.meta.dirname}/../../api/overview/webhook.ts";
     await post(${JSON.stringify(request)}, new AbortController().signal);`;

@@ -72,7 +72,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 const lost = (sender: string) => expect.stringMatching(new RegExp(`^${sender}: The cluster has lost quorum`));
 const resolved = (sender: string) => expect.stringMatching(new RegExp(`^${sender}: Resolved after .* lost quorum$`));
 
-test("two survivors send one alert and one resolution", async () => {
+test("sends only one alert and one resolution when two managers survive", async () => {
   await start(2, now);
   await start(4, now);
   const messages = await watch(600);
@@ -103,7 +103,7 @@ test("sends no alert if another manager has a leader", async () => {
   expect(await watch(600)).toEqual([]);
 });
 
-test("the next survivor sends the alert if the first survivor cannot reach the webhook", async () => {
+test("sends the alert from the second surviving manager if the first cannot reach the webhook", async () => {
   const first = await start(1, now);
   first.canPost = false;
   await start(2, now);
@@ -123,7 +123,7 @@ test("retries the alert and its resolution until the webhook accepts them", asyn
   }
 });
 
-test("resolves the alert once after the sender has restarted", async () => {
+test("sends the resolution only once after the manager that sent the alert has restarted", async () => {
   await start(1, now);
   await start(2, now);
   expect(await watch(60)).toEqual([lost("m1")]);
@@ -136,7 +136,7 @@ test("resolves the alert once after the sender has restarted", async () => {
 });
 
 test.each(["{", JSON.stringify({ clusterId: "other", since: 1, alertIds: ["a"] })])(
-  "ignores the stored record %s",
+  "ignores a stored alert that is invalid or belongs to another cluster: %s",
   async (text) => {
     writeFileSync(join(directory, "m1"), text);
     await start(1);

@@ -18,7 +18,10 @@ type PingResponse = skein.v1.PingResponse.$Properties;
 export interface QuorumAlertsPort {
   readonly view: () => View;
   readonly status: () => Pick<RaftStatus, "id" | "members">;
-  /** When this manager lost its leader, on the monotonic clock. -Infinity if it has had no leader since it started. */
+  /**
+   * Returns the monotonic time at which this manager lost its leader, or -Infinity if it has had no leader since it
+   * started.
+   */
   readonly leaderlessSince: () => number | undefined;
   /** Rejects if the manager at this address does not respond. */
   readonly ping: (address: string, signal: AbortSignal) => Promise<PingResponse>;
@@ -29,18 +32,24 @@ export interface QuorumAlertsPort {
 }
 
 const periodMs = 5_000;
-/** An election takes a few seconds, even during a rolling restart of the managers. */
+/**
+ * How long the cluster must have no leader before an alert is sent. A normal election takes only a few seconds, even
+ * during a rolling restart of the managers.
+ */
 const settleMs = 30_000;
-/** Longer than a check and a webhook timeout together, so that the next manager finds the result of the delivery. */
+/**
+ * The delay between the attempts of successive managers. It exceeds the check interval plus the webhook timeout, so
+ * that each manager can see whether the previous manager delivered the alert.
+ */
 const staggerMs = 25_000;
 const retryDelays = { first: 10_000, max: 300_000 } as const;
 
 /**
- * Notifies webhooks of a loss of quorum. It runs on every manager, because there is no leader at that time.
+ * Notifies webhooks of a loss of quorum. Runs on every manager, because a cluster without quorum has no leader.
  *
- * The managers that can reach each other take turns in the order of their Raft IDs, and each skips the webhooks that
- * another manager reports as notified. No manager depends on another, so the alert is also sent if the first manager
- * runs an older version or cannot reach the webhook.
+ * The managers that can reach each other try to send the alert one after another, in the order of their Raft IDs. Each
+ * manager skips the webhooks that another manager has already notified. No manager depends on another, so the alert is
+ * sent even if the first manager runs an older version or cannot reach the webhook.
  */
 export class QuorumAlerts {
   readonly #port: QuorumAlertsPort;
@@ -52,7 +61,7 @@ export class QuorumAlerts {
     this.#port = port;
   }
 
-  /** The webhooks to which this manager has sent an alert that is not resolved yet. */
+  /** The IDs of the webhooks that received an alert from this manager, but not yet its resolution. */
   get notifiedIds(): readonly string[] {
     return this.#sent?.alertIds ?? [];
   }
@@ -75,9 +84,10 @@ export class QuorumAlerts {
     this.#hadLeader = hasLeader;
     if (!isUnchanged) this.#backoff = undefined;
     if (clock.monotonic() < (this.#backoff?.until ?? Number.NEGATIVE_INFINITY)) return;
-    // Two checks in a row must find a leader, so that a brief leadership does not resolve the alert.
+    // Require a leader in two consecutive checks, so that a short-lived leader does not resolve the alert.
     if (hasLeader && isUnchanged) await this.#resolve(signal);
-    // A manager that has had no leader yet is booting, and has not applied the log that contains the current webhooks.
+    // Skip the alert if this manager has had no leader since it started, because it has not yet applied the Raft log
+    // that contains the current webhooks.
     else if (since !== undefined && Number.isFinite(since)) await this.#alert(clock.monotonic() - since, signal);
   }
 
@@ -96,7 +106,8 @@ export class QuorumAlerts {
       }),
     );
     if (signal.aborted || leaderlessSince() === undefined) return;
-    // If another manager has a leader, the cluster has a quorum, and its leader reports this manager's problem.
+    // If another manager has a leader, the cluster still has quorum, and that leader will report this manager as
+    // unreachable.
     if (managers.some(({ reply }) => (reply?.leaderAddress ?? "") !== "")) return;
     const rank = managers.filter(({ id, reply }) => id < selfId && reply !== undefined).length;
     if (leaderlessMs < settleMs + rank * staggerMs) return;
@@ -146,7 +157,8 @@ export class QuorumAlerts {
 
   async #record(sent: SentQuorumAlert | undefined): Promise<void> {
     this.#sent = sent;
-    // A full disk may be the cause of the loss of quorum. The record is then kept only in memory.
+    // The save can fail, because a full disk may be what caused the loss of quorum. In that case, the record is kept
+    // only in memory.
     await this.#port.file.save(sent).catch((error: unknown) => {
       this.#port.log("warn", "failed to save the state of the quorum alert", { error: getErrorMessage(error) });
     });

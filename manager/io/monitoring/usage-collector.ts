@@ -26,7 +26,7 @@ export interface CollectorPort {
 /** The leader's copy of one node's resource usage history. */
 interface HistoryCopy {
   readonly history: UsageHistory;
-  /** The node's time at its last reply, and its offset from the leader's clock. */
+  /** The node's clock time at its last reply, and the offset of that clock from the leader's clock. */
   readonly now: Instant;
   readonly aheadMs: number;
   readonly machine: HostUsage;
@@ -39,7 +39,7 @@ interface HistoryCopy {
 const lagMs = 3_000;
 const replyTimeoutMs = 5_000;
 const historyMs = 10 * minuteMs;
-/** Queries are sent in batches, so that thousands of replies do not delay the planning cycles. */
+/** Queries are sent in batches, so that thousands of simultaneous replies do not delay the leader's scheduling work. */
 const group = { nodes: 25, pauseMs: 25 } as const;
 const seriesPerBatch = 100;
 

@@ -25,9 +25,7 @@ interface CollectorOptions {
 const pollDelayMs = 100;
 const retryMs = 2_000;
 
-/**
- * Keeps a long poll for the volume inventory open on every node session, and stores each reply in the cluster state.
- */
+/** Long-polls every connected node for its list of volumes, and stores each reply in the cluster state. */
 export class VolumeCollector {
   readonly #port: CollectorPort;
   readonly #polledClients = new WeakSet<NodeClient>();

@@ -17,7 +17,7 @@ import { Resolver } from "./resolver.ts";
 export interface StandbyResolver {
   /** Replaces the DNS records. The set of tasks whose queries are redirected does not change. */
   update(assignments: Assignments): void;
-  /** Returns new queries to skeind. Queries that have already arrived are still answered. */
+  /** Sends new queries to skeind again. Queries that this process has already received are still answered. */
   stopRedirecting(): Promise<void>;
   close(): Promise<void>;
 }
@@ -56,7 +56,8 @@ export async function startStandbyResolver(
     await host.close();
   };
   try {
-    // skeind does not manage this table. If the table survived a crash, the tasks would have no DNS until a reboot.
+    // Use a table that the kernel removes when this process exits. skeind does not manage the table, so if it survived
+    // a crash, the tasks would have no DNS until a reboot.
     await createOwnedTable(host, getStandbyTable(port), buildStandbyRules(zone.self, port, clients));
   } catch (error) {
     await close();
@@ -65,7 +66,8 @@ export async function startStandbyResolver(
   }
   return {
     update(changed) {
-      // The assignments are briefly missing while a stopping worker moves its state from one file to another.
+      // Keep the previous state if the assignments are missing. This happens briefly while a stopping worker moves its
+      // state from one file to another.
       desired = computeDesiredState(changed, placeholderMtu) ?? desired;
       zone = buildZone(desired);
     },
@@ -74,7 +76,10 @@ export async function startStandbyResolver(
   };
 }
 
-/** Every version of skeind recreates this socket when it starts, so the standby process can detect the restart. */
+/**
+ * Returns the path of the plugin socket. Every version of skeind recreates this socket when it starts, which lets the
+ * standby process detect the restart.
+ */
 export function getPluginSocketPath(pluginDir: string): string {
   return `${pluginDir}/${driverName}.sock`;
 }
