@@ -24,15 +24,16 @@ export class ReplaceableDataPlane {
   readonly current = {
     apply: (assignments: Assignments): Promise<void> => this.#dataplane.apply(assignments),
     diagnose: (step: DoctorStep): Promise<readonly ProbeResult[]> => this.#dataplane.diagnose(step),
-    networkingOf: (task: TaskItem, assignments: Assignments): ContainerNetworking =>
-      this.#dataplane.networkingOf(task, assignments),
+    getContainerNetworking: (task: TaskItem, assignments: Assignments): ContainerNetworking =>
+      this.#dataplane.getContainerNetworking(task, assignments),
     onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),
     onPathMtu: (listener: (mtu: number) => void): void => this.#dataplane.underlay.onOwnMtu(listener),
     onMeshReach: (listener: (reach: MeshReachability) => void): void => this.#dataplane.meshReach.onChange(listener),
     onUnresponsiveBackends: (listener: (addresses: ReadonlySet<string>) => void): void =>
       this.#dataplane.onUnresponsiveBackends(listener),
     onApplied: (listener: () => void): void => this.#dataplane.onApplied(listener),
-    onCutOff: (listener: (reason: string | undefined) => void): void => this.#dataplane.onCutOff(listener),
+    onConnectivityChange: (listener: (reason: string | undefined) => void): void =>
+      this.#dataplane.onConnectivityChange(listener),
   };
 
   /**

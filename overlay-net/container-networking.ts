@@ -1,5 +1,5 @@
 import { SkeinError } from "../base/error.ts";
-import { bareAddress, contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
+import { contains, parseAddress, parseSubnet, stripPrefixLength } from "../base/ip/ipv4.ts";
 import { attachmentLabel, defaultRouteOption } from "../model/labels/attachment.ts";
 import { takeoverLabel } from "../model/labels/takeover.ts";
 import { getExtraSubnets, getIpv4Pools } from "../model/network/addressing.ts";
@@ -86,7 +86,7 @@ export function getContainerNetworking(task: TaskItem, assignments: Assignments)
   const all = [...attachments, ...rest.attachments.map(asSecondary)];
   const [first] = overlayEntries;
   if (first === undefined) return { attachments: all, dns: [] };
-  return { ...rest, attachments: all, ownAddress: bareAddress(first.attachment.address) };
+  return { ...rest, attachments: all, ownAddress: stripPrefixLength(first.attachment.address) };
 }
 
 function getOverlayNetworking(
@@ -94,7 +94,7 @@ function getOverlayNetworking(
   attachedNetworks: readonly AttachedNetwork[],
   self: SelfItem,
 ): ContainerNetworking {
-  const mesh = bareAddress(task.gatewayAddress);
+  const mesh = stripPrefixLength(task.gatewayAddress);
   const gateway = { network: getTaskGatewayNetwork(task, self), address: mesh };
   // A standalone container may have been created with Skein's DNS server, so it always needs a route to that server.
   if (attachedNetworks.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
@@ -109,7 +109,7 @@ function getOverlayNetworking(
     const ipv6Address = createIpv6Mapper(entry.network)(entry.attachment.address);
     return {
       network: toOverlayNetwork(entry.network),
-      address: bareAddress(entry.attachment.address),
+      address: stripPrefixLength(entry.attachment.address),
       ...(ipv6Address !== undefined && { ipv6Address }),
       driverOptions: { ...entry.attachment.driverOptions, ...skeinOptions },
     };
@@ -202,7 +202,7 @@ function toLocalAttachment(
 ): EngineAttachment {
   const { driverOptions } = attachment;
   const baseAttachment = {
-    address: bareAddress(attachment.address),
+    address: stripPrefixLength(attachment.address),
     ...(driverOptions !== undefined && { driverOptions }),
   };
   const { id, name, local, options, subnet, gateway, internal } = network;

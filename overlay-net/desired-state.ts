@@ -1,6 +1,6 @@
 import type { NetworkId, TaskId } from "../base/id.ts";
 import { getFamily } from "../base/ip/address.ts";
-import { bareAddress } from "../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../base/ip/ipv4.ts";
 import type { Addressing } from "../model/network/addressing.ts";
 import { getVni, isEncrypted } from "../model/network/encryption.ts";
 import type {
@@ -87,7 +87,7 @@ export function computeDesiredState(
   const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
   const endpoints = getEndpoints(items).filter((item) => item.nodeId !== self.nodeId);
   const services = filterByKind(items, "service");
-  const innerMtu = getInnerMtu(underlayMtu, self);
+  const innerMtu = getVxlanInnerMtu(underlayMtu, self);
   const networks = networkItems.map(
     (item) => [item.id, toDesiredNetwork(item, innerMtu, endpoints, services)] as const,
   );
@@ -105,7 +105,7 @@ export function computeDesiredState(
 }
 
 /** Returns the MTU inside the VXLAN. It applies to the mesh and to overlay networks without an MTU option. */
-export function getInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
+export function getVxlanInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
   return underlayMtu - vxlanOverhead[getFamily(self.dataPathAddress)];
 }
 
@@ -143,7 +143,11 @@ function toDesiredNetwork(
     mtu: requestedMtu > 0 ? requestedMtu : raiseMtuForIpv6(item, getOverlayMtu(innerMtu, isEncrypted(item))),
     remotes: remotes.map(({ address, dataPathAddress }) => {
       const ipv6Address = toIpv6Address(address);
-      return { address: bareAddress(address), dataPathAddress, ...(ipv6Address !== undefined && { ipv6Address }) };
+      return {
+        address: stripPrefixLength(address),
+        dataPathAddress,
+        ...(ipv6Address !== undefined && { ipv6Address }),
+      };
     }),
     ...(item.ipv6 !== undefined && { ipv6: { addressing: item, isRouted: !item.internal } }),
     services: services.filter((service) => service.networkId === item.id),
@@ -154,7 +158,7 @@ function toLocalTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTas
   const taskNetworks = networks.filter((network) => task.attachments.some(({ networkId }) => networkId === network.id));
   return {
     id: task.id,
-    gatewayAddress: bareAddress(task.gatewayAddress),
+    gatewayAddress: stripPrefixLength(task.gatewayAddress),
     networks: task.attachments.map(({ networkId }) => networkId),
     confined: taskNetworks.length > 0 && taskNetworks.every((network) => network.internal),
     ...(taskNetworks.length < task.attachments.length && { hasOtherRoutes: true }),

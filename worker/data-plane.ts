@@ -15,14 +15,14 @@ export interface DataPlane {
   /** Calls the listener after each successful reconcile. After a failed `apply`, the data plane retries automatically. */
   onApplied?(listener: () => void): void;
   /** Returns the networks and DNS servers for the task's container. Throws while the assignments are incomplete. */
-  networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
+  getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking;
   /** Runs one step of `skein doctor`. */
   diagnose?(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
    * Calls the listener with a reason when this node has been cut off from the other nodes for a while and repairs have
    * failed. Calls the listener with undefined when connectivity is restored.
    */
-  onCutOff?(listener: (reason: string | undefined) => void): void;
+  onConnectivityChange?(listener: (reason: string | undefined) => void): void;
   /** Calls the listener when this node's public key, or its ability to encrypt, may have changed. */
   onEncryption?(listener: (state: NodeEncryption) => void): void;
   /** Calls the listener whenever this node has measured the path MTU to the other nodes. */
@@ -39,5 +39,5 @@ export interface DataPlane {
 /** A no-op data plane for tests and simulations that need no network. */
 export const noopDataPlane: DataPlane = {
   apply: () => Promise.resolve(),
-  networkingOf: () => ({ attachments: [], dns: [] }),
+  getContainerNetworking: () => ({ attachments: [], dns: [] }),
 };

@@ -50,7 +50,7 @@ export function formatAddress(address: number): string {
 }
 
 /** Strips the prefix length from an address, if present. */
-export function bareAddress(address: string): string {
+export function stripPrefixLength(address: string): string {
   return address.split("/", 1)[0] ?? address;
 }
 

@@ -16,6 +16,7 @@ import {
   isRunning,
   type ServiceRecord,
   type Stage,
+  switchLabel,
   toStoppedSkeinSpec,
   toStoppedSwarmSpec,
   translateSpec,

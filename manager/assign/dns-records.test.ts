@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
-import { bareAddress } from "../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import { parseReport } from "../../model/parse/node-message.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
@@ -170,7 +170,7 @@ function report({ id }: Task, fields: Partial<TaskReport>): void {
 }
 
 function getAddress({ attachments }: Task): string {
-  return bareAddress(attachments[0]?.address ?? "");
+  return stripPrefixLength(attachments[0]?.address ?? "");
 }
 
 function desiredOnM1(): DesiredDataPlane {

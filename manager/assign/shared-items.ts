@@ -1,5 +1,5 @@
 import type { NetworkId } from "../../base/id.ts";
-import { bareAddress } from "../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getExtraSubnets } from "../../model/network/addressing.ts";
@@ -88,7 +88,7 @@ export function endpointItem(view: View, networkId: NetworkId, task: Task): Endp
   const node = view.node(task.nodeId);
   const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
   if (node === undefined || attachment === undefined || node.dataPathAddress === "") return undefined;
-  const address = bareAddress(attachment.address);
+  const address = stripPrefixLength(attachment.address);
   const { dataPathAddress } = node;
   return { kind: "endpoint", networkId, taskId: task.id, nodeId: task.nodeId, address, dataPathAddress };
 }
@@ -110,7 +110,7 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
     networkId,
     serviceId: service.id,
     names,
-    ...(virtualIp === undefined ? {} : { virtualIp: bareAddress(virtualIp.address) }),
+    ...(virtualIp === undefined ? {} : { virtualIp: stripPrefixLength(virtualIp.address) }),
     ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
     backends: named(tasks.filter(isBackend)),
     ...(starting.length > 0 && { starting }),
@@ -124,7 +124,7 @@ function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly st
   // If service `db` sets `hostname: db`, the name must still resolve only to the virtual IP. Otherwise clients would
   // bypass the load balancer.
   const names = [name, ...aliases.filter((other) => !serviceNames.includes(other.toLowerCase()))];
-  return { taskId: task.id, address: bareAddress(attachment.address), names };
+  return { taskId: task.id, address: stripPrefixLength(attachment.address), names };
 }
 
 /**

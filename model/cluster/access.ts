@@ -37,6 +37,6 @@ export interface Grant extends Permissions {
   readonly expiresAt?: Instant;
 }
 
-export function isAtLeast(role: AccessRole, required: AccessRole): boolean {
+export function hasRequiredRole(role: AccessRole, required: AccessRole): boolean {
   return accessRoles.indexOf(role) >= accessRoles.indexOf(required);
 }

@@ -4,7 +4,7 @@ import type { TaskId } from "../../base/id.ts";
  * The topic of a DrainRequest. The node replies once its load balancers have stopped sending traffic to all of the
  * listed tasks.
  */
-export const drainTopic = "drain";
+export const drainRequestTopic = "drain";
 
 export interface DrainRequest {
   readonly taskIds: readonly TaskId[];

@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { bareAddress, formatSubnet, parseInterface } from "../../base/ip/ipv4.ts";
+import { formatSubnet, parseInterface, stripPrefixLength } from "../../base/ip/ipv4.ts";
 import { linkNames } from "../../overlay-net/links/names.ts";
 
 /**
@@ -24,5 +24,5 @@ export function listHostNetworks(interfaces = networkInterfaces()): readonly str
  */
 function toHostSubnet(address: string): string {
   const prefix = Math.max(parseInterface(address).prefix, 16);
-  return formatSubnet(parseInterface(`${bareAddress(address)}/${prefix}`));
+  return formatSubnet(parseInterface(`${stripPrefixLength(address)}/${prefix}`));
 }

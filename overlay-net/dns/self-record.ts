@@ -1,6 +1,6 @@
 import type { NetworkId, ServiceId } from "../../base/id.ts";
 import type { IpFamily } from "../../base/ip/address.ts";
-import { bareAddress } from "../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import type { TaskItem } from "../../model/task/assignment.ts";
 import type { DesiredNetwork } from "../desired-state.ts";
 import { createIpv6Mapper } from "../ipam/dual-stack.ts";
@@ -22,7 +22,7 @@ export function getSelfRecord({ serviceId, spec, desiredState, attachments }: Ta
   const [test = "NONE"] = spec.ContainerSpec.Healthcheck?.Test ?? [];
   const isStarting = desiredState === "running" || desiredState === "complete";
   if (!isStarting || test !== "NONE" || spec.Runtime === "attachment") return undefined;
-  const addresses = attachments.map(({ networkId, address }) => [networkId, bareAddress(address)] as const);
+  const addresses = attachments.map(({ networkId, address }) => [networkId, stripPrefixLength(address)] as const);
   return { serviceId, addresses: Object.fromEntries(addresses) };
 }
 

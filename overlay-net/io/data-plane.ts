@@ -5,7 +5,7 @@ import type { ContainerNetworking } from "../../model/network/container-networki
 import type { DoctorStep, ProbeResult } from "../../model/network/doctor.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import { driverName, getContainerNetworking } from "../container-networking.ts";
-import { computeDesiredState, type DesiredDataPlane, getInnerMtu } from "../desired-state.ts";
+import { computeDesiredState, type DesiredDataPlane, getVxlanInnerMtu } from "../desired-state.ts";
 import { NameserverHealth } from "../dns/nameserver-order.ts";
 import { dockerFallback } from "../dns/resolv-conf.ts";
 import { buildZone, type Zone } from "../dns/zone.ts";
@@ -79,7 +79,7 @@ export interface DataPlane {
   /** Calls the listener after each successful reconcile, including automatic retries. */
   onApplied(listener: () => void): void;
   /** Returns the network configuration for a task's container. Throws SkeinError if a network is not assigned yet. */
-  networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
+  getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking;
   /** Runs one step of `skein doctor`. */
   diagnose(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
@@ -87,7 +87,7 @@ export interface DataPlane {
    * undefined when it recovers. The listener is called only for assignments that were applied successfully before.
    * apply() reports failures of new assignments.
    */
-  onCutOff(listener: (reason: string | undefined) => void): void;
+  onConnectivityChange(listener: (reason: string | undefined) => void): void;
   /** Stops managing the data plane. Kernel state stays in place, so traffic keeps flowing. */
   stop(): Promise<void>;
   /**
@@ -162,7 +162,7 @@ class KernelDataPlane implements DataPlane {
       directory: `${options.stateDir}/wireguard`,
       keyDir: options.keyDir ?? `${options.stateDir}/keys`,
       log: options.log,
-      isAttached: () => this.#store.hasEncrypted,
+      isAttached: () => this.#store.hasEncryptedAttachments,
     });
     const wireguard = (): Promise<NetworkStack> => this.encryption.namespace();
     this.#overlays = new Overlays(`${options.stateDir}/netns`, {
@@ -201,8 +201,8 @@ class KernelDataPlane implements DataPlane {
     });
     this.#subnetRoutes = new SubnetRoutes({
       store: this.#store,
-      overlayOf: ({ network }) => this.#overlays.get(network),
-      gatewayOf: (network) => this.#endpoints.gatewayOf(network),
+      getOverlay: ({ network }) => this.#overlays.get(network),
+      getGatewayAddress: (network) => this.#endpoints.getGatewayAddress(network),
       log: options.log,
     });
     this.#resolver = new Resolver({
@@ -238,7 +238,7 @@ class KernelDataPlane implements DataPlane {
     });
   }
 
-  networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking {
+  getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {
     return getContainerNetworking(task, assignments);
   }
 
@@ -246,8 +246,8 @@ class KernelDataPlane implements DataPlane {
     this.#drift.onApplied(listener);
   }
 
-  onCutOff(listener: (reason: string | undefined) => void): void {
-    this.#drift.onCutOff(listener);
+  onConnectivityChange(listener: (reason: string | undefined) => void): void {
+    this.#drift.onConnectivityChange(listener);
   }
 
   onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
@@ -340,7 +340,11 @@ class KernelDataPlane implements DataPlane {
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
       const listen = (): Promise<number> => this.#resolver.listen(getNodeGateway(self.meshPool, self.slice));
-      await this.#mesh.apply(desired, raiseMeshMtuForIpv6(desired, getMeshMtu(self, getInnerMtu(mtu, self))), listen);
+      await this.#mesh.apply(
+        desired,
+        raiseMeshMtuForIpv6(desired, getMeshMtu(self, getVxlanInnerMtu(mtu, self))),
+        listen,
+      );
       await this.#ipv6.apply(desired);
       await this.#mesh.removeLegacyReplyPath(self.meshPool);
     };
@@ -412,7 +416,7 @@ class KernelDataPlane implements DataPlane {
     const isIntact = await this.#mesh.isIntact();
     if (!isIntact) this.#mesh.invalidate();
     if (network) await this.#overlays.invalidate();
-    if ((await this.#source.hasAppeared()) || network || !isIntact) await this.#reconciler.request();
+    if ((await this.#source.hasAddressAppeared()) || network || !isIntact) await this.#reconciler.request();
     await this.#ipv6.check(rules);
   }
 

@@ -18,9 +18,9 @@ function startMonitor() {
     repairSysctls: vi.fn(),
     runFullCheck: vi.fn<DriftTarget["runFullCheck"]>(async () => {}),
   };
-  const [log, onCutOff] = [vi.fn(), vi.fn()];
+  const [log, onConnectivityChange] = [vi.fn(), vi.fn()];
   const monitor: DriftMonitor = new DriftMonitor(target, log);
-  monitor.onCutOff(onCutOff);
+  monitor.onConnectivityChange(onConnectivityChange);
   monitor.markActive();
   monitor.markApplied(assignments);
   const controller = new AbortController();
@@ -30,7 +30,7 @@ function startMonitor() {
     return running;
   };
   onTestFinished(stop);
-  return { monitor, target, log, onCutOff, stop };
+  return { monitor, target, log, onConnectivityChange, stop };
 }
 
 test("runs a full check once a minute while nothing changes", async () => {
@@ -103,23 +103,23 @@ test("reconciles after a failed full check, and then repeats the check", async (
 });
 
 test("reports loss of connectivity after 20 seconds of failed repairs", async () => {
-  const { monitor, target, onCutOff } = startMonitor();
+  const { monitor, target, onConnectivityChange } = startMonitor();
   target.reconcile.mockRejectedValue(new Error("nft failed"));
   monitor.markApplying();
   await vi.advanceTimersByTimeAsync(20_000);
-  expect(onCutOff).not.toHaveBeenCalled();
+  expect(onConnectivityChange).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1_000);
   monitor.markApplied(target.assignments());
-  expect(onCutOff.mock.calls).toEqual([["nft failed"], [undefined]]);
+  expect(onConnectivityChange.mock.calls).toEqual([["nft failed"], [undefined]]);
 });
 
 test("does not report loss of connectivity when only new assignments fail to apply", async () => {
-  const { monitor, target, onCutOff } = startMonitor();
+  const { monitor, target, onConnectivityChange } = startMonitor();
   target.assignments.mockReturnValue(new Map());
   target.reconcile.mockRejectedValue(new Error("nft failed"));
   monitor.markApplying();
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(onCutOff).not.toHaveBeenCalled();
+  expect(onConnectivityChange).not.toHaveBeenCalled();
 });
 
 test("stops polling when the signal aborts", async () => {

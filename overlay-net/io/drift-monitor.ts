@@ -45,7 +45,7 @@ export class DriftMonitor {
   /** When repairs started failing. Only failures to reapply previously applied assignments are tracked here. */
   #failingSince: number | undefined;
   #onApplied: () => void = () => {};
-  #onCutOff: (reason: string | undefined) => void = () => {};
+  #onConnectivityChange: (reason: string | undefined) => void = () => {};
 
   constructor(target: DriftTarget, log: (message: string, error?: unknown) => void) {
     this.#target = target;
@@ -53,8 +53,8 @@ export class DriftMonitor {
   }
 
   /** Calls the listener with the reason when repairs have been failing for a while, and with undefined on recovery. */
-  onCutOff(listener: (reason: string | undefined) => void): void {
-    this.#onCutOff = listener;
+  onConnectivityChange(listener: (reason: string | undefined) => void): void {
+    this.#onConnectivityChange = listener;
   }
 
   onApplied(listener: () => void): void {
@@ -74,7 +74,7 @@ export class DriftMonitor {
   markApplied(assignments: Assignments): void {
     this.#needsReconcile = false;
     this.#lastApplied = assignments;
-    if (this.#failingSince !== undefined) this.#onCutOff(undefined);
+    if (this.#failingSince !== undefined) this.#onConnectivityChange(undefined);
     this.#failingSince = undefined;
     this.#onApplied();
   }
@@ -112,6 +112,7 @@ export class DriftMonitor {
     // apply() instead.
     if (this.#target.assignments() !== this.#lastApplied) return;
     this.#failingSince ??= performance.now();
-    if (performance.now() - this.#failingSince >= connectivityLossMs) this.#onCutOff(getErrorMessage(error));
+    if (performance.now() - this.#failingSince >= connectivityLossMs)
+      this.#onConnectivityChange(getErrorMessage(error));
   }
 }

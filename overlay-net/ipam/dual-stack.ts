@@ -1,4 +1,11 @@
-import { bareAddress, contains, formatAddress, parseAddress, parseSubnet, subnetSize } from "../../base/ip/ipv4.ts";
+import {
+  contains,
+  formatAddress,
+  parseAddress,
+  parseSubnet,
+  stripPrefixLength,
+  subnetSize,
+} from "../../base/ip/ipv4.ts";
 import { formatAddress6, parseAddress6 } from "../../base/ip/ipv6.ts";
 import { type Addressing, getIpv4Pools, minIpv6Mtu } from "../../model/network/addressing.ts";
 
@@ -14,7 +21,7 @@ export function createIpv6Mapper(network: Addressing): (address: string) => stri
   const first = parseAddress6(network.ipv6.first);
   const subnets = getIpv4Pools(network).map(({ subnet }) => parseSubnet(subnet));
   return (address) => {
-    const number = parseAddress(bareAddress(address));
+    const number = parseAddress(stripPrefixLength(address));
     let offset = 0;
     for (const subnet of subnets) {
       if (contains(subnet, number)) return formatAddress6(first + BigInt(offset + number - subnet.base));
@@ -49,7 +56,7 @@ export function raiseMtuForIpv6({ ipv6 }: { readonly ipv6?: object }, mtu: numbe
  * prefix.
  */
 export const meshSubnet6 = "fd73:6b65:696e::/96";
-const meshBase = parseAddress6(bareAddress(meshSubnet6));
+const meshBase = parseAddress6(stripPrefixLength(meshSubnet6));
 
 /** Returns the IPv6 counterpart of a mesh address or subnet. */
 export function toMesh6(block: string): string {
@@ -60,7 +67,7 @@ export function toMesh6(block: string): string {
 
 /** Returns whether an IPv6 address or subnet (in canonical form) belongs to the mesh. */
 export function isOnMesh6(block: string): boolean {
-  return block.startsWith(bareAddress(meshSubnet6));
+  return block.startsWith(stripPrefixLength(meshSubnet6));
 }
 
 /**

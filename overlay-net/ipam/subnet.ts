@@ -1,6 +1,5 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import {
-  bareAddress,
   contains,
   formatAddress,
   formatSubnet,
@@ -9,6 +8,7 @@ import {
   parseInterface,
   parseSubnet,
   type Subnet,
+  stripPrefixLength,
   subnetSize,
 } from "../../base/ip/ipv4.ts";
 
@@ -112,7 +112,7 @@ const reservedSubnets = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.
 
 /** The /16 that contains a network. */
 function getEnclosingSlash16(network: string): Subnet {
-  return parseInterface(`${bareAddress(network)}/16`);
+  return parseInterface(`${stripPrefixLength(network)}/16`);
 }
 
 function validateRequestedSubnet(text: string, existing: readonly Subnet[]): string {

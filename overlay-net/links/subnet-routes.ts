@@ -1,4 +1,11 @@
-import { bareAddress, contains, formatSubnet, parseAddress, parseInterface, subnetSize } from "../../base/ip/ipv4.ts";
+import {
+  contains,
+  formatSubnet,
+  parseAddress,
+  parseInterface,
+  stripPrefixLength,
+  subnetSize,
+} from "../../base/ip/ipv4.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import { replaceTable } from "../nft/builders.ts";
 import { joinScripts, type Script, script, token } from "../nft/script.ts";
@@ -31,7 +38,7 @@ export function planContainerRoutes(
 ): readonly KernelChange[] {
   const ownGateway = gateways.find((gateway) => contains(parseInterface(gateway), parseAddress(address)));
   if (ownGateway === undefined) return [];
-  const via = bareAddress(ownGateway);
+  const via = stripPrefixLength(ownGateway);
   const halves = gateways.map(parseInterface).flatMap(({ base, prefix }) => {
     const half = { base, prefix: prefix + 1 };
     return prefix >= 30 ? [] : [half, { ...half, base: base + subnetSize(half) }];

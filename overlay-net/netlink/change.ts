@@ -1,5 +1,5 @@
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
-import { bareAddress } from "../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import { encodeAddress, encodeMac, getPrefixLength, kernelFamily } from "./address.ts";
 import {
   type Attribute,
@@ -307,7 +307,7 @@ function buildAddressParts(
   handles: KernelHandles,
 ): MessageParts {
   const family = getFamily(change.address);
-  const value = encodeAddress(bareAddress(change.address));
+  const value = encodeAddress(stripPrefixLength(change.address));
   const head = Uint8Array.of(kernelFamily[family], getPrefixLength(change.address), family === 6 ? noDadFlag : 0, 0);
   return {
     type: change.do === "addAddress" ? types.newAddress : types.deleteAddress,
@@ -358,7 +358,7 @@ function buildRouteParts(change: RouteChange, handles: KernelHandles): MessagePa
     flags: isDelete ? 0 : createFlag | replaceFlag,
     start: bytes,
     attributes: [
-      ...(prefix === 0 ? [] : [[routeAttribute.to, encodeAddress(bareAddress(change.to))] as const]),
+      ...(prefix === 0 ? [] : [[routeAttribute.to, encodeAddress(stripPrefixLength(change.to))] as const]),
       ...(link === undefined ? [] : [[routeAttribute.link, encodeUint32(handles.indexOf(link))] as const]),
       ...(via === undefined ? [] : [[routeAttribute.via, encodeAddress(via)] as const]),
       [routeAttribute.table, encodeUint32(table)],

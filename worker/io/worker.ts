@@ -337,7 +337,7 @@ class WorkerImpl implements Worker {
     dataplane.onEncryption?.((encryption) => this.#session.updateDescription({ encryption }));
     dataplane.onPathMtu?.((pathMtu) => this.#session.updateDescription({ pathMtu }));
     dataplane.onMeshReach?.((meshReach) => this.#session.updateDescription({ meshReach }));
-    dataplane.onCutOff?.((reason) => {
+    dataplane.onConnectivityChange?.((reason) => {
       if (reason === undefined) this.#health.markAvailable("network");
       else this.#health.markUnavailable("network", reason);
     });

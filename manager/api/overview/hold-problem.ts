@@ -19,26 +19,26 @@ export function findHoldProblems(service: Service, now: Instant): readonly Probl
   if (!isHeld(service)) return [];
   const { id, spec, updateStatus, previousSpec } = service;
   const { hold, message: cause, startedAt: since } = updateStatus;
-  const found = checkHold(spec.Name, hold, now - since);
-  if (found === undefined) return [];
+  const finding = checkWaitingUpdate(spec.Name, hold, now - since);
+  if (finding === undefined) return [];
   const failure = getUpdateFailure(service);
   // A service's first deploy has no previous spec to roll back to, so suggest editing the service instead.
   const fix = failure && ({ task: failure.taskId, action: { kind: previousSpec ? "rollback" : "edit" } } as const);
-  return [{ id: `hold/${id}`, about: { kind: "service", id, name: spec.Name }, cause, since, ...found, ...fix }];
+  return [{ id: `hold/${id}`, about: { kind: "service", id, name: spec.Name }, cause, since, ...finding, ...fix }];
 }
 
-function checkHold(name: string, hold: UpdateHold, ageMs: number): Finding | undefined {
-  const explain = { command: `skein service explain ${name}`, action: { kind: "explain" } } as const;
+function checkWaitingUpdate(name: string, hold: UpdateHold, ageMs: number): Finding | undefined {
+  const explainSuggestion = { command: `skein service explain ${name}`, action: { kind: "explain" } } as const;
   switch (hold.phase) {
     case "release_failed":
     case "canary_failed":
       return { level: "error", title: `${describeStage(name, hold)} failed`, command: formatLogsCommand(name, hold) };
     case "release_unknown":
-      return { level: "error", title: `${describeStage(name, hold)} has an unknown result`, ...explain };
+      return { level: "error", title: `${describeStage(name, hold)} has an unknown result`, ...explainSuggestion };
     case "release_pending":
     case "canary_starting":
       if (ageMs < startTimeoutMs) return undefined;
-      return { level: "warning", title: `${describeStage(name, hold)} has not started yet`, ...explain };
+      return { level: "warning", title: `${describeStage(name, hold)} has not started yet`, ...explainSuggestion };
     case "canary_ready":
       if (ageMs < reminderMs) return undefined;
       return {

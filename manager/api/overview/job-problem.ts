@@ -10,8 +10,8 @@ export function findJobProblems(
   { id, spec, jobIteration, runs }: Service,
   tasks: readonly Task[],
 ): readonly Problem[] {
-  const current = tasks.filter((task) => task.jobIteration === jobIteration);
-  const slots = Map.groupBy(current, ({ slot, nodeId }) => (spec.Mode.GlobalJob === undefined ? slot : nodeId));
+  const currentRunTasks = tasks.filter((task) => task.jobIteration === jobIteration);
+  const slots = Map.groupBy(currentRunTasks, ({ slot, nodeId }) => (spec.Mode.GlobalJob === undefined ? slot : nodeId));
   const unfinishedTasks = [...slots.values()]
     .filter((attempts) => attempts.every(({ status }) => status.state !== "complete"))
     .flat();
@@ -27,7 +27,7 @@ export function findJobProblems(
   const problemTask = waitingTask ?? failedTask;
   if (problemTask === undefined) return [];
   const name = spec.Name;
-  const failed = findLastFailedTask([problemTask]);
+  const taskWithLog = findLastFailedTask([problemTask]);
   return [
     {
       id: `run/${id}`,
@@ -37,8 +37,8 @@ export function findJobProblems(
       cause: problemTask.status.error ?? "a task failed",
       since: problemTask.status.timestamp,
       command: `skein service ${problemTask === waitingTask ? "explain" : "logs"} ${name}`,
-      task: failed?.id,
-      action: suggestAction(view, problemTask, failed),
+      task: taskWithLog?.id,
+      action: suggestAction(view, problemTask, taskWithLog),
     },
   ];
 }

@@ -16,7 +16,7 @@ import { findHoldProblems } from "./hold-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
 import { findControllerProblems, findDiskProblems } from "./node-problem.ts";
 import { findPreviousEntryProblems } from "./previous-entry.ts";
-import { findProxyProblems, findSiteCertificateProblems } from "./route-problem.ts";
+import { findProxyProblems, findRouteCertificateProblems } from "./route-problem.ts";
 import { findLastFailedTask } from "./task-action.ts";
 import { findTaskProblems } from "./task-problem.ts";
 import { findPausedUpdateProblem, findRollbackProblems } from "./update-problem.ts";
@@ -29,15 +29,16 @@ export function findProblems(view: View, now: Instant): readonly Problem[] {
 
 /** Sorts by severity. Node problems come before service problems, because they are usually the cause. */
 export function sortBySeverity(problems: readonly Problem[]): readonly Problem[] {
-  const rank = ({ level, about }: Problem): number => (level === "error" ? 0 : 2) + Number(about.kind === "service");
-  return problems.toSorted((left, right) => rank(left) - rank(right) || right.since - left.since);
+  const getSortRank = ({ level, about }: Problem): number =>
+    (level === "error" ? 0 : 2) + Number(about.kind === "service");
+  return problems.toSorted((left, right) => getSortRank(left) - getSortRank(right) || right.since - left.since);
 }
 
 export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
   const nodes = [...view.nodes()];
-  const previous = findSupersededNodes(nodes);
+  const staleNodes = findSupersededNodes(nodes);
   return [
-    ...nodes.flatMap((node) => (previous.has(node) ? findPreviousEntryProblems(node) : checkNode(node))),
+    ...nodes.flatMap((node) => (staleNodes.has(node) ? findPreviousEntryProblems(node) : checkNode(node))),
     ...checkQuorum(nodes, now),
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),
@@ -87,11 +88,11 @@ function checkNode(node: Node): readonly Problem[] {
 
 function checkQuorum(nodes: readonly Node[], now: Instant): readonly Problem[] {
   const managers = nodes.filter(({ manager }) => manager !== undefined);
-  const ready = managers.filter(
+  const availableManagers = managers.filter(
     ({ status, fullLogDirectory }) => !isDownOrLocked({ status }) && fullLogDirectory === undefined,
   );
   const quorum = Math.floor(managers.length / 2) + 1;
-  if (managers.length < 3 || ready.length > quorum) return [];
+  if (managers.length < 3 || availableManagers.length > quorum) return [];
   const since = Math.max(...managers.map(({ status }) => status.downSince ?? 0)) || now;
   return [
     {
@@ -99,7 +100,7 @@ function checkQuorum(nodes: readonly Node[], now: Instant): readonly Problem[] {
       level: "error",
       about: { kind: "swarm", id: "", name: "managers" },
       title: "One more manager failure will cause loss of quorum",
-      cause: `${ready.length} of ${managers.length} managers are available, and quorum requires ${quorum}`,
+      cause: `${availableManagers.length} of ${managers.length} managers are available, and quorum requires ${quorum}`,
       since,
       command: "skein node promote NODE",
     },
@@ -136,7 +137,7 @@ export function findServiceProblems(view: View, service: Service, now: Instant):
     ...findWorkloadProblems(view, service, now),
     ...findRollbackProblems(service),
     ...findFollowProblems(service),
-    ...findSiteCertificateProblems(view, service, now),
+    ...findRouteCertificateProblems(view, service, now),
     ...findServiceBackupProblems(view, service, now),
   ];
 }
@@ -148,10 +149,10 @@ function findWorkloadProblems(view: View, service: Service, now: Instant): reado
   if (isHeld(service)) return findTaskProblems(view, getServingService(service), now);
   const pausedUpdate = findPausedUpdateProblem(service);
   if (pausedUpdate !== undefined) return [pausedUpdate];
-  const last = runs && findLastRun(runs);
-  if (last?.outcome === "failed") {
-    const since = last.endedAt ?? last.due;
-    const cause = last.error ?? "tasks failed";
+  const lastRun = runs && findLastRun(runs);
+  if (lastRun?.outcome === "failed") {
+    const since = lastRun.endedAt ?? lastRun.due;
+    const cause = lastRun.error ?? "tasks failed";
     return [
       {
         id: `run/${id}`,

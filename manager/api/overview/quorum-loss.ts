@@ -13,17 +13,18 @@ export interface QuorumLoss {
 export const quorumLoss = { id: "quorum-lost", title: "The cluster has lost quorum" } as const;
 
 export function describeQuorumLoss({ since, self, voters, fullDisks }: QuorumLoss): Problem {
-  const unreachable = voters.filter(({ isReachable }) => !isReachable).map(({ name }) => name);
-  const reachable = voters.length - unreachable.length;
+  const unreachableNames = voters.filter(({ isReachable }) => !isReachable).map(({ name }) => name);
+  const reachableCount = voters.length - unreachableNames.length;
   const quorum = Math.floor(voters.length / 2) + 1;
   const sentences = [
-    `Manager ${self} has no leader. It can reach ${reachable} of ${voters.length} managers, including itself, and quorum requires ${quorum}.`,
-    unreachable.length > 0 && `Unreachable: ${unreachable.sort().join(", ")}.`,
+    `Manager ${self} has no leader. It can reach ${reachableCount} of ${voters.length} managers, including itself, and quorum requires ${quorum}.`,
+    unreachableNames.length > 0 && `Unreachable: ${unreachableNames.sort().join(", ")}.`,
     fullDisks !== undefined && `There is ${fullDisks}.`,
     "Tasks keep running, but services cannot be updated and tasks cannot be rescheduled.",
     // A manager cannot determine whether the other managers have failed or whether it has lost its own network
     // connection.
-    unreachable.length >= quorum && `If the unreachable managers are running, ${self} itself may be disconnected from the network.`,
+    unreachableNames.length >= quorum &&
+      `If the unreachable managers are running, ${self} itself may be disconnected from the network.`,
     "On each manager, run:",
   ];
   return {

@@ -11,11 +11,11 @@ import { type CertificateState, listServiceCertificates, type Validity } from ".
 import { ProxyReports } from "../ingress/proxies.ts";
 import { listVisibleServices } from "../rows.ts";
 
-const ownCertificateNoticeMs = 14 * 24 * 3_600_000;
-const listedNodesMax = 3;
+const customCertificateWarningMs = 14 * 24 * 3_600_000;
+const maxListedNodes = 3;
 
 /** Reports failed certificate orders and expiring certificates for a service's HTTP routes. */
-export function findSiteCertificateProblems(view: View, service: Service, now: Instant): readonly Problem[] {
+export function findRouteCertificateProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { routes } = getServiceSettings(service.spec);
   return listServiceCertificates(view, routes).flatMap((state) => checkCertificate(service, state, now));
 }
@@ -74,7 +74,7 @@ export function checkRejections(reports: ProxyReports, service: Service, route: 
       ...describeService(service),
       id: `route/${getRouteId(service.id, route)}`,
       level: "error",
-      title: `The proxy on ${names.length > listedNodesMax ? `${names.length} nodes` : names.join(", ")} rejected ${subject}`,
+      title: `The proxy on ${names.length > maxListedNodes ? `${names.length} nodes` : names.join(", ")} rejected ${subject}`,
       cause: first.reason,
       since: service.meta.updatedAt,
     },
@@ -99,25 +99,30 @@ function describeCertificateProblem(
 ): (Pick<Problem, "title" | "cause"> & { readonly since?: Instant }) | undefined {
   const subject = source === "secret" ? `certificate in secret ${name}` : `certificate for ${name}`;
   const failed = failure && { cause: failure.message, since: failure.at };
-  const replace = "store a valid certificate chain and its private key in a new secret, and deploy the service again";
+  const replacementHint =
+    "store a valid certificate chain and its private key in a new secret, and deploy the service again";
   if (validity === undefined) {
-    if (source === "secret") return { title: `Failed to read the ${subject}`, cause: replace };
+    if (source === "secret") return { title: `Failed to read the ${subject}`, cause: replacementHint };
     return failed && { title: `Failed to obtain a ${subject}`, ...failed };
   }
   const expiry = `${now < validity.notAfter ? "expires" : "expired"} on ${new Date(validity.notAfter).toISOString().slice(0, 10)}`;
   if (failed !== undefined) return { title: `Failed to renew the ${subject}, which ${expiry}`, ...failed };
-  const since = validity.notAfter - getNoticeMs(source, validity);
+  const since = validity.notAfter - getExpiryWarningMs(source, validity);
   if (now < since) return undefined;
-  return { title: `The ${subject} ${expiry}`, cause: source === "secret" ? replace : "its renewal is overdue", since };
+  return {
+    title: `The ${subject} ${expiry}`,
+    cause: source === "secret" ? replacementHint : "its renewal is overdue",
+    since,
+  };
 }
 
 /**
  * Returns how long before a certificate's expiry a warning is reported. Skein renews a certificate when a third of its
  * lifetime remains, so the renewal is overdue if only a sixth remains.
  */
-function getNoticeMs(source: CertificateState["source"], { notBefore, notAfter }: Validity): number {
+function getExpiryWarningMs(source: CertificateState["source"], { notBefore, notAfter }: Validity): number {
   const lifetimeMs = notAfter - notBefore;
-  return source === "secret" ? Math.min(ownCertificateNoticeMs, lifetimeMs / 3) : lifetimeMs / 6;
+  return source === "secret" ? Math.min(customCertificateWarningMs, lifetimeMs / 3) : lifetimeMs / 6;
 }
 
 function describeService({ id, spec: { Name: name } }: Service): Pick<Problem, "about" | "command"> {

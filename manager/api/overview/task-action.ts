@@ -35,11 +35,11 @@ export function suggestAction(view: View, task: Task, failed: Task | undefined):
 function findNodeToActivate(view: View, { homeId, nodeId }: Task): Node | undefined {
   const pinnedId = homeId ?? nodeId;
   const candidates = pinnedId === undefined ? view.nodes() : [view.node(pinnedId)];
-  let inactive: Node | undefined;
+  let inactiveNode: Node | undefined;
   for (const node of candidates) {
     if (node?.status.state !== "ready") continue;
     if (node.spec.Availability === "active") return undefined;
-    inactive ??= node;
+    inactiveNode ??= node;
   }
-  return inactive;
+  return inactiveNode;
 }

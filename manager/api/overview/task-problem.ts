@@ -24,11 +24,13 @@ type Finding = Omit<Problem, "id" | "about">;
 export function findTaskProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
   const tasks = [...view.tasksOfService(id)].filter(isReplica);
-  const found =
+  const finding =
     checkMissingTasks(view, service, tasks, now) ??
     checkPendingSuccessors(view, spec.Name, tasks, now) ??
     checkCrashLoop(view, spec.Name, tasks, now);
-  return found === undefined ? [] : [{ id: `tasks/${id}`, about: { kind: "service", id, name: spec.Name }, ...found }];
+  return finding === undefined
+    ? []
+    : [{ id: `tasks/${id}`, about: { kind: "service", id, name: spec.Name }, ...finding }];
 }
 
 /**
@@ -43,11 +45,11 @@ export function countRunning(
   const { RunningTasks: running, DesiredTasks: desired } = countTasks(service, tasks);
   if (service.spec.Mode.Global === undefined) return { running, desired };
   const replicas = tasks.filter(isReplica);
-  const expected = [
+  const expectedTasks = [
     ...replicas.filter((task) => isDesiredAlive(task) && task.away === undefined),
     ...findExhaustedTasks(view, service, replicas),
   ];
-  return { running, desired: new Set(expected.map(getSlotKey)).size };
+  return { running, desired: new Set(expectedTasks.map(getSlotKey)).size };
 }
 
 function checkMissingTasks(view: View, service: Service, tasks: readonly Task[], now: Instant): Finding | undefined {
@@ -76,12 +78,12 @@ function findCause(
   const desiredTasks = tasks.filter(isDesiredAlive);
   const onLiveNodes = desiredTasks.filter(({ away }) => away === undefined);
   // Include tasks that failed while they were being prepared. Their desired state stays "ready" until the next retry.
-  const waiting = onLiveNodes.filter((task) =>
+  const waitingTasks = onLiveNodes.filter((task) =>
     isTerminal(task) ? task.desiredState === "ready" && hasFailed(task) : task.status.state !== "running",
   );
-  const failingTask = waiting.find((task) => getError(task) !== "");
+  const failingTask = waitingTasks.find((task) => getError(task) !== "");
   if (failingTask !== undefined) return { task: failingTask, cause: getError(failingTask) };
-  const slowTask = waiting.find(({ meta }) => now - meta.createdAt > startTimeoutMs);
+  const slowTask = waitingTasks.find(({ meta }) => now - meta.createdAt > startTimeoutMs);
   if (slowTask !== undefined)
     return { task: slowTask, cause: `a task has been ${slowTask.status.state} for more than a minute` };
   const [exhausted] = findExhaustedTasks(view, service, tasks);
@@ -161,8 +163,11 @@ function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: I
   const unstableTask = tasks.find((task) => {
     if (!isAvailable(task) || (task.restart?.attempt ?? 0) < 2) return false;
     const ranMs = now - (task.status.runningAt ?? task.status.timestamp);
-    const before = ranMs < times.stableAfterMs ? getPreviousTasks(task, tasks)[0]?.status : undefined;
-    return before?.runningAt !== undefined && ranMs < before.timestamp - before.runningAt + startTimeoutMs;
+    const previousStatus = ranMs < times.stableAfterMs ? getPreviousTasks(task, tasks)[0]?.status : undefined;
+    return (
+      previousStatus?.runningAt !== undefined &&
+      ranMs < previousStatus.timestamp - previousStatus.runningAt + startTimeoutMs
+    );
   });
   return (
     unstableTask && {
@@ -178,9 +183,9 @@ function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: I
 
 /** Returns the time of the first failure in the slot's current series of consecutive failures. */
 function getFailureStartTime(task: Task, tasks: readonly Task[]): Instant {
-  const previous = getPreviousTasks(task, tasks);
-  const first = previous.findIndex((previousTask) => !hasFailed(previousTask));
-  const failed = first < 0 ? previous : previous.slice(0, first);
+  const previousTasks = getPreviousTasks(task, tasks);
+  const firstNonFailedIndex = previousTasks.findIndex((previousTask) => !hasFailed(previousTask));
+  const failed = firstNonFailedIndex < 0 ? previousTasks : previousTasks.slice(0, firstNonFailedIndex);
   return failed.at(-1)?.status.timestamp ?? task.meta.createdAt;
 }
 

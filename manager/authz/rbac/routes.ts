@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import { type AccessRole, type Caller, isAtLeast } from "../../../model/cluster/access.ts";
+import { type AccessRole, type Caller, hasRequiredRole } from "../../../model/cluster/access.ts";
 
 /** Skein's routes that non-admin roles may call. Unlisted routes require the admin role. */
 const routesByRole = {
@@ -179,7 +179,7 @@ function decodeCanonicalPath(path: string): string {
 }
 
 function requireAtLeast(required: AccessRole, caller: Caller, request: Route): void {
-  if (isAtLeast(caller.role, required)) return;
+  if (hasRequiredRole(caller.role, required)) return;
   const reason = `${caller.name} has the role ${caller.role}: ${request.method} ${request.path} requires the ${required} role`;
   throw new PermissionDeniedError(reason);
 }

@@ -1,5 +1,10 @@
 import type { NodeId } from "../../../base/id.ts";
-import { type DrainRequest, drainTimeoutMs, drainTopic, olderNodeDrainDelayMs } from "../../../model/task/drain.ts";
+import {
+  type DrainRequest,
+  drainRequestTopic,
+  drainTimeoutMs,
+  olderNodeDrainDelayMs,
+} from "../../../model/task/drain.ts";
 import type { Assigner } from "../../assign/assigner.ts";
 import type { Drain } from "../../assign/drain.ts";
 import type { AppliedChange } from "../../store/state.ts";
@@ -91,7 +96,7 @@ export class DrainCoordinator {
     const waitingDrains = this.#getDrainsWaitingFor(node);
     const queries = this.#options.queryClientOf(node);
     if (this.#options.assigner.isDown(node)) this.#confirm(node, waitingDrains);
-    else if (queries?.supports(drainTopic) === true)
+    else if (queries?.supports(drainRequestTopic) === true)
       void this.#sendRequest(node, queries, takeFirstBatch(waitingDrains));
     else if (queries !== undefined) this.#confirm(node, waitingDrains.filter(hasLegacyDelayElapsed));
   }
@@ -105,7 +110,7 @@ export class DrainCoordinator {
     const request: DrainRequest = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
     this.#nodesWithPendingRequest.add(node);
     try {
-      await queries.sendQuery(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      await queries.sendQuery(drainRequestTopic, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
       return; // Ignore the error. The request is sent again at the next retry.
     } finally {

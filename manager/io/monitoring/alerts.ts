@@ -21,7 +21,7 @@ export interface AlertsPort {
 
 const periodMs = 10_000;
 /** A problem must last this long to trigger an alert, because deploys and restarts cause brief problems. */
-const settleMs = 30_000;
+const alertDelayMs = 30_000;
 const maxRetryDelayMs = 600_000;
 
 /**
@@ -55,12 +55,12 @@ export class AlertNotifier {
       .filter((id) => !notifiedIds.has(id))
       .concat([...notifiedIds].filter((id) => !problems.has(id)));
     this.#changedAt = new Map(changingIds.map((id) => [id, this.#changedAt.get(id) ?? now]));
-    const isSettled = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= settleMs;
+    const hasAlertDelayElapsed = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= alertDelayMs;
     // Problems that were already sent to any webhook skip the delay, so a newly added webhook receives them
     // immediately.
-    const isLasting = ({ id }: Problem): boolean => notifiedIds.has(id) || isSettled(id);
-    const lasting = [...problems.values()].filter(isLasting);
-    const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
+    const shouldAlert = ({ id }: Problem): boolean => notifiedIds.has(id) || hasAlertDelayElapsed(id);
+    const lasting = [...problems.values()].filter(shouldAlert);
+    const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && hasAlertDelayElapsed(id);
     const notices = findUpdateNotices(view(), now);
     await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isResolved, notices, now }, signal)));
   }
@@ -102,8 +102,9 @@ export class AlertNotifier {
       );
       this.#backoffs.set(alert.id, { until: now + ms, ms });
     }
-    const isSame = notifiedIds === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
-    if (isSame && notices === alert.notices) return;
+    const isDeliveryStateUnchanged =
+      notifiedIds === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
+    if (isDeliveryStateUnchanged && notices === alert.notices) return;
     const command = {
       kind: "recordAlertDelivery",
       id: alert.id,

@@ -67,11 +67,11 @@ export class AutoscaleLoop {
 
   async #scale({ id }: Service, before: ReadonlyMap<TaskId, Usage>, signal: AbortSignal): Promise<void> {
     const running = [...this.#port.view().tasksOfService(id)].filter(isRunning);
-    const sampled = running.slice(0, maxSampleSize);
-    const usageResults = await Promise.allSettled(sampled.map((task) => this.#port.usageOf(task, signal)));
+    const sampledTasks = running.slice(0, maxSampleSize);
+    const usageResults = await Promise.allSettled(sampledTasks.map((task) => this.#port.usageOf(task, signal)));
     const cores: number[] = [];
     for (const [at, usage] of usageResults.entries()) {
-      const task = sampled[at];
+      const task = sampledTasks[at];
       if (usage.status === "rejected" || task === undefined) continue;
       this.#usages.set(task.id, usage.value);
       const last = before.get(task.id);
@@ -85,7 +85,7 @@ export class AutoscaleLoop {
     if (service === undefined || !isAutoscaled(service)) return;
     const scaler = this.#scalers.get(id) ?? new Autoscaler();
     this.#scalers.set(id, scaler);
-    const load = { running: running.length, sampled: sampled.length, cores };
+    const load = { running: running.length, sampled: sampledTasks.length, cores };
     const next = scaler.evaluate(service, load, this.#port.clock.now());
     const mode = getMode(service.spec.Mode);
     if (next === undefined || mode.kind !== "replicated") return;

@@ -115,9 +115,11 @@ export class CanaryMonitor {
     const isRouted = canary.receivesTraffic || canary.previewRoute !== undefined;
     if (!isRouted || getServiceSettings(service.spec).routes.length === 0) return undefined;
     const attempt = getAttemptKey(service);
-    const known = this.#tallies.get(service.id);
+    const existingTally = this.#tallies.get(service.id);
     const tally: Tally =
-      known?.attempt === attempt ? known : { attempt, since: undefined, requests: 0, errors: 0, cursors: new Map() };
+      existingTally?.attempt === attempt
+        ? existingTally
+        : { attempt, since: undefined, requests: 0, errors: 0, cursors: new Map() };
     this.#tallies.set(service.id, tally);
     const proxies = listIngressNodes(this.#port.view()).filter(({ status }) => status.state === "ready");
     const replies = await Promise.allSettled(proxies.map(({ id }) => this.#readProxy(id, service, tally, signal)));

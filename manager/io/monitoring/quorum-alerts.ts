@@ -36,7 +36,7 @@ const periodMs = 5_000;
  * How long the cluster must have no leader before an alert is sent. A normal election takes only a few seconds, even
  * during a rolling restart of the managers.
  */
-const settleMs = 30_000;
+const alertDelayMs = 30_000;
 /**
  * The delay between the attempts of successive managers. It exceeds the check interval plus the webhook timeout, so
  * that each manager can see whether the previous manager delivered the alert.
@@ -93,8 +93,8 @@ export class QuorumAlerts {
 
   async #alert(leaderlessMs: number, signal: AbortSignal): Promise<void> {
     const { view, status, ping, clock, leaderlessSince } = this.#port;
-    const unsent = [...view().alerts()].filter(({ id }) => !this.notifiedIds.includes(id));
-    if (leaderlessMs < settleMs || unsent.length === 0) return;
+    const unnotifiedWebhooks = [...view().alerts()].filter(({ id }) => !this.notifiedIds.includes(id));
+    if (leaderlessMs < alertDelayMs || unnotifiedWebhooks.length === 0) return;
     const { id: selfId, members } = status();
     const since = this.#sent?.since ?? Math.round(clock.now() - leaderlessMs);
     const managers = await Promise.all(
@@ -110,7 +110,7 @@ export class QuorumAlerts {
     // unreachable.
     if (managers.some(({ reply }) => (reply?.leaderAddress ?? "") !== "")) return;
     const rank = managers.filter(({ id, reply }) => id < selfId && reply !== undefined).length;
-    if (leaderlessMs < settleMs + rank * staggerMs) return;
+    if (leaderlessMs < alertDelayMs + rank * staggerMs) return;
     const problem = describeQuorumLoss({
       since,
       self: managers.find(({ id }) => id === selfId)?.name ?? "",
@@ -120,9 +120,9 @@ export class QuorumAlerts {
       fullDisks: describeFullManagers({ members }, view()),
     });
     const sentByOthers = new Set(managers.flatMap(({ reply }) => reply?.quorumAlertIds ?? []));
-    const due = unsent.filter(({ id }) => !sentByOthers.has(id));
-    const delivered = await this.#send(due, { kind: "begins", problem }, signal);
-    if (delivered.length > 0) await this.#record({ since, alertIds: [...this.notifiedIds, ...delivered] });
+    const due = unnotifiedWebhooks.filter(({ id }) => !sentByOthers.has(id));
+    const deliveredIds = await this.#send(due, { kind: "begins", problem }, signal);
+    if (deliveredIds.length > 0) await this.#record({ since, alertIds: [...this.notifiedIds, ...deliveredIds] });
   }
 
   async #resolve(signal: AbortSignal): Promise<void> {
@@ -130,20 +130,20 @@ export class QuorumAlerts {
     const { since, alertIds } = this.#sent;
     const due = [...this.#port.view().alerts()].filter(({ id }) => alertIds.includes(id));
     const message = { kind: "ends", problem: { ...quorumLoss, since }, now: this.#port.clock.now() } as const;
-    const delivered = await this.#send(due, message, signal);
-    const remaining = due.map(({ id }) => id).filter((id) => !delivered.includes(id));
-    await this.#record(remaining.length === 0 ? undefined : { since, alertIds: remaining });
+    const deliveredIds = await this.#send(due, message, signal);
+    const remainingIds = due.map(({ id }) => id).filter((id) => !deliveredIds.includes(id));
+    await this.#record(remainingIds.length === 0 ? undefined : { since, alertIds: remainingIds });
   }
 
   /** Returns the IDs of the webhooks that accepted the message. */
   async #send(alerts: readonly Alert[], message: AlertMessage, signal: AbortSignal): Promise<readonly string[]> {
     const { post, log, clock } = this.#port;
-    const delivered: string[] = [];
+    const deliveredIds: string[] = [];
     await Promise.all(
       alerts.map(async (alert) => {
         try {
           await post(buildWebhookRequest(alert, message), signal);
-          delivered.push(alert.id);
+          deliveredIds.push(alert.id);
         } catch (error) {
           if (!signal.aborted)
             log("warn", "failed to send a quorum alert", { webhook: alert.id, error: getErrorMessage(error) });
@@ -151,8 +151,8 @@ export class QuorumAlerts {
       }),
     );
     const ms = nextBackoffDelay(retryDelays, this.#backoff?.ms);
-    this.#backoff = delivered.length < alerts.length ? { until: clock.monotonic() + ms, ms } : undefined;
-    return delivered;
+    this.#backoff = deliveredIds.length < alerts.length ? { until: clock.monotonic() + ms, ms } : undefined;
+    return deliveredIds;
   }
 
   async #record(sent: SentQuorumAlert | undefined): Promise<void> {

@@ -40,7 +40,7 @@ const lagMs = 3_000;
 const replyTimeoutMs = 5_000;
 const historyMs = 10 * minuteMs;
 /** Queries are sent in batches, so that thousands of simultaneous replies do not delay the leader's scheduling work. */
-const group = { nodes: 25, pauseMs: 25 } as const;
+const queryBatch = { nodes: 25, pauseMs: 25 } as const;
 const seriesPerBatch = 100;
 
 /**
@@ -103,7 +103,7 @@ export class UsageCollector implements UsageBackend {
     const isSum = "service" in subject;
     await this.#update(isSum ? this.#port.nodes() : [subject.node]);
     const steps = Array.from({ length }, (): Usage | null => null);
-    let added = 0;
+    let addedSeriesCount = 0;
     for (const [node, { history, aheadMs }] of this.#copies) {
       if (!isSum && node !== subject.node) continue;
       for (const series of history.series()) {
@@ -116,11 +116,11 @@ export class UsageCollector implements UsageBackend {
           const share = isSum ? Math.min(1, (sample.minutes * minuteMs) / stepMs) : 1;
           steps[at] = buildUsage((measure) => (sum?.[measure] ?? 0) + sample.usage[measure] * share);
         }
-        if (++added % seriesPerBatch === 0) await setImmediate();
+        if (++addedSeriesCount % seriesPerBatch === 0) await setImmediate();
       }
     }
-    const rounded = steps.map((step) => step && buildUsage((measure) => Number(step[measure].toPrecision(3))));
-    return { from: first * stepMs, stepMs, steps: rounded };
+    const roundedSteps = steps.map((step) => step && buildUsage((measure) => Number(step[measure].toPrecision(3))));
+    return { from: first * stepMs, stepMs, steps: roundedSteps };
   }
 
   #update(nodes: readonly NodeId[]): Promise<void> {
@@ -162,8 +162,8 @@ export class UsageCollector implements UsageBackend {
       const client = this.#port.queryClientOf(node);
       if (client?.supports(topic) !== true) continue;
       requests.push(query(node, client).catch(() => undefined));
-      if (requests.length % group.nodes > 0) continue;
-      await Promise.race([Promise.all(requests.slice(-group.nodes)), setTimeout(group.pauseMs)]);
+      if (requests.length % queryBatch.nodes > 0) continue;
+      await Promise.race([Promise.all(requests.slice(-queryBatch.nodes)), setTimeout(queryBatch.pauseMs)]);
     }
     await Promise.all(requests);
   }

@@ -1,5 +1,5 @@
 import { createServer } from "node:net";
-import { bareAddress } from "../../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
 import type { Destination } from "../../../model/network/doctor.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import { getNodeGateway, getNodeSubnet } from "../../ipam/node-index.ts";
@@ -28,7 +28,7 @@ const endpointId = "doctor";
  * Returns the address of a node's test endpoint: the lowest address of its mesh subnet, which is never given to a task.
  */
 export function getTestEndpoint(meshPool: string, slice: number): Destination {
-  return { host: bareAddress(getNodeSubnet(meshPool, slice)), port: 7 };
+  return { host: stripPrefixLength(getNodeSubnet(meshPool, slice)), port: 7 };
 }
 
 export async function openTestEndpoint(

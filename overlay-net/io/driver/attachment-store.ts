@@ -103,7 +103,7 @@ export class AttachmentStore {
   }
 
   /** Whether any container is attached to an encrypted network. */
-  get hasEncrypted(): boolean {
+  get hasEncryptedAttachments(): boolean {
     const networks = [...this.#endpoints.values()].map(({ network }) => this.network(network));
     return networks.some((network) => network?.kind === "overlay" && network.isEncrypted === true);
   }

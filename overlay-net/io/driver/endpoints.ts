@@ -110,12 +110,12 @@ export class Endpoints implements EndpointHandler {
           : [[mesh, { mesh, address, ...(ipv6Address && { ipv6Address }) }]],
     );
     const mtu = this.#dependencies.mtus.getMtu(network, self);
-    const uplink = { ...network, mtu, gateway: this.gatewayOf(network) };
+    const uplink = { ...network, mtu, gateway: this.getGatewayAddress(network) };
     await this.#dependencies.overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
 
   /** Older versions did not record a network's gateway, so this falls back to the assignments. */
-  gatewayOf({ network, gateway }: OverlayRecord): string {
+  getGatewayAddress({ network, gateway }: OverlayRecord): string {
     const item = this.#dependencies.assignments().get(`network/${network}`);
     return gateway ?? (item?.kind === "network" ? formatGatewayCidr(item) : "");
   }

@@ -46,7 +46,7 @@ const methods = createNetworkDriver(store, {
   remove: noop,
   networkRemoved: noop,
   findNetworkByAddress: (address) => findEngineNetwork(address, assignments),
-  gatewayOf: ({ gateway = "10.0.9.1/24" }) => gateway,
+  getGatewayAddress: ({ gateway = "10.0.9.1/24" }) => gateway,
   resolver: () => "10.200.3.1",
 });
 const createEndpoint = async (NetworkID: string, Address: string): Promise<unknown> =>

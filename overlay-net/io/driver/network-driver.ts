@@ -1,7 +1,14 @@
 import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import { getFamily, isIpv4 } from "../../../base/ip/address.ts";
-import { bareAddress, contains, deriveMac, formatSubnet, parseAddress, parseInterface } from "../../../base/ip/ipv4.ts";
+import {
+  contains,
+  deriveMac,
+  formatSubnet,
+  parseAddress,
+  parseInterface,
+  stripPrefixLength,
+} from "../../../base/ip/ipv4.ts";
 import { connectedOption, defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
 import type { Pool } from "../../../model/network/addressing.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
@@ -25,7 +32,7 @@ export interface EndpointHandler {
   /** Returns the definition of the Docker network that contains the address, according to the latest assignments. */
   findNetworkByAddress(address: string): EngineNetworkInfo | undefined;
   /** Returns the gateway address of an overlay network with its prefix length, or "" if the address is unknown. */
-  gatewayOf(network: OverlayRecord): string;
+  getGatewayAddress(network: OverlayRecord): string;
   /** Returns the address of the DNS server for containers. */
   resolver(): string;
 }
@@ -81,7 +88,7 @@ function toNetworkRecord({ Options, IPv4Data, IPv6Data }: PluginRequest): Networ
   const options = (Options?.["com.docker.network.generic"] ?? {}) as Readonly<Record<string, string>>;
   const pools = [...(IPv4Data ?? []), ...(IPv6Data ?? [])].map(({ Pool: subnet = "", Gateway = "" }) => ({
     subnet,
-    gateway: bareAddress(Gateway),
+    gateway: stripPrefixLength(Gateway),
   }));
   return buildNetworkRecord({ options, ...groupPoolsByFamily(pools) });
 }
@@ -132,12 +139,12 @@ export function buildNetworkRecord({
 
 /** Returns the gateway address with its prefix length, or "" if the network has no gateway. */
 export function formatGatewayCidr({ subnet, gateway }: Pick<EngineNetworkInfo, "subnet" | "gateway">): string {
-  return gateway === "" || subnet === "" ? "" : `${bareAddress(gateway)}/${subnet.split("/")[1]}`;
+  return gateway === "" || subnet === "" ? "" : `${stripPrefixLength(gateway)}/${subnet.split("/")[1]}`;
 }
 
 async function createEndpoint(store: AttachmentStore, handler: EndpointHandler, call: PluginRequest): Promise<unknown> {
   const { NetworkID, EndpointID, Interface, Options } = call;
-  const address = bareAddress(Interface?.Address ?? "");
+  const address = stripPrefixLength(Interface?.Address ?? "");
   const mac = deriveMac(address);
   const requestedMac = Interface?.MacAddress ?? "";
   if (requestedMac !== "" && requestedMac !== mac) {
@@ -149,7 +156,7 @@ async function createEndpoint(store: AttachmentStore, handler: EndpointHandler, 
   }
   if (store.network(NetworkID) === undefined)
     await store.setNetwork(NetworkID, recoverNetworkRecord(handler, call, address));
-  const ipv6 = Interface?.AddressIPv6 && { ipv6Address: bareAddress(Interface.AddressIPv6) };
+  const ipv6 = Interface?.AddressIPv6 && { ipv6Address: stripPrefixLength(Interface.AddressIPv6) };
   store.setEndpoint(EndpointID, { network: NetworkID, address, ...ipv6, ...parseEndpointOptions(Options ?? {}) });
   return { Interface: requestedMac === "" ? { MacAddress: mac } : {} };
 }
@@ -191,7 +198,7 @@ function routesVia(NextHop: string, ...subnets: readonly string[]): readonly obj
 
 function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, handler: EndpointHandler): object {
   const { moreGateways = [], ipv6 } = network;
-  const first = handler.gatewayOf(network);
+  const first = handler.getGatewayAddress(network);
   const ownGateway =
     moreGateways.find((cidr) => contains(parseInterface(cidr), parseAddress(endpoint.address))) ?? first;
   // All subnets of a network share one bridge, so the other subnets are directly connected.
@@ -199,11 +206,15 @@ function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, ha
     .filter((cidr) => cidr !== ownGateway)
     .map((cidr) => ({ Destination: formatSubnet(parseInterface(cidr)), RouteType: connected }));
   const staticRoutes = subnetRoutes.length > 0 && { StaticRoutes: subnetRoutes };
-  const Gateway = bareAddress(ownGateway);
+  const Gateway = stripPrefixLength(ownGateway);
   if (endpoint.mesh === undefined || Gateway === "") return { ...noGateway, ...staticRoutes };
   if (endpoint.isAside)
     return { ...noGateway, StaticRoutes: [...subnetRoutes, ...routesVia(Gateway, `${handler.resolver()}/32`)] };
-  return { Gateway, ...staticRoutes, ...(ipv6 && endpoint.ipv6Address && { GatewayIPv6: bareAddress(ipv6.gateway) }) };
+  return {
+    Gateway,
+    ...staticRoutes,
+    ...(ipv6 && endpoint.ipv6Address && { GatewayIPv6: stripPrefixLength(ipv6.gateway) }),
+  };
 }
 
 /** Returns the routing fields of the Join response. */

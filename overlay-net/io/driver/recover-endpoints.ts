@@ -1,4 +1,4 @@
-import { bareAddress } from "../../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
 import { linkNames } from "../../links/names.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 import { inspectEngineContainer, listEngineNetworks } from "./engine-networks.ts";
@@ -30,8 +30,8 @@ export async function recoverEndpoints(
       const endpointOptions = parseEndpointOptions(container.options.get(EndpointID) ?? {});
       store.setEndpoint(EndpointID, {
         network: Id,
-        address: bareAddress(IPv4Address),
-        ...(IPv6Address && { ipv6Address: bareAddress(IPv6Address) }),
+        address: stripPrefixLength(IPv4Address),
+        ...(IPv6Address && { ipv6Address: stripPrefixLength(IPv6Address) }),
         ...endpointOptions,
         sandbox: container.sandbox,
       });

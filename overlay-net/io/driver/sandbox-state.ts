@@ -1,4 +1,4 @@
-import { bareAddress } from "../../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
 import type { SandboxState } from "../../../model/network/container-networking.ts";
 import { isNamespace } from "../host/namespace.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
@@ -14,7 +14,7 @@ export async function readSandbox(namespace: string): Promise<SandboxState | und
     const local = routes.filter(({ table }) => table === localTable);
     return {
       interfaces: links.map(({ name, kind, index, isUp, hasCarrier = false }) => {
-        const addresses = local.filter(({ link }) => link === index).map(({ to }) => bareAddress(to));
+        const addresses = local.filter(({ link }) => link === index).map(({ to }) => stripPrefixLength(to));
         return { name, kind, isUp, hasCarrier, addresses };
       }),
       hasDefaultRoute: routes.some(({ to }) => to === "default"),

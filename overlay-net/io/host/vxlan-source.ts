@@ -26,7 +26,7 @@ export class VxlanSource {
    * of the address is ignored. Otherwise a brief interface outage would recreate every VXLAN twice: when the address
    * disappears and when it returns.
    */
-  async hasAppeared(): Promise<boolean> {
+  async hasAddressAppeared(): Promise<boolean> {
     const cached = this.#cached;
     if (cached?.isBehindNat !== true || !(await this.#hasAddress(cached.address))) return false;
     this.#cached = { ...cached, isBehindNat: false };

@@ -1,5 +1,5 @@
 import type { SelfItem } from "../../../model/task/assignment.ts";
-import { type DesiredDataPlane, getInnerMtu } from "../../desired-state.ts";
+import { type DesiredDataPlane, getVxlanInnerMtu } from "../../desired-state.ts";
 import { raiseMtuForIpv6 } from "../../ipam/dual-stack.ts";
 import { linkNames } from "../../links/names.ts";
 import type { Link } from "../../netlink/observed.ts";
@@ -42,7 +42,7 @@ export class EndpointMtus {
 
   /** Returns the interface MTU for the network. */
   getMtu(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress)): number {
-    const innerMtu = getInnerMtu(pathMtu, self);
+    const innerMtu = getVxlanInnerMtu(pathMtu, self);
     if (network.kind === "gateway") return getMeshMtu(self, innerMtu);
     return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(innerMtu, network.isEncrypted));
   }

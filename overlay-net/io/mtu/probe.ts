@@ -2,7 +2,7 @@ import { randomInt } from "node:crypto";
 import { wait } from "../../../base/io/wait.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { PeerItem } from "../../../model/task/assignment.ts";
-import { getInnerMtu } from "../../desired-state.ts";
+import { getVxlanInnerMtu } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import { getProbeAddress } from "../../mesh/liveness.ts";
 import { searchMtu } from "../../mtu/discovery.ts";
@@ -68,7 +68,7 @@ async function measurePathMtu(
     let burst = bursts.next();
     while (burst.done !== true) {
       for (const size of burst.value) {
-        const innerSize = getInnerMtu(size, self) - (isEncrypted ? wireguardBytes : 0);
+        const innerSize = getVxlanInnerMtu(size, self) - (isEncrypted ? wireguardBytes : 0);
         const packet = encodeProbe(self, { slice, size, nonce: responses.nonce }, innerSize);
         sendDatagram(socket, packet, getVxlanEndpoint(peer, isEncrypted), self.dataPathPort);
       }

@@ -30,8 +30,8 @@ const overlay = new Overlay("/run/netns", `${prefix}-overlay`, {
 const errors: unknown[] = [];
 const routes = new SubnetRoutes({
   store,
-  overlayOf: () => overlay,
-  gatewayOf: () => "10.0.1.1/24",
+  getOverlay: () => overlay,
+  getGatewayAddress: () => "10.0.1.1/24",
   log: (_, error) => void errors.push(error),
 });
 

@@ -9,9 +9,9 @@ import type { Overlay } from "./overlay.ts";
 
 export interface SubnetRoutesOptions {
   readonly store: AttachmentStore;
-  overlayOf(network: OverlayRecord): Pick<Overlay, "enableRouting">;
+  getOverlay(network: OverlayRecord): Pick<Overlay, "enableRouting">;
   /** The first gateway address with its prefix length; "" if it is unknown. */
-  gatewayOf(network: OverlayRecord): string;
+  getGatewayAddress(network: OverlayRecord): string;
   log(message: string, error?: unknown): void;
 }
 
@@ -69,13 +69,13 @@ export class SubnetRoutes {
     { id, sandbox, address }: { readonly id: string; readonly sandbox: string; readonly address: string },
     network: OverlayRecord,
   ): Promise<boolean> {
-    const gateways = [this.#options.gatewayOf(network), ...(network.moreGateways ?? [])];
+    const gateways = [this.#options.getGatewayAddress(network), ...(network.moreGateways ?? [])];
     if (gateways.includes("") || !isNamespace(sandbox)) return false;
     const stack = new NetworkStack(sandbox);
     try {
       const link = (await stack.links()).find(({ mac }) => mac === deriveMac(address));
       if (link === undefined || !link.isUp || link.name === linkNames.container(id)) return false;
-      await this.#options.overlayOf(network).enableRouting(gateways);
+      await this.#options.getOverlay(network).enableRouting(gateways);
       await stack.change(planContainerRoutes(link.name, address, gateways));
       return true;
     } finally {

@@ -1,5 +1,5 @@
 import type { IpFamily } from "../../../base/ip/address.ts";
-import { bareAddress } from "../../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import { isOnMesh6 } from "../../ipam/dual-stack.ts";
 import { linkNames } from "../../links/names.ts";
@@ -103,7 +103,7 @@ export class Uplink {
     const routes = [...(await host.routes()), ...routes6].filter(
       (route) => link !== undefined && route.link === link.index,
     );
-    return routes.map(({ to }) => bareAddress(to));
+    return routes.map(({ to }) => stripPrefixLength(to));
   }
 
   /** Removes the routes and UDP flows of exited tasks, because their addresses may soon be reused. */

@@ -117,7 +117,7 @@ export class ContainerActions {
 
   /** Creates the networks for a standalone container, and returns its network settings. */
   async attach(task: TaskItem): Promise<ContainerNetworking> {
-    const networking = this.#options.dataplane.networkingOf(task, this.#options.assignments());
+    const networking = this.#options.dataplane.getContainerNetworking(task, this.#options.assignments());
     for (const { network } of networking.attachments) await this.networks.ensure(network);
     return networking;
   }
@@ -133,7 +133,7 @@ export class ContainerActions {
       if (!assignments().has(`task/${id}`)) this.#tasksOnGatewayNetwork.delete(id);
     for (const task of findPublishedTasksWithoutOverlay(assignments())) {
       const id = this.#tasksOnGatewayNetwork.has(task.id) ? undefined : containerOf(task);
-      const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
+      const { gateway } = dataplane.getContainerNetworking({ ...task, ports: [] }, assignments());
       if (id === undefined || gateway === undefined) continue;
       await this.networks.ensure(gateway.network);
       const attachment = { driverOptions: { [defaultRouteOption]: "override" }, ...gateway };
@@ -158,7 +158,7 @@ export class ContainerActions {
    */
   async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;
-    const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
+    const { gateway } = dataplane.getContainerNetworking({ ...task, ports: [] }, assignments());
     if (
       gateway === undefined ||
       connected.includes(gateway.network.name) ||
@@ -181,7 +181,7 @@ export class ContainerActions {
 
   /** If the engine has no default bridge, containers use the gateway network instead. */
   async #getNetworking(task: TaskItem, assignments: Assignments): Promise<ContainerNetworking> {
-    const networking = this.#options.dataplane.networkingOf(task, assignments);
+    const networking = this.#options.dataplane.getContainerNetworking(task, assignments);
     const { gateway } = networking;
     if (gateway === undefined || task.attachments.length > 0 || (await this.networks.hasBridge())) return networking;
     return { dns: [], attachments: [gateway] };
@@ -234,7 +234,8 @@ export class ContainerActions {
    */
   neededNetworks(assignments: Assignments): ReadonlySet<string> | undefined {
     const tasks = [...assignments.values()].filter((item) => item.kind === "task");
-    const getAttachments = (task: TaskItem) => this.#options.dataplane.networkingOf(task, assignments).attachments;
+    const getAttachments = (task: TaskItem) =>
+      this.#options.dataplane.getContainerNetworking(task, assignments).attachments;
     try {
       return new Set(tasks.flatMap(getAttachments).map(({ network }) => network.name));
     } catch (error) {

@@ -4,7 +4,7 @@ import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
-import { type DrainRequest, drainTimeoutMs, drainTopic } from "../../../model/task/drain.ts";
+import { type DrainRequest, drainRequestTopic, drainTimeoutMs } from "../../../model/task/drain.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import type { DataPlaneStatus } from "../../step.ts";
 import type { Log } from "../log.ts";
@@ -37,7 +37,7 @@ export class DataPlaneSync {
   #progress = Promise.withResolvers<void>();
   /** Handlers for the leader's drain requests. */
   readonly topics: Topics = {
-    [drainTopic]: (body) => {
+    [drainRequestTopic]: (body) => {
       const tasks = new Set((body as DrainRequest).taskIds); // The cast is safe because the leader serialized the same type.
       return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#waitUntilTasksUnused(tasks, signal));
     },

@@ -68,7 +68,7 @@ async function startMonitor(
   const record = new TaskRecord(task.id, engine, log);
   record.markCreated(await engine.inspect());
   record.update({ item: task, report: { taskId: task.id, state: "running", message: "started", timestamp: 0 } });
-  const dataplane = { apply: async () => undefined, networkingOf: () => ({ ...networking, dns: [] }) };
+  const dataplane = { apply: async () => undefined, getContainerNetworking: () => ({ ...networking, dns: [] }) };
   const common = { dataplane, log, assignments: () => new Map() };
   const actions = new ContainerActions({
     ...common,

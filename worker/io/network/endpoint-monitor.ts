@@ -19,7 +19,7 @@ export type ReadSandbox = (namespace: string) => Promise<SandboxState | undefine
 export interface EndpointMonitorOptions {
   readonly executor: Pick<Executor, "records" | "advance">;
   readonly actions: Pick<ContainerActions, "reconnect" | "restoreLatePorts" | "networks">;
-  readonly dataplane: Pick<DataPlane, "networkingOf">;
+  readonly dataplane: Pick<DataPlane, "getContainerNetworking">;
   readonly readSandbox: ReadSandbox | undefined;
   /** The procfs mount point, normally "/proc". */
   readonly processes: string;
@@ -107,7 +107,7 @@ export class EndpointMonitor {
     const running = getRunningTask(record);
     if (running === undefined) return;
     const { task, network } = running;
-    const networking = dataplane.networkingOf(task, assignments());
+    const networking = dataplane.getContainerNetworking(task, assignments());
     const requiredNetworks = getRequiredNetworks(task, networking, network);
     const connectedNetworks = network.endpoints.map((endpoint) => endpoint.network);
     const disconnectedNetworks = requiredNetworks.filter((name) => !connectedNetworks.includes(name));

@@ -49,10 +49,10 @@ export class RecordingDataPlane implements DataPlane {
     const tasks = [...assignments.values()].flatMap((item) => (item.kind === "task" ? [item] : []));
     this.#calls.push(`apply ${tasks.map(({ id, desiredState }) => `${id}=${desiredState}`).join(" ")}`);
   }
-  onCutOff(listener: (reason: string | undefined) => void): void {
+  onConnectivityChange(listener: (reason: string | undefined) => void): void {
     this.cutOff = listener;
   }
-  networkingOf(task: TaskItem): ReturnType<DataPlane["networkingOf"]> {
+  getContainerNetworking(task: TaskItem): ReturnType<DataPlane["getContainerNetworking"]> {
     if (task.id === this.taskWithoutNetwork) throw new SkeinError("NOT_FOUND", { kind: "network", name: "red" });
     const networks = [this.network, this.gateway].filter((network) => network !== undefined);
     return { attachments: networks.map((network) => ({ network, address: "10.0.1.5" })), dns: [] };

@@ -1,4 +1,4 @@
-import { type AccessRole, isAtLeast } from "../../../../model/cluster/access.ts";
+import { type AccessRole, hasRequiredRole } from "../../../../model/cluster/access.ts";
 import { live, useClusterSelector } from "./live.ts";
 
 export function getStackPath(name: string): string {
@@ -31,5 +31,5 @@ export function getVolumePath(name: string): string {
 
 /** Whether the caller has this role or a higher one. */
 export function useRole(role: AccessRole): boolean {
-  return useClusterSelector(({ caller }) => isAtLeast(caller?.role ?? "view", role));
+  return useClusterSelector(({ caller }) => hasRequiredRole(caller?.role ?? "view", role));
 }

@@ -1,4 +1,4 @@
-import { type AccessRole, type Caller, isAtLeast } from "../../../../model/cluster/access.ts";
+import { type AccessRole, type Caller, hasRequiredRole } from "../../../../model/cluster/access.ts";
 import { useClusterSelector } from "./live.ts";
 
 /**
@@ -6,7 +6,9 @@ import { useClusterSelector } from "./live.ts";
  * any stack, which callers with a stack limit may not change. Without a stack, only the role is checked.
  */
 export function hasPermission(caller: Caller | undefined, role: AccessRole, stack?: string): boolean {
-  return isAtLeast(caller?.role ?? "view", role) && (stack === undefined || caller?.stacks?.includes(stack) !== false);
+  return (
+    hasRequiredRole(caller?.role ?? "view", role) && (stack === undefined || caller?.stacks?.includes(stack) !== false)
+  );
 }
 
 export function usePermission(role: AccessRole, stack?: string): boolean {
