@@ -20,7 +20,7 @@ function readBuiltScripts(): string {
     .join();
 }
 
-/** Creates a clone with a UI of one script, which imports from `model/` as the real UI does. */
+/** Creates a fake repository whose UI is a single script. Like the real UI, the script imports from `model/`. */
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "skein-source-build-"));
   symlinkSync(fileURLToPath(new URL("../../node_modules", import.meta.url)), join(root, "node_modules"));

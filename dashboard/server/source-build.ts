@@ -27,7 +27,7 @@ export function isBuildOutdated(root: string): boolean {
   return builtAt === undefined || sources.some((path) => hasChangedSince(join(root, path), builtAt));
 }
 
-/** The modification time of a directory also reveals removed files. */
+/** Directories are checked too, because removing a file changes only the modification time of its directory. */
 function hasChangedSince(path: string, time: number): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return false;
@@ -38,7 +38,7 @@ function hasChangedSince(path: string, time: number): boolean {
 /** Builds the UI of a clone. If the build fails, the previous build is kept, and the error contains Vite's output. */
 export async function buildFromSource(root: string, signal: AbortSignal): Promise<void> {
   const target = join(root, outputDirectory);
-  // Another process may be loading the previous build, and must not see partially written files.
+  // Build into a temporary directory, so that a process that is loading the previous build never sees partial files.
   const scratch = join(root, `dist/web-${process.pid}`, "web");
   const startedAt = new Date();
   // Vite runs as a subprocess, because an import would add it to the bundled CLI.
@@ -46,7 +46,7 @@ export async function buildFromSource(root: string, signal: AbortSignal): Promis
   const args = [vite, "build", "--config", join(root, viteConfig), "--outDir", scratch, "--logLevel", "error"];
   try {
     await promisify(execFile)(process.execPath, args, { signal, env: { ...process.env, NODE_ENV: "production" } });
-    // A file that was saved during the build makes the build outdated.
+    // Use the start time as the build's timestamp, so that a source file saved during the build triggers another build.
     utimesSync(join(scratch, "index.html"), startedAt, startedAt);
     rmSync(target, { recursive: true, force: true });
     mkdirSync(dirname(target), { recursive: true });

@@ -35,7 +35,7 @@ test("renders only the visible rows of a thousand services", async () => {
     new MutationObserver((records) => {
       for (const { target } of records.filter((record) => !coming.has(record.target))) {
         const element = target instanceof Element ? target : target.parentElement;
-        if (element?.matches("tbody.unseen")) continue; // Rows rendered above it have pushed it out of view.
+        if (element?.matches("tbody.unseen")) continue; // Newly rendered rows above this section have pushed it out of view.
         changed.add(element?.closest("tr")?.querySelector("a")?.textContent ?? element?.tagName ?? "");
       }
     }).observe(document.querySelector("table") ?? document, {
@@ -325,7 +325,7 @@ describe("logs", () => {
   });
 });
 
-test("wraps a long node name only on a card", async () => {
+test("wraps a long node name on a card, but not elsewhere", async () => {
   cluster.write(edgeCaseCluster());
   for (const [path, lines] of Object.entries({ "/": 2, "/services/paused/tasks": 1 })) {
     await open(path);
@@ -372,7 +372,7 @@ test("disconnects while the browser tab is hidden", async () => {
   await link("w4").waitFor();
 });
 
-test("supports token sign-in and deploy planning on the remote API port", async () => {
+test("supports token sign-in and deploy previews on the remote API port", async () => {
   const remote = await RemoteEndpoint.start();
   const other = await browser.newPage({ ignoreHTTPSErrors: true });
   onTestFinished(() => other.close().then(() => remote.stop()));

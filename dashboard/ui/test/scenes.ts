@@ -24,7 +24,7 @@ export class Tour {
     this.user = new DashboardUser(page);
     this.#inspect = inspect;
     const count = (url: string, step: number): void => {
-      // Streams stay open for as long as the page does.
+      // Do not wait for streaming requests, because they stay open as long as the page is open.
       if (!/\/(?:live|events)\b|follow=/.test(url)) this.#pendingRequests += step;
     };
     page.on("request", (request) => count(request.url(), 1));
@@ -201,7 +201,7 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
   await user.waitForText("did not finish");
 }
 
-/** A held canary, a rolling update, an automatic rollback and a paused update. */
+/** A canary update that awaits promotion, a rolling update, an automatic rollback and a paused update. */
 async function tourReleases(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const planned = new PlannedCluster(cluster);
   cluster.endpoint.manager.states.set(asId("m1"), { leader: true, reachable: true });

@@ -47,7 +47,7 @@ export class StorageCluster {
     manager.view = () => rows;
     manager.now = () => leader.now;
     cluster.endpoint.now = manager.now;
-    // Only recoveries request an explanation here, and they ignore the location of the lost volumes.
+    // In these tests, only recoveries call `explain`, and a recovery ignores where the lost volumes were located.
     manager.explain = (service) =>
       explainService(rows, {
         ...service,

@@ -9,6 +9,6 @@ test.each([
   ["{{.Service.Name}}-wal-{{.Task.Slot}}", "db-wal-1", true],
   ["{{.Service.Name}}-wal-{{.Task.Slot}}", "db-data-1", false],
   ["db-{{.Task.Slot}}-db", "db-db", false],
-])("matches the mount source %s against the volume %s: %s", (source, name, expected) => {
+])("checks whether the mount source %s matches the volume %s (expected: %s)", (source, name, expected) => {
   expect(matchesSource(source, name)).toBe(expected);
 });

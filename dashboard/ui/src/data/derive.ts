@@ -61,7 +61,7 @@ export function getSortedNodes(cluster: Cluster): readonly LiveNode[] {
   );
 }
 
-/** Names an unnamed cluster after its first manager, which unlike the leader rarely changes. */
+/** Returns the cluster's name. The fallback is based on the first manager, because the leader changes more often. */
 export function getClusterName(cluster: Cluster): string {
   return cluster.name || `${getSortedNodes(cluster)[0]?.name ?? "Unnamed"} cluster`;
 }

@@ -56,7 +56,7 @@ export async function* readLogs(query: LogQuery, signal: AbortSignal): AsyncGene
   const toLines = (frames: readonly Frame[]): readonly LogLine[] =>
     frames
       .map((frame) => ({ ...parseLine(frame), key: linesRead++ }))
-      // A leader of an older version ignores `until`.
+      // Also filter here, because a leader that runs an older version ignores `until`.
       .filter(({ at, isWarning }) => until === undefined || isWarning || !(Date.parse(at) > until));
   for (let part = await reader.read(); !part.done; part = await reader.read()) yield toLines(decode(part.value));
   // The last line of a terminal's output may have no line break.

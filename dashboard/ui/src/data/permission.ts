@@ -2,8 +2,8 @@ import { type AccessRole, type Caller, hasRequiredRole } from "../../../../model
 import { useClusterSelector } from "./live.ts";
 
 /**
- * Whether the caller has at least this role for objects in this stack. An empty stack name stands for objects outside
- * any stack, which callers with a stack limit may not change. Without a stack, only the role is checked.
+ * Whether the caller has at least this role for objects in this stack. Pass "" for objects outside any stack, which
+ * callers who are limited to certain stacks cannot change. If `stack` is undefined, only the role is checked.
  */
 export function hasPermission(caller: Caller | undefined, role: AccessRole, stack?: string): boolean {
   return (

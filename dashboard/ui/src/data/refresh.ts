@@ -4,7 +4,9 @@ import { setNotice } from "./notice.ts";
 import type { FetchState } from "./use-fetch.ts";
 import { usePolling } from "./use-polling.ts";
 
-/* Volumes, backups and images are not in the live stream. Their pages poll, and refetch as soon as the user changes one. */
+/*
+ * Volumes, backups and images are not in the live stream, so their pages poll, and also refetch after each user action.
+ */
 
 let changeCount = 0;
 const listeners = new Set<() => void>();
@@ -30,7 +32,7 @@ export async function sendChange(path: string, { knownWarnings = [], ...options 
     const warnings = response?.Warnings?.filter((warning) => !knownWarnings.includes(warning)) ?? [];
     if (warnings.length > 0) setNotice(`Warning: ${warnings.join("; ")}`);
   } finally {
-    // A request that failed or was cancelled may still have been applied.
+    // Refetch even if the request failed or was cancelled, because it may still have been applied.
     changeCount += 1;
     for (const listener of listeners) listener();
   }

@@ -41,7 +41,7 @@ export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
 /** The API returns the whole audit log, whose size is limited, so the filters apply to every stored entry. */
 function AuditLog({ events }: { readonly events: readonly SwarmEvent[] }): ReactNode {
   const stacks = getStackNames(useCluster());
-  // An event by a user triggers a refetch. Polling finds the rejected requests, which have no event.
+  // Refetch the audit log after each event that a user caused. Also poll, because rejected requests emit no event.
   const version = String(events.find(({ Actor }) => "by" in Actor.Attributes)?.timeNano);
   const { data, error } = usePolling<readonly AuditedChange[]>("/skein/v1/audit", version);
   if (data === undefined) return <LoadingOrError error={error} />;

@@ -16,7 +16,7 @@ export function ImagesPage(): ReactNode {
     [...tables.service.values()].map(({ id, revision, image }) => id + revision + image).join(),
   );
   const stored = useRefreshed<readonly ImageSummary[]>(imagesPath, { version });
-  // The live stream omits the digests.
+  // Fetch the services from the API, because the live stream omits the image digests.
   const services = useFetch<readonly Service[]>("/services", version);
   const used = useMemo(() => services.data && listServiceImages(services.data), [services.data]);
   return (

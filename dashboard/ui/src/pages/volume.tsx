@@ -27,7 +27,8 @@ export function VolumePage({
   const version = getTasksVersion(
     [...tables.task.values()].filter(({ service }) => tables.service.get(service)?.volumes.includes(name)),
   );
-  // The route for a single volume is not polled, because it makes the nodes measure the volume.
+  // Poll the volume list rather than the endpoint for a single volume, which would make the nodes measure its size each
+  // time.
   const all = useRefreshed<readonly VolumeCopy[]>(volumesPath, { version });
   const statuses = useFetch<readonly BackupStatus[]>(backupsPath, name);
   if (all.data === undefined || statuses.data === undefined)

@@ -27,13 +27,13 @@ function Input({ field, value, set, error }: InputProps): ReactNode {
   if (control === "checkbox")
     return <CheckboxField {...common} value={value === "true"} set={(isOn) => set(isOn ? "true" : "")} />;
   if (options !== undefined) {
-    // The stored value stays selectable even if this user could not have chosen it.
+    // Always offer the current value, even if this user does not have permission to select it.
     const current: readonly Option[] = options.some(([known]) => known === value) ? [] : [[value, value || "Select…"]];
     const items = [...current, ...options].map(([key, text]) => ({ value: key, label: text }));
     return <SelectField {...common} options={items} value={value} set={set} />;
   }
   if (control === "code") return <TextAreaField {...common} rows={1} {...{ placeholder, value, set }} />;
-  // A text input keeps whatever was typed, whereas a number input reports invalid text as empty.
+  // Use a text input for numbers too, because a number input reports invalid text as an empty value.
   return (
     <TextField {...common} inputMode={control === "number" ? "numeric" : "text"} {...{ placeholder, value, set }} />
   );

@@ -158,7 +158,7 @@ function UnfinishedUpdateNotice({ service }: { readonly service: Service | undef
 function StackNotice({ spec: { Labels } }: { readonly spec: ServiceSpec }): ReactNode {
   const stack = Labels[stackLabel];
   if (stack === undefined) return undefined;
-  // Only a stack deploy sets the image label.
+  // Only a stack deploy sets the image label, so a service without it did not come from the stack's compose file.
   return Labels[imageLabel] === undefined ? (
     <Notice isWarning title={`This service is not in the compose file of stack ${stack}.`}>
       A deploy with --prune removes the service, unless you add it to the file.

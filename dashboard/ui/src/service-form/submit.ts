@@ -75,7 +75,8 @@ export async function sendRequest(
   { spec, auth }: Request,
 ): Promise<SavedService> {
   if (service !== undefined) {
-    // The managers let a spec that looks like a stack deploy overwrite concurrent changes, unless `overwrite` is false.
+    // Set `overwrite` to false. Otherwise, if the spec looks like a stack deploy, the managers would overwrite
+    // concurrent changes.
     const query = { registryAuthFrom: auth === undefined ? "spec" : undefined, overwrite: "false" };
     const { warnings } = await sendSpec(api, service, spec, { query, auth });
     return { id: service.ID, name: spec.Name, warnings };

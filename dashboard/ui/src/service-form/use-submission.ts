@@ -41,7 +41,7 @@ interface Submission {
 
 const editing: Step = { kind: "editing", errors: {} };
 
-/** Takes a draft through the review to the cluster. */
+/** Manages the submission of the user's edits: first the review step, and then the request that applies them. */
 export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, catalog: Catalog): Submission {
   const [step, setStep] = useState(editing);
   const name = draft.service === undefined ? "Create service" : `Update ${draft.service.Spec.Name}`;
@@ -86,7 +86,7 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
     step,
     isBusy,
     error,
-    // A review changes nothing, so its cancellation needs no notice.
+    // The review step changes nothing, so do not show a notice if it is cancelled.
     review: () => void start((signal) => review(signal).catch((reason) => signal.aborted || Promise.reject(reason))),
     apply: () => step.kind === "reviewing" && void start((signal) => apply(step.request, signal)),
     edit: () => {
@@ -101,11 +101,11 @@ function withApplicablePull({ form, imageOptions }: Draft, base: ServiceSpec): I
   return { ...imageOptions, pullsLatest: imageOptions.pullsLatest && form.values["image"] === imageField.read(base) };
 }
 
-/** Moves the draft to the service's current version, and records what other clients have changed. */
+/** Reapplies the user's edits to the service's current version, and records what other clients have changed. */
 function rebase(draft: Draft, current: Service, catalog: Catalog): Draft {
   const base = draft.service?.Spec ?? blankSpec;
   const { form, conflicts } = mergeForm(base, draft.form, current.Spec, catalog);
-  // The autoscaler's changes are routine, and the form never overwrites them.
+  // Do not report the autoscaler's replica count as a concurrent change, because the form never overwrites it.
   const isAutoscaled = parseAutoscale(current.Spec) !== undefined;
   const changes = describeChanges(isAutoscaled ? { ...base, Mode: current.Spec.Mode } : base, current.Spec);
   if (changes.length === 0 && conflicts.length === 0) return { ...draft, service: current, form };

@@ -52,7 +52,7 @@ function* listSearchables(cluster: Cluster): Generator<SearchResult> {
     for (const { id, name } of tables[kind].values())
       yield { kind, name, href: getResourcePath(kind, { id, name }), keywords: id };
   }
-  // Names with a Go template stand for one volume per task, and are not the names of actual volumes.
+  // Skip templated names, because they expand to a different volume for each task and are not actual volume names.
   for (const name of new Set([...tables.service.values()].flatMap(({ volumes }) => volumes)))
     if (!name.includes("{{")) yield { kind: "volume", name, href: getVolumePath(name) };
   yield* listTaskResults(cluster);

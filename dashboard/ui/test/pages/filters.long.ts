@@ -74,7 +74,7 @@ describe("logs", () => {
     expect(await user.findAxeViolations()).toEqual([]);
   });
 
-  test("read a custom range in the user's time zone once, and hide later lines from an older leader", async () => {
+  test("fetch a custom range once, interpreted in the user's time zone, and hide later lines if an older leader ignores the end time", async () => {
     const session = await page.context().newCDPSession(page);
     await session.send("Emulation.setTimezoneOverride", { timezoneId: "Asia/Tokyo" });
     await open("/services/web/logs");
@@ -92,7 +92,7 @@ describe("logs", () => {
   test.each([
     ["since=yesterday", 'Invalid value for "since": yesterday'],
     ["since=1h&until=2h", "The time range ends before it starts"],
-  ])("reject the range %s without a request", async (query, message) => {
+  ])("reject the range %s without sending a request", async (query, message) => {
     await open(`/services/web/logs?${query}`);
     await page.getByRole("alert").getByText(message).waitFor();
     expect(cluster.endpoint.manager.logRequests).toEqual([]);
@@ -127,7 +127,7 @@ describe("logs", () => {
 describe("the audit log", () => {
   const readChanges = (): Promise<string[]> => page.locator("tbody td:nth-child(3)").allTextContents();
 
-  /** The entries of interest are the oldest of a full audit log. */
+  /** The entries that the tests search for are the oldest entries in a full audit log. */
   beforeEach(() => {
     const now = cluster.endpoint.manager.now();
     const changes: readonly (Pick<AuditedChange, "by" | "asked"> & Partial<AuditedChange>)[] = [
@@ -167,7 +167,7 @@ describe("the audit log", () => {
     await user.waitForText("996 of 1000 entries");
   });
 
-  test("combines the filters in the URL, and shows user text as text", async () => {
+  test("combines the filters in the URL, and escapes user-supplied text", async () => {
     await open("/activity?user=alice&until=1h&q=ONERROR+image");
     await user.waitForText(hostile);
     expect(await readChanges()).toEqual(["service update shop_web"]);

@@ -51,7 +51,7 @@ async function expectError(input: Locator, message: RegExp): Promise<void> {
   expect(texts.join(" ")).toMatch(message);
 }
 
-test("creates a service in a stack, and shows hostile text as text", async () => {
+test("creates a service in a stack, and escapes HTML in user-supplied text", async () => {
   const hostile = `<img src=x onerror="alert(1)">'; reboot`;
   // HTTP routes need port 443, which this service publishes.
   planned.play("rm shop_proxy");
@@ -97,7 +97,7 @@ test("creates a service in a stack, and shows hostile text as text", async () =>
   });
 });
 
-test("applies nothing without an edit, and keeps the tasks and the digest when only the replicas change", async () => {
+test("sends no update if nothing was edited, and keeps the tasks and the digest when only the replica count changes", async () => {
   const before = getService();
   setRegistryResponse(200, { Descriptor: { digest: newDigest } });
   await open("/services/shop_web/edit");

@@ -88,7 +88,7 @@ test("activates a drained node when no node can run a task", async () => {
   expect(planned.rows.node(asId("m1"))?.spec.Availability).toBe("active");
 });
 
-test("offers a read-only user only links, and a stack's deployer only that stack's problems", async () => {
+test("shows a read-only user links instead of actions, and shows a stack's deployer only that stack's problems", async () => {
   failUpdate("blog", "pause", "blog");
   const taskId = failUpdate("web", "pause");
   cluster.endpoint.caller = { name: "visitor", role: "view" };
@@ -111,7 +111,7 @@ test("explains that the log is gone after the task history was cleaned up", asyn
   await user.waitForText("The log is no longer available");
 });
 
-test("shows six problems until the user requests the rest, and fits a phone", async () => {
+test("shows six problems until the user expands the list, and fits a phone screen", async () => {
   for (let at = 0; at < 8; at += 1) planned.play(`create ${"a".repeat(60)}${at} cpus=100`);
   await page.setViewportSize({ width: 390, height: 800 });
   await open();

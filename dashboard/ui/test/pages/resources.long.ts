@@ -142,7 +142,7 @@ describe("secrets and configs", () => {
     expect(readFileSync(await download.path()).equals(buffer)).toBe(true);
   });
 
-  test("shows invalid names and missing content at the field, and creates nothing", async () => {
+  test("shows an error next to the field for an invalid name or missing content, and creates nothing", async () => {
     await open("/secrets");
     await user.waitForText("shop_password");
     await user.press("Create secret");
@@ -177,7 +177,8 @@ describe("secrets and configs", () => {
     ]);
     for (let slot = 0; slot < 4; slot++) planned.play("work", "wait 60000");
     await region("Rotation in progress").waitFor({ state: "detached" });
-    // An unrelated update does not count as part of the rotation, but an older version in another service does.
+    // An unrelated update must not be listed as part of the rotation, but a service that returns to an older version
+    // must be.
     await planned.skein("service", "update", "--detach", "--env-add=A=1", "shop_web");
     await planned.skein("service", "rollback", "--detach", "shop_db");
     const progress = region("Rotation incomplete").getByRole("listitem");
@@ -218,7 +219,7 @@ describe("secrets and configs", () => {
 
   test("shows a config as text, and starts its rotation from the current content", async () => {
     await createFile("config", "page");
-    planned.play("rm shop_proxy", "work"); // It publishes port 443, which HTTP routes need.
+    planned.play("rm shop_proxy", "work"); // Remove this service, because it publishes port 443, which HTTP routes need.
     const route = ["host=a.test", "port=80", "tls=off", "maintenance=config:page"];
     await planned.skein(
       "service",
@@ -243,7 +244,7 @@ describe("secrets and configs", () => {
   });
 });
 
-test("creates a network with all options, and shows the managers' errors at the field", async () => {
+test("creates a network with all options, and shows server errors next to the affected field", async () => {
   const { description, ...join } = joinCommand("m1", "manager");
   const encryption = { problem: "" };
   await cluster.endpoint.manager.submit({
@@ -329,7 +330,7 @@ describe("nodes", () => {
     expect(await reveal()).toContain(getCluster()?.joinTokens.manager);
   });
 
-  test("blocks exactly those demotions that the managers reject", async () => {
+  test("blocks a demotion if and only if the managers would reject it", async () => {
     const expectBlocked = async (node: string, reason: string): Promise<void> => {
       await choose(node, "Demote");
       await user.waitForText(reason);

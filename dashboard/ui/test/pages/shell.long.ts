@@ -51,7 +51,7 @@ describe("URLs", () => {
 });
 
 describe("cluster name", () => {
-  test("is set in the dashboard or with the CLI, and stays text", async () => {
+  test("can be set in the dashboard or with the CLI, and is displayed as plain text", async () => {
     const planned = new PlannedCluster(cluster);
     await planned.skein("swarm", "update", "--task-history-limit=3");
     await open();
@@ -66,7 +66,7 @@ describe("cluster name", () => {
     await header().getByText("m1 cluster").waitFor();
   });
 
-  test("is visible but not editable for a deployer with a stack limit", async () => {
+  test("is visible but not editable for a deployer who is limited to certain stacks", async () => {
     await new PlannedCluster(cluster).skein("swarm", "update", "--name=production");
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
     await open();

@@ -36,7 +36,7 @@ test("offers a secret and a network that were created after the service form was
   expect(await dialog().textContent()).toContain("--secret-add source=licence");
 });
 
-test("warns that scaling and a rotation continue a paused update", async () => {
+test("warns that scaling or a rotation resumes a paused update", async () => {
   const planned = await deployShop();
   const getState = () => planned.rows.serviceByName("shop_db")?.updateStatus?.state;
   await planned.skein("service", "update", "--detach", "--image", "postgres:18", "shop_db");

@@ -96,7 +96,7 @@ describe("volumes", () => {
     expect(findTaskNode()).toBe("w2");
   });
 
-  test("restores the chosen backup after spelling out the effects", async () => {
+  test("restores the selected backup after describing the effects", async () => {
     storage.deploy("shop", backedUp);
     const older = storage.backUp("shop_db");
     storage.backUp("shop_db");
@@ -180,7 +180,7 @@ describe("volumes", () => {
 });
 
 describe("backups", () => {
-  test("adds a target with the downloaded key, keeps its credentials on an edit, and removes it", async () => {
+  test("adds a backup target with the downloaded key, keeps its credentials when it is edited, and removes it", async () => {
     await open("/backups");
     await user.press("Add target");
     await field("Name").fill("cloud");
@@ -417,7 +417,7 @@ describe("all storage pages", () => {
     ]);
   });
 
-  test("shows the error of a run and the name of a stack as text", async () => {
+  test("escapes HTML in a run's error and in a stack's name", async () => {
     const { simulation } = storage;
     const { id = "" } = simulation.run({ kind: "backUpService", id: storage.service("shop_db").id });
     simulation.step();

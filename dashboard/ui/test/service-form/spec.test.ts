@@ -173,7 +173,7 @@ describe("saving the form", () => {
     expect(getValueAt(save(spec, set({ replicas: "4" })), ["Future"])).toBe(1);
   });
 
-  test("drops the digest of a changed tag, and keeps the digest of a tag that is only spelled differently", () => {
+  test("drops the digest when the tag changes, but keeps it when the same tag is only written differently", () => {
     const getImage = (image: string): string => save(fullSpec, set({ image })).TaskTemplate.ContainerSpec.Image;
     expect(toForm(fullSpec).values["image"]).toBe("nginx:1.27");
     expect(getImage("nginx:1.28")).toBe("nginx:1.28");
@@ -290,7 +290,7 @@ describe("errors", () => {
     ["constraints.", /expected one operator/, add(lists.constraints, { rule: "worker" })],
     ["labels.", /HTTP routes section/, add(lists.labels, { key: "skein.http.host", value: "a" })],
     ["labels.value", /one of always, missing/, add(lists.labels, { key: "skein.pull", value: "often" })],
-  ])("reports at %s: %s", (location, message, edit) => {
+  ])("reports a validation error at the field %s: %s", (location, message, edit) => {
     const { errors } = validateForm(plain, fill(plain, edit), catalog);
     expect(Object.entries(errors).map(([key, text]) => [shorten(key), text])).toEqual([
       [location, expect.stringMatching(message)],
@@ -352,7 +352,7 @@ describe("the review", () => {
     ["The service stays stopped.", fullSpec, newImage],
     ["The job runs again.", job, newImage],
     ["The job does not run now.", { ...job, Labels: { "skein.schedule": "@daily" } }, newImage],
-  ])("predicts: %s", (title, base, edit) => {
+  ])("predicts the effect of an update on the tasks: %s", (title, base, edit) => {
     expect(predictEffect(base, save(base, edit))?.title).toBe(title);
   });
 

@@ -27,7 +27,7 @@ export interface ActivityEntry {
 export const activityFilterNames = ["q", "user", "action", "stack", "object", "outcome", "since", "until"] as const;
 export type ActivityFilters = Readonly<Record<(typeof activityFilterNames)[number], string>>;
 
-/** `stacks` are the names of the existing stacks. */
+/** Converts an audit log entry for display. `stacks` contains the names of the existing stacks. */
 export function convertAuditEntry(change: AuditedChange, index: number, stacks: readonly string[]): ActivityEntry {
   const { kind, action, object } = parseOperation(change.Asked);
   const namedStack = kind === "image" ? /^stack ([^,]+),/.exec(change.Details)?.[1] : undefined;
@@ -48,7 +48,10 @@ export function convertAuditEntry(change: AuditedChange, index: number, stacks: 
 
 const kindsOutsideStacks: readonly string[] = ["node", "swarm", "access", "alert", "image"];
 
-/** Splits "service update shop_web". A request that was denied before it became a command is "DELETE /services/web". */
+/**
+ * Parses an operation such as "service update shop_web". A request that was denied before it was converted to a command
+ * is logged as its method and path instead, such as "DELETE /services/web".
+ */
 function parseOperation(text: string): Pick<ActivityEntry, "kind" | "action" | "object"> {
   const [kind = "", ...words] = text.trim().split(" ");
   if (/^[A-Z]+$/.test(kind)) return { kind: "API", action: `API ${kind}`, object: words.join(" ") };

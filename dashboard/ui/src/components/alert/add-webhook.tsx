@@ -37,7 +37,7 @@ export function AddWebhookDialog({ existing, onAdded, onClose }: AddWebhookProps
     <ActionDialog
       label="Add webhook"
       description="The webhook receives a test message within a few seconds, and all alerts after that."
-      // The command has a placeholder, because the URL usually contains a credential.
+      // Show a placeholder instead of the URL, because the URL usually contains a credential.
       command={`skein alert add ${format === "" ? "" : `--format ${format} `}URL`}
       {...{ run, onClose }}
     >

@@ -6,13 +6,16 @@ type Key = keyof typeof backupLabel;
 // The cast is safe, because `backupLabel` has exactly these keys.
 const keys = Object.keys(backupLabel) as readonly Key[];
 
-/** The values of the form. An empty string stands for a label that is not set. */
+/** The values of the form. An empty string means that the label is not set. */
 export type BackupSettings = Readonly<Record<Exclude<Key, "mode">, string>> & { readonly mode: BackupMode };
 
-/** Labels with their new values. Undefined removes a label. */
+/** Pairs of a label and its new value. The value undefined removes the label. */
 type LabelChanges = readonly (readonly [label: string, value: string | undefined])[];
 
-/** A service without backups starts with daily backups to the default target. */
+/**
+ * Reads the form values from the labels. If backups are not set up yet, the default is a daily backup to the default
+ * target.
+ */
 export function readSettings(labels: Labels, defaultTarget: string): BackupSettings {
   const values = Object.fromEntries(keys.map((key) => [key, labels[backupLabel[key]] ?? ""]));
   const defaults = values["to"] === "" && { to: defaultTarget, schedule: "@daily", keep: "7d/4w/6m" };
@@ -24,8 +27,10 @@ function getDefaultMode(command = ""): BackupMode {
   return command === "" ? "pause" : "command";
 }
 
-/** Compares the settings with the labels. Settings that the selected mode rejects are removed. The restore command
- * is kept, because earlier dumps cannot be restored without it. */
+/**
+ * Returns the label changes that are needed to apply the settings. Settings that are invalid in the selected mode are
+ * removed, except for the restore command, because earlier dumps cannot be restored without it.
+ */
 export function getLabelChanges(labels: Labels, settings: BackupSettings): LabelChanges {
   const { mode } = settings;
   const isDump = mode === "command";

@@ -16,7 +16,7 @@ import { getBackupSlot } from "./run-actions.tsx";
 export type RestoreKind = "restore" | "recover";
 
 interface RestoreDialogProps {
-  /** A recovery restores onto another node, because the node with the data is down or was removed. */
+  /** A recovery is a restore onto another node, for when the node with the data is down or was removed. */
   readonly kind: RestoreKind;
   readonly service: LiveService;
   /** The backups to choose from, newest first. */
@@ -43,7 +43,7 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
   const { data, error } = useDryRun(path, request);
   const plan = data?.Plan;
   const isRecovery = kind === "recover";
-  // The request names the planned node, so that the plan cannot change after the user has seen it.
+  // Send the node that the dry run selected, so that the recovery uses the same node that the user was shown.
   const body: RunRequest = { ...request, ...(isRecovery && plan && { Node: plan.NodeID }) };
   return (
     <ActionDialog
@@ -151,7 +151,7 @@ function Effects({ kind, name, plan: { Volumes, Hostname, AgeSeconds, Abandons }
   );
 }
 
-/** Requests the plan of a restore. The plan of a previous request is never returned. */
+/** Sends the restore request as a dry run and returns the plan. Never returns a stale plan from an earlier request. */
 function useDryRun(path: string, request: RunRequest): FetchState<RunResponse> {
   const key = JSON.stringify({ ...request, DryRun: true });
   const [result, setResult] = useState<FetchState<RunResponse> & { readonly key: string }>();

@@ -49,7 +49,9 @@ export function BackUpClusterState({ target }: { readonly target: string }): Rea
   );
 }
 
-/** A backup of a service with several replicas applies to the replica that it was made from. */
+/**
+ * Returns the slot of the replica that the backup was made from, or undefined unless the service has several replicas.
+ */
 export function getBackupSlot({ replicas = 1 }: LiveService, { Slot }: BackupSummary): number | undefined {
   return replicas > 1 ? Slot : undefined;
 }

@@ -110,7 +110,10 @@ function CancelRun({ run }: { readonly run: RunSummary }): ReactNode {
   );
 }
 
-/** Shows the progress of a service's unfinished runs, or else the result of the last run that a user has started. */
+/**
+ * Shows the progress of a service's unfinished runs. If there are none, shows the result of the last manually started
+ * run.
+ */
 export function RunBanners({
   runs,
   problems,

@@ -15,7 +15,7 @@ const conditions: Readonly<Record<BackupCondition, readonly [Tone, string]>> = {
 
 function getBackupState({ Condition, Problems, Suspended, LastGoodAt }: BackupStatus): readonly [Tone, string] {
   if (Condition !== undefined) return conditions[Condition];
-  // An older manager reports the problems without a condition.
+  // Managers that run an older version report only `Problems`, without the condition that caused them.
   if (Problems.length > 0) return ["bad", "failed"];
   if (Suspended) return ["busy", "suspended"];
   return LastGoodAt === undefined ? ["busy", "no backup yet"] : ["good", "backed up"];

@@ -78,7 +78,7 @@ interface TimeRangeFilterProps {
 
 /** Selects a preset range, or a custom start and end in the user's time zone. */
 export function TimeRangeFilter({ range, allTitle, onChange, children }: TimeRangeFilterProps): ReactNode {
-  // The custom inputs stay open while the user clears and retypes them.
+  // Keeps the custom inputs visible while the user is editing them, even if they are temporarily empty.
   const [isEditing, setEditing] = useState(false);
   const isPreset = range.until === "" && (range.since === "" || presets.some(([since]) => since === range.since));
   const isCustom = isEditing || !isPreset;

@@ -17,7 +17,7 @@ export function useUrlFilters<Name extends string>(names: readonly Name[]): UrlF
       if (value) next.set(name, value);
       else next.delete(name);
     }
-    // Each keystroke changes a text filter, and must not add an entry to the browser's history.
+    // Replace the current history entry. Otherwise, every keystroke in a text filter would add a new entry.
     setParams(next, { replace: true });
   };
   return {

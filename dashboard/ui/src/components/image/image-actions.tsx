@@ -67,7 +67,7 @@ export function PruneImages({ images }: { readonly images: readonly ImageSummary
   const unused = images.filter(
     ({ Services, Stack }) => Services.length === 0 && hasPermission(caller, "deploy", Stack),
   );
-  // An image that is pushed while the dialog is open must not be removed without having been shown.
+  // Remove only the images that the dialog showed, and not an image that was pushed while the dialog was open.
   const [shownKeys, setShownKeys] = useState<readonly string[]>([]);
   const selected = unused.filter((image) => shownKeys.includes(getImageKey(image)));
   const commands = [...Map.groupBy(selected, ({ Stack }) => Stack)].map(([stack, group]) =>

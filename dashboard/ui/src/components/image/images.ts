@@ -22,7 +22,9 @@ export function listServiceImages(services: readonly Service[]): readonly Servic
     .sort((left, right) => compare(left.reference, right.reference));
 }
 
-/** An image has one entry for each stack that has tagged it. */
+/**
+ * Returns a unique list key. It includes the stack, because an image is listed once for each stack that has tagged it.
+ */
 export function getImageKey({ Digest, Stack }: ImageSummary): string {
   return `${Digest}/${Stack}`;
 }

@@ -71,7 +71,8 @@ export function NodeActions({
 }
 
 function LabelAction({ node }: { readonly node: LiveNode }): ReactNode {
-  // Only the differences from these labels are sent, so that labels that another client sets concurrently are kept.
+  // The labels at the time the dialog opened. Only the user's edits are sent, so concurrent label changes are
+  // preserved.
   const [original, setOriginal] = useState(node.labels);
   const [rows, setRows] = useState<readonly LabelRow[]>([]);
   const labels = toLabels(rows);

@@ -22,7 +22,7 @@ export function describePromotion(nodes: readonly Node[]): QuorumEffect {
   return describeQuorum(voters.length + 1, voters.filter(isReachable).length + 1);
 }
 
-/** Applies the same rules as `validateDemotion` on the managers. */
+/** Describes the quorum after a demotion, using the same rules as the managers' `validateDemotion`. */
 export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffect {
   if (nodes.filter(({ Spec }) => Spec.Role === "manager").length <= 1)
     return { level: "blocked", text: "This node is the last manager. Promote another node first." };

@@ -95,7 +95,7 @@ const resources = [
 
 function UsageTiles({ cluster }: { readonly cluster: Cluster }): ReactNode {
   const { data = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
-  // Only nodes with a measurement count, because the capacity of other nodes would appear to be free.
+  // Include only nodes that have reported their usage. Otherwise, the other nodes' capacity would appear to be unused.
   const samples = (error === "" ? data : []).flatMap((usage) => {
     const node = cluster.tables.node.get(usage.id);
     return node?.state === "ready" ? [{ ...usage, cpus: node.cpus, memorySize: node.memory }] : [];

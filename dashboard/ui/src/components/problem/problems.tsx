@@ -58,7 +58,10 @@ function ProblemList({ problems }: { readonly problems: readonly Problem[] }): R
   );
 }
 
-/** Some causes end with an introduction to their command, which the collapsed row does not show. */
+/**
+ * Matches a trailing phrase such as "On each manager, run:", which makes no sense in a collapsed row without the
+ * command.
+ */
 const commandIntroduction = / (?:On|To check the result on) [^,]*, run:$/;
 
 function ProblemRow({ problem }: { readonly problem: Problem }): ReactNode {

@@ -4,14 +4,16 @@ import { CopyButton } from "../common.tsx";
 import "./resource.css";
 
 interface HiddenTextProps {
-  /** Names the sensitive part in the button, as in "Show token". */
+  /** The name of the sensitive part, for the button label: "token" gives "Show token". */
   readonly noun: string;
   readonly before?: string;
   readonly secret: string;
   readonly after?: string;
 }
 
-/** Shows text whose sensitive part stays out of the page until the user reveals it. Copying includes that part. */
+/**
+ * Shows text with a sensitive part that is not rendered until the user reveals it. Copying always copies the full text.
+ */
 export function HiddenText({ noun, before = "", secret, after = "" }: HiddenTextProps): ReactNode {
   const [revealed, setRevealed] = useState<string>();
   const isShown = revealed === secret;

@@ -14,7 +14,7 @@ interface LabelFieldsProps {
   readonly hint?: string;
   readonly rows: readonly LabelRow[];
   readonly set: (rows: readonly LabelRow[]) => void;
-  /** Keys that other fields of the form set, with the label of each field. */
+  /** Label keys that are set by other fields of the form, mapped to the titles of those fields. */
   readonly reserved?: Labels;
 }
 
@@ -75,7 +75,7 @@ export function LabelList({ labels }: { readonly labels: Labels }): ReactNode {
   );
 }
 
-/** Omits the labels and options that have their own place on the page, or that only Skein uses. */
+/** Omits the labels and options that are shown elsewhere on the page, or that are internal to Skein. */
 export function omitAutomaticLabels(labels: Labels): Labels {
   const isAutomatic = /\.(?:stack\.namespace|vxlanid_list)$|^(?:skein\.(?:stack|version-of)|encrypted)$/;
   return Object.fromEntries(Object.entries(labels).filter(([key]) => !isAutomatic.test(key)));

@@ -35,7 +35,7 @@ interface StatusCardProps {
   readonly newest: LiveSecretOrConfig;
   readonly older: readonly LiveSecretOrConfig[];
   readonly users: readonly LiveService[];
-  /** The users whose rotation may be unfinished. */
+  /** The services that use this secret or config and may not have finished updating to its newest version. */
   readonly candidates: readonly LiveService[];
 }
 
@@ -47,7 +47,7 @@ interface Progress {
 }
 
 function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps): ReactNode {
-  // The previous specs show whether an update is part of the rotation, or an unrelated change.
+  // Fetch each service's previous spec, to determine whether its update is part of the rotation or an unrelated change.
   const filters = encodeURIComponent(JSON.stringify({ id: candidates.map(({ id }) => id) }));
   const revisions = candidates.map(({ revision }) => revision).join();
   const { data = [] } = useFetch<readonly Service[]>(`/services?filters=${filters}`, revisions);

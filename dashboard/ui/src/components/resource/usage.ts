@@ -36,7 +36,10 @@ export function getOwnerStack({ stack, owner = "" }: LiveSecretOrConfig): string
   return stack || owner;
 }
 
-/** Whether a user with a stack limit may give a new object this name. The managers enforce the same rule. */
+/**
+ * Whether the name has the stack's prefix. The managers require this prefix from users who are limited to certain
+ * stacks.
+ */
 export function hasStackPrefix(name: string, stack: string): boolean {
   return name === stack || ["-", "_", "."].some((separator) => name.startsWith(stack + separator));
 }

@@ -6,7 +6,9 @@ export interface FieldRejection {
   readonly ref: RefObject<HTMLInputElement | null>;
   /** Returns the managers' error for as long as the field has the rejected value. */
   readonly getError: (value: string) => string;
-  /** If the error concerns the field, shows it there and throws a short summary for the dialog. */
+  /**
+   * If the error is about this field, shows it next to the field and throws a short summary for the dialog to display.
+   */
   readonly capture: (error: unknown, value: string) => void;
 }
 

@@ -76,7 +76,8 @@ function EditSettings({ settings }: { readonly settings: IngressResponse }): Rea
     TrustedProxiesRemove: removed,
   };
   const flags = [
-    // `getFlagName` puts the second hyphen before the initial capital.
+    // `getFlagName` turns the initial capital letter into a hyphen and a lowercase letter, which completes the "--"
+    // prefix.
     ...changes.flatMap(([name, value]) => [
       `-${getFlagName(name)}`,
       name === "AcmeCa" && value !== "" ? "ca.pem" : value,

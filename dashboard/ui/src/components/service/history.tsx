@@ -14,7 +14,8 @@ import "./history.css";
 /** Lists the service's revisions, newest first, each with its diff and a rollback button. */
 export function History({ service }: { readonly service: LiveService }): ReactNode {
   const { id, revision, update } = service;
-  // A revision is marked as failed when its update pauses, and an automatic rollback returns to the same revision number.
+  // Also refetch when the update state changes. The revision number is not enough, because it stays the same when an
+  // update pauses and is marked as failed, and an automatic rollback restores the earlier number.
   const version = [revision, update?.state, update?.hold, update?.at].join();
   const { data, error } = useFetch<readonly Revision[]>(`/skein/v1/services/${id}/history`, version);
   if (data === undefined) return <LoadingOrError error={error} />;

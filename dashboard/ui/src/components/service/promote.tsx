@@ -13,7 +13,8 @@ interface PromoteProps {
 export function Promote({ service: { id, name, stack, update }, variant = "default" }: PromoteProps): ReactNode {
   const isHealthy = update?.hold === "canary_ready" || update?.hold === "canary_observing";
   const effect = `Replaces the remaining tasks of ${name} with the new revision in a rolling update.`;
-  // The key closes an open dialog if the canary tasks fail, so that a confirmation never turns into a forced promotion.
+  // Changing the `key` closes an open dialog if the canary tasks fail, so that the user cannot force a promotion by
+  // accident.
   return (
     <Action
       key={String(isHealthy)}

@@ -15,12 +15,18 @@ export async function updateService(
   await sendChange(`/services/${id}/update?version=${Version.Index}`, { body: { ...Spec, ...change(Spec) }, signal });
 }
 
-/** A held update is also reported as paused, but a change to the spec does not release it. */
+/**
+ * Whether a failure paused the update. Excludes updates that are waiting for a release command or a promotion, which
+ * are also reported as paused but are not resumed by a spec change.
+ */
 export function isUpdatePaused({ update }: LiveService): boolean {
   return update?.state === "paused" && update.hold === undefined;
 }
 
-/** As in Swarm, every change to the spec clears the pause, even if the change only sets a label or the replica count. */
+/**
+ * Warns that the change will resume a paused update. As in Swarm, any spec change does so, even a label or the replica
+ * count.
+ */
 export function PausedUpdateWarning({ service }: { readonly service: LiveService }): ReactNode {
   return (
     isUpdatePaused(service) && (

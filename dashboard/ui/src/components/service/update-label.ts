@@ -19,7 +19,10 @@ const labels: Readonly<Record<HoldPhase | LiveUpdate["state"], readonly [label: 
   canary_failed: ["canary failed", "bad"],
 };
 
-/** Returns the badge of an update. A held update is described by its phase, because its state may be `paused`. */
+/**
+ * Returns the badge for an update. An update that is waiting for a release command or a promotion is labeled by its
+ * phase (`hold`), because its state may be a misleading `paused`.
+ */
 export function describeUpdate({ state, hold }: LiveUpdate): { readonly label: string; readonly tone: Tone } {
   // A manager of a newer version may report an unknown phase.
   const [label, tone] = labels[hold ?? state] ?? labels.updating;

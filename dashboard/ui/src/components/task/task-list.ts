@@ -6,7 +6,7 @@ import { type FetchState, useFetch } from "../../data/use-fetch.ts";
 
 /** Fetches a service's tasks. Unlike the live state, the list includes finished tasks. */
 export function useServiceTasks({ service, tasks }: ServiceRow): FetchState<readonly Task[]> {
-  const version = `${service.update?.hold} ${getTasksVersion(tasks)}`; // A promotion turns canary tasks into replicas.
+  const version = `${service.update?.hold} ${getTasksVersion(tasks)}`; // Also refetch when the canary phase changes, because a promotion turns canary tasks into replicas.
   return useFetch<readonly Task[]>(withFilters("/tasks", { service: service.id }), version);
 }
 

@@ -12,16 +12,16 @@ export type LogSelection = Omit<LogQuery, "follow" | "tail">;
 
 interface LogState {
   readonly lines: readonly LogLine[];
-  /** Whether the selection may have older lines that are not loaded. */
+  /** Whether older lines may exist that match the filters but were not loaded. */
   readonly isTruncated: boolean;
-  /** Whether a range with an end is still being read. */
+  /** Whether the lines of a time range with an end time are still loading. */
   readonly isLoading: boolean;
   readonly problem: string;
 }
 
 const initialState: LogState = { lines: [], isTruncated: false, isLoading: false, problem: "" };
 
-/** Loads the newest lines of the selection, and follows the log unless the selection has an end. */
+/** Loads the newest log lines that match the selection, and follows the log unless the selection has an end time. */
 export function useLogLines(selection: LogSelection | undefined): LogState {
   const [state, setState] = useState(initialState);
   useEffect(() => {
@@ -32,7 +32,8 @@ export function useLogLines(selection: LogSelection | undefined): LogState {
     setState({ ...initialState, isLoading: selection?.until !== undefined });
     if (selection === undefined) return undefined;
     const follow = selection.until === undefined;
-    // The engine counts `tail` from the end of the whole log, so a range with an end must be read completely.
+    // The engine applies `tail` to the whole log and not to the time range, so `tail` cannot be used if there is an end
+    // time.
     const tail = follow ? (selection.since === undefined ? latestLines : maxLines) : "all";
     const read = createReader({ ...selection, follow, tail }, update);
     const showError = (error: unknown): void => update(() => ({ problem: getErrorMessage(error) }));

@@ -11,8 +11,9 @@ interface ActionMenuProps {
 }
 
 /**
- * Collects actions in a dropdown menu, with the destructive actions last. The actions stay mounted outside the menu, so
- * that their dialogs outlive it. The button is hidden if the caller may perform none of the actions.
+ * Groups actions in a dropdown menu, with the destructive actions last. The actions are mounted outside the menu, so
+ * that their dialogs stay open after the menu closes. The button is hidden if the user has permission for none of the
+ * actions.
  */
 export function ActionMenu({ label = "More actions", children }: ActionMenuProps): ReactNode {
   const [entries, setEntries] = useState<readonly MenuEntry[]>([]);

@@ -143,7 +143,7 @@ function FieldFrame(props: FrameProps & { readonly className?: string; readonly 
 
 interface RepeatableRowsProps<Row> {
   readonly label: string;
-  /** Names one row in the buttons, as in "Add port" and "Remove port 2". */
+  /** The name of one row, for the button labels: "port" gives "Add port" and "Remove port 2". */
   readonly noun: string;
   readonly hint?: ReactNode;
   readonly rows: readonly Row[];
@@ -156,7 +156,7 @@ interface RepeatableRowsProps<Row> {
 /** An editable list, such as ports or environment variables. */
 export function RepeatableRows<Row extends object>(props: RepeatableRowsProps<Row>): ReactNode {
   const { label, noun, hint, rows, set, newRow, renderRow } = props;
-  // Keys skip the removed rows, so that each remaining row keeps its own validation state.
+  // React keys of removed rows are never reused, so that each remaining row keeps its own validation state.
   const [removedKeys, setRemovedKeys] = useState<readonly number[]>([]);
   const keys = [...Array(rows.length + removedKeys.length).keys()].filter((key) => !removedKeys.includes(key));
   const addButton = useRef<HTMLButtonElement>(null);

@@ -46,7 +46,7 @@ interface CardProps {
   readonly children: ReactNode;
 }
 
-/** A titled surface. A table that is a direct child extends to the card's edges. */
+/** A panel with a title. A table that is a direct child extends to the card's edges. */
 export function Card({ title, description, actions, className = "", children }: CardProps): ReactNode {
   return (
     <section className={`card ${className}`} aria-label={title}>

@@ -77,7 +77,7 @@ function CopyActions({
   const { Name, NodeID, Hostname, Availability, Content } = copy;
   if (copy.Reserved === true || Content === "remote") return undefined;
   const path = `${volumesPath}/${encodeURIComponent(Name)}`;
-  // The hostname of an unavailable node may now belong to another node.
+  // Use the ID for an unavailable node, because its hostname may now belong to another node.
   const node = Availability === "available" ? Hostname : NodeID;
   const isEmpty = Content !== "data";
   const abandoned =

@@ -7,7 +7,7 @@ export function isCurrentCopy({ Stale, Superseded, Reserved }: VolumeCopy): bool
   return !Stale && Superseded !== true && Reserved !== true;
 }
 
-/** Whether the copy holds current data that its node cannot provide. */
+/** Whether the copy holds the volume's current data but is unavailable, for example because its node is down. */
 export function isUnavailableCopy(copy: VolumeCopy): boolean {
   return isCurrentCopy(copy) && copy.Availability !== "available" && copy.Content !== "remote";
 }
@@ -31,7 +31,7 @@ export function findBackupStatus(
   return matches.find(({ Problems }) => Problems.length > 0) ?? matches[0];
 }
 
-/** Whether a mount source can expand to this volume name. Each template action matches any text. */
+/** Whether a templated mount source can expand to this volume name. Each `{{...}}` placeholder matches any text. */
 export function matchesSource(source: string, name: string): boolean {
   const [first = "", ...rest] = source.split(/\{\{.*?\}\}/);
   const last = rest.pop();
@@ -46,7 +46,7 @@ export function matchesSource(source: string, name: string): boolean {
   return name.slice(position).endsWith(last);
 }
 
-/** Returns the volume whose data a restore has left in this volume, which is named VOLUME.before-RUN. */
+/** A restore keeps the replaced data in a volume named VOLUME.before-RUN. For such a name, returns VOLUME. */
 export function getRestoredVolume(name: string): string | undefined {
   return /^(.+)\.before-[a-z0-9]+$/.exec(name)?.[1];
 }

@@ -81,9 +81,9 @@ interface ItemFormat<Item> {
   readonly add: (item: Item) => string;
   /** Defaults to the item's key. */
   readonly remove?: (item: Item) => string;
-  /** Another value of the removal flag that matches the item. */
+  /** Returns an alternative value of the removal flag that would also remove this item. */
   readonly alsoRemovedBy?: (item: Item) => string;
-  /** Set if adding an item replaces the item with the same key, which then needs no removal. */
+  /** Set if adding an item replaces any existing item with the same key, so that no removal flag is needed. */
   readonly replaces?: true;
 }
 

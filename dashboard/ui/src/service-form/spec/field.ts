@@ -29,7 +29,7 @@ export interface Field extends Accessor {
   readonly isRequired?: boolean;
   /** Whether a list shows the field only after the user has expanded the row. */
   readonly isAdvanced?: boolean;
-  /** A hidden field counts as empty. */
+  /** Whether the field is visible. A hidden field is treated as empty. */
   readonly isShown?: (values: Values) => boolean;
   /** The service label that stores the value. */
   readonly serviceLabel?: string;

@@ -5,8 +5,8 @@ import { type Catalog, type List, lists, routes } from "./lists.ts";
 import { isJob, serviceFields } from "./service-fields.ts";
 
 /*
- * The form holds only text. It is never converted to a whole spec. Instead, the text that differs from the original
- * spec's text is written into a copy of that spec, so every other setting is preserved exactly.
+ * The form state consists only of strings, and a spec is never built from it alone. Instead, only the fields that the
+ * user changed are written into a copy of the original spec, so every other setting is preserved exactly.
  */
 
 export interface Row {

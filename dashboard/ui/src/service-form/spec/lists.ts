@@ -40,7 +40,10 @@ interface ItemContext<Item> {
   readonly catalog: Catalog;
 }
 
-/** A repeated setting, such as the mounts. The members are methods, so that lists of any item type fit in one table. */
+/**
+ * A list-valued setting, such as the mounts. Its functions are declared as methods, so that TypeScript allows lists
+ * with different item types in one collection.
+ */
 export interface List<Item extends object = object> {
   readonly name: string;
   /** The name of one item, in lowercase unless it begins with an acronym. */
@@ -51,7 +54,10 @@ export interface List<Item extends object = object> {
   write(spec: ServiceSpec, items: readonly Item[]): object;
   /** Identifies the item among the items of the list. */
   getKey(item: Item): string;
-  /** Fills in the properties that follow from an added or edited item's columns. Throws if the item is invalid. */
+  /**
+   * Fills in the properties that are derived from the columns of an added or edited item. Throws if the item is
+   * invalid.
+   */
   complete?(item: Item, context: ItemContext<Item>): Item;
 }
 
@@ -260,8 +266,8 @@ export const networks: List<NetworkAttachmentConfig> = {
   name: "networks",
   noun: "network",
   columns: [
-    // The value is an ID. With network names, the managers would take the spec for a deploy of the stack's file, which
-    // may overwrite concurrent changes.
+    // Send network IDs rather than names. The managers treat a spec with network names as a stack deploy, which may
+    // overwrite concurrent changes.
     { name: "network", label: "Network", isRequired: true, options: [], ...at("Target", plainText) },
     { name: "aliases", label: "Aliases", placeholder: "Further DNS names", ...at("Aliases", commaSeparated) },
   ],
@@ -300,7 +306,7 @@ export const mounts: List<Mount> = {
   ...storedAt(`${container}.Mounts`, same<Mount>, same),
   complete: (item, { original, spec }) => {
     if (item.Type === original?.Type) return item;
-    // Each type accepts only its own options.
+    // Drop the type-specific options, because each mount type rejects the options of the other types.
     const { BindOptions: _bind, VolumeOptions: _volume, TmpfsOptions: _tmpfs, ...mount } = item;
     const stack = spec.Labels[stackLabel];
     const isStackVolume = stack !== undefined && mount.Type === "volume" && mount.Source !== undefined;

@@ -7,11 +7,11 @@ import { serviceFields } from "./service-fields.ts";
 
 export interface Merge {
   readonly form: Form;
-  /** The settings that both sides changed to different values. The form keeps the user's values. */
+  /** The settings that the user and another client changed to different values. The form keeps the user's values. */
   readonly conflicts: readonly string[];
 }
 
-/** Moves the edits that the user made to `base` onto `current`, a newer spec of the same service. */
+/** Reapplies the edits that the user made to `base` on top of `current`, a newer spec of the same service. */
 export function mergeForm(base: ServiceSpec, form: Form, current: ServiceSpec, catalog: Catalog): Merge {
   const [original, theirs] = [toForm(base), toForm(current)];
   const conflicts: string[] = [];
@@ -52,7 +52,7 @@ function mergeRows(
     return [];
   });
   const added = [...mine.values()].filter((row) => !theirs.has(row.id) && !isSame(original.get(row.id), row));
-  // The user edited these rows, and the other side removed them.
+  // Report a conflict for each row that the user edited and another client removed.
   for (const row of added) if (original.has(row.id)) onConflict(row);
   return [...kept, ...added];
 }

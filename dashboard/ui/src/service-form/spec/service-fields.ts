@@ -95,7 +95,8 @@ export const imageField: Field = {
     const { Image: current } = TaskTemplate.ContainerSpec;
     if (image === current || isUnpinnedFormOf(image, current)) return target;
     const updated = withValueAt(target, ["TaskTemplate", "ContainerSpec", "Image"], image);
-    // A deploy compares this label with the file's image. A stale label would hide that the images now differ.
+    // Keep the image label in sync. A stack deploy compares it with the compose file's image, and would miss the change
+    // otherwise.
     return Labels[imageLabel] === undefined ? updated : withValueAt(updated, ["Labels", imageLabel], text.trim());
   },
 };
@@ -205,7 +206,7 @@ const testPath = ["TaskTemplate", "ContainerSpec", "Healthcheck", "Test"];
 const getTest = (spec: object): readonly string[] => (getValueAt(spec, testPath) as string[] | undefined) ?? [];
 const hasHealthCommand = (values: Values): boolean => values["health"]?.startsWith("CMD") === true;
 
-/** The kind of check and its command are stored in one list. */
+/** Writes both the health check's type and its command, because Docker stores them together in the `Test` array. */
 function writeTest(spec: object, _: string, { health = "", "health-cmd": command = "" }: Values): object {
   if (health === "") return withoutValueAt(spec, testPath);
   const words = health === "CMD" ? shellWords.parse(command) : [command];
@@ -349,7 +350,7 @@ function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
     isShown: (values) => !isJob(values),
     write: (spec, text, values) => {
       if (isJob(values)) return spec;
-      // The API reads a policy without a parallelism as "replace all tasks at once".
+      // Set the parallelism when creating the policy, because without it the API would replace all tasks at once.
       const withPolicy = getValueAt(spec, [key]) === undefined ? { ...spec, [key]: { Parallelism: 1 } } : spec;
       return field.write(withPolicy, text, values);
     },

@@ -26,7 +26,8 @@ export const wholeForm = "";
 export function validateForm(base: ServiceSpec, form: Form, catalog: Catalog): ReturnType<typeof applyForm> {
   const { spec, errors } = applyForm(base, form, catalog);
   const reason = Object.keys(errors).length === 0 ? findSpecError(spec)?.reason : undefined;
-  // Another version may accept a stored spec that this version rejects, so the managers decide in that case.
+  // If the unedited spec has the same error, let the managers decide, because their version may accept what this
+  // version rejects.
   if (reason === undefined || (base.Name !== "" && findSpecError(base)?.reason === reason)) return { spec, errors };
   const location = locateMessage(reason, form, catalog) ?? locateByUndoing(reason, base, form, catalog);
   return { spec, errors: { [location ?? wholeForm]: reason } };

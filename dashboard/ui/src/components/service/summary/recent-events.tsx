@@ -19,7 +19,7 @@ interface RecentEvent {
   readonly details: string;
 }
 
-/** Merges the service's events with the latest state change of each task, for which there are no cluster events. */
+/** Lists the service's events, and adds the latest state change of each task, because tasks emit no cluster events. */
 export function RecentEvents({
   service,
   tasks,
@@ -67,9 +67,9 @@ const updateStates: Readonly<Record<string, readonly [Tone, string]>> = {
 function describeServiceEvent(event: SwarmEvent, { update }: LiveService): readonly RecentEvent[] {
   const { "updatestate.new": state = "", "updatestate.old": _, ...Attributes } = event.Actor.Attributes;
   const { key, at, user, details } = convertEvent({ ...event, Actor: { ...event.Actor, Attributes } });
-  // The managers also store internal changes, such as a new address, which mean nothing to a user.
+  // Skip internal updates, such as the allocation of an address, which are of no interest to users.
   if (event.Action === "update" && user === "" && details === "" && state === "") return [];
-  // Events report a healthy canary as paused, as Docker clients see it.
+  // For compatibility with Docker clients, events report a healthy canary update as paused.
   const isCanaryReady = state === "paused" && update?.hold === "canary_ready" && at >= update.at;
   const [tone, title] = updateStates[isCanaryReady ? "canary_ready" : state] ?? [
     "off",

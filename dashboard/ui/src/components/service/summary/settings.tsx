@@ -87,7 +87,7 @@ export function StorageCard({ spec }: SpecProps): ReactNode {
 }
 
 function renderMount({ Type, Source = "", Target, ReadOnly }: Mount): ReactNode {
-  // A name with a template stands for a different volume in each task.
+  // A templated name expands to a different volume for each task, so there is no single volume page to link to.
   const hasPage = Type === "volume" && Source !== "" && !Source.includes("{{");
   return (
     <>

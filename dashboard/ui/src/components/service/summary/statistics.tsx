@@ -10,7 +10,7 @@ import { ServiceState } from "../service-table.tsx";
 import { formatCores } from "./describe.ts";
 
 const pollIntervalMs = 5_000;
-/** From this share of a limit, the bar is drawn as a warning. */
+/** The bar is drawn in the warning color when usage reaches this fraction of the limit. */
 const highShare = 0.9;
 
 interface StatisticsProps {
@@ -24,7 +24,7 @@ export function Statistics({ row, spec, tasks }: StatisticsProps): ReactNode {
   const { service, running, desired } = row;
   const path = `/skein/v1/usage/tasks?services=${service.id}`;
   const { data = [], error } = usePolling<readonly TaskUsageSummary[]>(path, String(running), pollIntervalMs);
-  // A failed request keeps the previous response, which is no longer the current usage.
+  // Discard the previous response after a failed request, so that stale usage is not shown.
   const usage = error === "" ? data : [];
   const { NanoCPUs = 0, MemoryBytes = 0 } = spec.TaskTemplate.Resources?.Limits ?? {};
   const missing = error || (running === 0 ? "No running tasks" : "No measurements yet");
@@ -93,7 +93,7 @@ interface UsageStatisticProps {
   /** The limit of one task, or 0. */
   readonly limit: number;
   readonly format: (amount: number) => string;
-  /** Explains why there are no amounts. */
+  /** The text to show if no usage data is available. */
   readonly missing: string;
 }
 
@@ -106,7 +106,7 @@ function UsageStatistic({ title, amounts, limit, format, missing }: UsageStatist
       </Statistic>
     );
   }
-  // A limit applies to each task, so the total can hide one task that is about to be throttled or killed.
+  // Show the busiest task rather than the total, because the limit applies per task, and one task may be close to it.
   const peakShare = Math.max(...amounts) / limit;
   const note = (
     <>

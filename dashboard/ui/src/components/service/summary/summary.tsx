@@ -43,7 +43,10 @@ export function ServiceSummary({ row }: { readonly row: ServiceRow }): ReactNode
   );
 }
 
-/** While an update is held, the replicas still run the previous spec. */
+/**
+ * Returns the spec that the replicas are running. While an update waits for its release command or for promotion, this
+ * is the previous spec.
+ */
 function getServingSpec({ Spec, PreviousSpec, UpdateStatus }: Service): ServiceSpec {
   return UpdateStatus?.Phase === undefined || PreviousSpec === undefined
     ? Spec
