@@ -39,19 +39,28 @@ function hasChangedSince(path: string, time: number): boolean {
 export async function buildFromSource(root: string, signal: AbortSignal): Promise<void> {
   const target = join(root, outputDirectory);
   // Build into a temporary directory, so that a process that is loading the previous build never sees partial files.
-  const scratch = join(root, `dist/web-${process.pid}`, "web");
+  const temporaryDirectory = join(root, `dist/web-${process.pid}`, "web");
   const startedAt = new Date();
   // Vite runs as a subprocess, because an import would add it to the bundled CLI.
   const vite = join(root, "node_modules/vite/bin/vite.js");
-  const args = [vite, "build", "--config", join(root, viteConfig), "--outDir", scratch, "--logLevel", "error"];
+  const args = [
+    vite,
+    "build",
+    "--config",
+    join(root, viteConfig),
+    "--outDir",
+    temporaryDirectory,
+    "--logLevel",
+    "error",
+  ];
   try {
     await promisify(execFile)(process.execPath, args, { signal, env: { ...process.env, NODE_ENV: "production" } });
     // Use the start time as the build's timestamp, so that a source file saved during the build triggers another build.
-    utimesSync(join(scratch, "index.html"), startedAt, startedAt);
+    utimesSync(join(temporaryDirectory, "index.html"), startedAt, startedAt);
     rmSync(target, { recursive: true, force: true });
     mkdirSync(dirname(target), { recursive: true });
-    renameSync(scratch, target);
+    renameSync(temporaryDirectory, target);
   } finally {
-    rmSync(dirname(scratch), { recursive: true, force: true });
+    rmSync(dirname(temporaryDirectory), { recursive: true, force: true });
   }
 }

@@ -54,7 +54,8 @@ export function useRefreshed<Data>(
   const changes = useSyncExternalStore(subscribe, () => changeCount);
   const [intervalMs, setIntervalMs] = useState(idleIntervalMs);
   const state = usePolling<Data>(path, `${changes} ${version}`, intervalMs);
-  const wantedMs = state.data !== undefined && isActive?.(state.data) === true ? activeIntervalMs : idleIntervalMs;
-  if (wantedMs !== intervalMs) setIntervalMs(wantedMs);
+  const desiredIntervalMs =
+    state.data !== undefined && isActive?.(state.data) === true ? activeIntervalMs : idleIntervalMs;
+  if (desiredIntervalMs !== intervalMs) setIntervalMs(desiredIntervalMs);
   return state;
 }

@@ -10,7 +10,7 @@ import { usePermission } from "../data/permission.ts";
 export function AlertsPage(): ReactNode {
   const { problems, leaderless, isLoaded } = useCluster();
   const isAdmin = usePermission("admin");
-  const isCalm = problems.length === 0 && leaderless === undefined;
+  const hasNoProblems = problems.length === 0 && leaderless === undefined;
   return (
     <>
       <PageHeader
@@ -18,14 +18,14 @@ export function AlertsPage(): ReactNode {
         description="Each webhook is notified when a problem has lasted for 30 seconds, and again when it is resolved."
       />
       {!isLoaded && <LoadingOrError />}
-      {isLoaded && isCalm && (
+      {isLoaded && hasNoProblems && (
         <Card>
           <EmptyState icon={CircleCheck} title="No alerts are firing">
             Problems such as a down node, a failing service or a failed backup appear here.
           </EmptyState>
         </Card>
       )}
-      {!isCalm && <h2>Firing</h2>}
+      {!hasNoProblems && <h2>Firing</h2>}
       <Problems />
       {isAdmin && <Webhooks />}
       {isLoaded && !isAdmin && (

@@ -15,30 +15,30 @@ export function ImagesPage(): ReactNode {
   const version = useClusterSelector(({ tables }) =>
     [...tables.service.values()].map(({ id, revision, image }) => id + revision + image).join(),
   );
-  const stored = useRefreshed<readonly ImageSummary[]>(imagesPath, { version });
+  const storedImages = useRefreshed<readonly ImageSummary[]>(imagesPath, { version });
   // Fetch the services from the API, because the live stream omits the image digests.
   const services = useFetch<readonly Service[]>("/services", version);
-  const used = useMemo(() => services.data && listServiceImages(services.data), [services.data]);
+  const serviceImages = useMemo(() => services.data && listServiceImages(services.data), [services.data]);
   return (
     <>
       <PageHeader title="Images" description="The cluster's built-in image store, and the images that services run." />
-      {stored.data === undefined || used === undefined ? (
-        <LoadingOrError error={stored.error || services.error} />
+      {storedImages.data === undefined || serviceImages === undefined ? (
+        <LoadingOrError error={storedImages.error || services.error} />
       ) : (
         <div className="storage-page">
-          <RequestErrors errors={[stored.error, services.error]} />
+          <RequestErrors errors={[storedImages.error, services.error]} />
           <Card
             title="Image store"
             description="Images pushed to the cluster or cached from a registry, with their compressed sizes."
-            actions={<PruneImages images={stored.data} />}
+            actions={<PruneImages images={storedImages.data} />}
           >
-            <StoredImageTable stored={stored.data} used={used} />
+            <StoredImageTable stored={storedImages.data} used={serviceImages} />
           </Card>
           <Card
             title="Images in use"
             description="The current image of each service. Sizes are shown only for images in the store."
           >
-            <ServiceImageTable stored={stored.data} used={used} />
+            <ServiceImageTable stored={storedImages.data} used={serviceImages} />
           </Card>
         </div>
       )}

@@ -40,9 +40,9 @@ export function VolumePage({
   const services = [...tables.service.values()].filter(
     (service) => names.includes(service.name) && service.mode === "replicated",
   );
-  const backedUp = findBackupStatus({ Name: name, Services: names }, statuses.data)?.Service;
+  const backupService = findBackupStatus({ Name: name, Services: names }, statuses.data)?.Service;
   const service =
-    services.find(({ id }) => id === selectedId) ?? services.find((each) => each.name === backedUp) ?? services[0];
+    services.find(({ id }) => id === selectedId) ?? services.find((each) => each.name === backupService) ?? services[0];
   const errors = <RequestErrors errors={[all.error, statuses.error]} />;
   if (service === undefined)
     return (

@@ -111,11 +111,11 @@ const defaultNetworkRow = "default-network";
 
 /** Selects a stack. As in a compose file, the service joins the stack's default network unless it has other networks. */
 export function withStack(form: Form, stack: string, available: readonly NamedObject[]): Form {
-  const chosen = getRows(form, networks).filter(({ id }) => id !== defaultNetworkRow);
+  const selectedNetworks = getRows(form, networks).filter(({ id }) => id !== defaultNetworkRow);
   const network = available.find(({ name }) => name === `${stack}_default`);
   const rows =
-    network === undefined || chosen.length > 0
-      ? chosen
+    network === undefined || selectedNetworks.length > 0
+      ? selectedNetworks
       : [{ ...createRow(networks, { network: network.id }), id: defaultNetworkRow }];
   return withRows(withValues(form, { stack }), networks, rows);
 }

@@ -93,10 +93,11 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
 
 /** Returns the form for a new service, in the stack that the URL names or that the user is limited to. */
 function useBlankForm(): FormState {
-  const requested = new URLSearchParams(useSearch()).get("stack") ?? "";
-  const allowed = useClusterSelector(({ caller }) => caller?.stacks);
+  const requestedStack = new URLSearchParams(useSearch()).get("stack") ?? "";
+  const allowedStacks = useClusterSelector(({ caller }) => caller?.stacks);
   const networks = useClusterSelector(({ tables }) => tables.network);
-  const stack = allowed === undefined || allowed.includes(requested) ? requested : (allowed[0] ?? "");
+  const stack =
+    allowedStacks === undefined || allowedStacks.includes(requestedStack) ? requestedStack : (allowedStacks[0] ?? "");
   return useState(() => withStack(toForm(blankSpec), stack, [...networks.values()]))[0];
 }
 

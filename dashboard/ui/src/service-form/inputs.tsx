@@ -72,14 +72,14 @@ export function ListInputs({ list, editor }: { readonly list: List; readonly edi
         }
       />
     );
-    const advanced = columns.filter(({ isAdvanced }) => isAdvanced === true);
+    const advancedColumns = columns.filter(({ isAdvanced }) => isAdvanced === true);
     return (
       <div className={`service-row ${"key" in row.values ? "pairs" : `${list.name}-row`}`}>
-        {columns.filter((column) => !advanced.includes(column)).map(renderColumn)}
-        {advanced.length > 0 && (
+        {columns.filter((column) => !advancedColumns.includes(column)).map(renderColumn)}
+        {advancedColumns.length > 0 && (
           <details className="more-options">
             <summary>More options</summary>
-            <div className="field-grid">{advanced.map(renderColumn)}</div>
+            <div className="field-grid">{advancedColumns.map(renderColumn)}</div>
           </details>
         )}
       </div>

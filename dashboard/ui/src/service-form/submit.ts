@@ -41,13 +41,13 @@ export async function prepareRequest(
   const image = isSameImage ? withoutDigest(current) : ContainerSpec.Image;
   // The lookup reads the stack from the container's labels, because each stack has its own tags in the image store.
   const Labels = spec.Labels[stackLabel] === undefined ? {} : { [stackLabel]: spec.Labels[stackLabel] };
-  const pinned = await pinImage(api, { ...task, ContainerSpec: { Image: image, Labels } }, auth);
-  const { Image } = pinned.task.ContainerSpec;
+  const pinResult = await pinImage(api, { ...task, ContainerSpec: { Image: image, Labels } }, auth);
+  const { Image } = pinResult.task.ContainerSpec;
   const lookupError =
-    pinned.warning && (/\nCause: (.*)/s.exec(pinned.warning)?.[1]?.trim() ?? "no digest was returned");
-  const isUnmoved = isUnpinnedFormOf(image, current) && Image.split("@")[1] === current.split("@")[1];
-  if (isUnmoved || (isSameImage && lookupError !== undefined)) return { spec, image, lookupError, auth };
-  const Platforms = pinned.task.Placement?.Platforms;
+    pinResult.warning && (/\nCause: (.*)/s.exec(pinResult.warning)?.[1]?.trim() ?? "no digest was returned");
+  const isDigestUnchanged = isUnpinnedFormOf(image, current) && Image.split("@")[1] === current.split("@")[1];
+  if (isDigestUnchanged || (isSameImage && lookupError !== undefined)) return { spec, image, lookupError, auth };
+  const Platforms = pinResult.task.Placement?.Platforms;
   const TaskTemplate = {
     ...task,
     ContainerSpec: { ...ContainerSpec, Image },

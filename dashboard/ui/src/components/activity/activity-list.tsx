@@ -104,8 +104,8 @@ export function ActivityList({ entries, isAudit, empty }: ActivityListProps): Re
 }
 
 function toOptions(values: readonly string[]): readonly FilterOption[] {
-  const unique = [...new Set(values)].filter((value) => value !== "");
-  return unique.sort(compare).map((value) => [value, value]);
+  const uniqueValues = [...new Set(values)].filter((value) => value !== "");
+  return uniqueValues.sort(compare).map((value) => [value, value]);
 }
 
 function Row({ entry, isAudit }: { readonly entry: ActivityEntry; readonly isAudit: boolean }): ReactNode {

@@ -28,7 +28,7 @@ export function AddWebhookDialog({ existing, onAdded, onClose }: AddWebhookProps
   const url = input.trim();
   const isValid = URL.canParse(url) && /^https?:$/.test(new URL(url).protocol);
   const duplicateError = existing.some((alert) => alert.URL === url) ? "This webhook is already configured." : "";
-  const automatic = isValid ? `Automatic (${getFormatName(detectAlertFormat(url))})` : "Automatic";
+  const automaticFormatLabel = isValid ? `Automatic (${getFormatName(detectAlertFormat(url))})` : "Automatic";
   const run = async (signal: AbortSignal): Promise<void> => {
     await callApi("/skein/v1/alerts", { method: "POST", body: { URL: url, Format: format }, signal });
     onAdded();
@@ -53,7 +53,7 @@ export function AddWebhookDialog({ existing, onAdded, onClose }: AddWebhookProps
         label="Format"
         hint="Slack, Discord and ntfy are detected from the URL. Other webhooks receive JSON."
         options={[
-          { value: "", label: automatic },
+          { value: "", label: automaticFormatLabel },
           ...alertFormats.map((value) => ({ value, label: getFormatName(value) })),
         ]}
         value={format}

@@ -35,7 +35,7 @@ export function getLabelChanges(labels: Labels, settings: BackupSettings): Label
   const { mode } = settings;
   const isDump = mode === "command";
   const command = isDump ? settings.command : "";
-  const wanted: Readonly<Record<Key, string>> = {
+  const desiredValues: Readonly<Record<Key, string>> = {
     ...settings,
     command,
     mode: mode === getDefaultMode(command) && !(backupLabel.mode in labels) ? "" : mode,
@@ -43,7 +43,7 @@ export function getLabelChanges(labels: Labels, settings: BackupSettings): Label
   };
   return keys.flatMap((key) => {
     const label = backupLabel[key];
-    const value = settings.to === "" || wanted[key].trim() === "" ? undefined : wanted[key];
+    const value = settings.to === "" || desiredValues[key].trim() === "" ? undefined : desiredValues[key];
     return value === labels[label] ? [] : [[label, value] as const];
   });
 }

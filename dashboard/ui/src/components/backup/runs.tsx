@@ -121,13 +121,16 @@ export function RunBanners({
   readonly runs: readonly RunSummary[];
   readonly problems: readonly string[];
 }): ReactNode {
-  const active = runs.filter((run) => isUnfinished(run) && run.Kind !== "prune");
-  const last = runs.find(({ Kind, Scheduled }) => Kind !== "prune" && !Scheduled);
-  const isRecent = useIsRecent(last?.EndedAt);
+  const activeRuns = runs.filter((run) => isUnfinished(run) && run.Kind !== "prune");
+  const lastManualRun = runs.find(({ Kind, Scheduled }) => Kind !== "prune" && !Scheduled);
+  const isRecent = useIsRecent(lastManualRun?.EndedAt);
   // The page already shows the error of a failed backup or verification as a problem.
-  const isReported = problems.some((problem) => last?.Error !== undefined && problem.endsWith(last.Error));
-  if (active.length === 0) return last !== undefined && isRecent && !isReported && <RunResult run={last} />;
-  return active.slice(0, 3).map((run) => (
+  const isReported = problems.some(
+    (problem) => lastManualRun?.Error !== undefined && problem.endsWith(lastManualRun.Error),
+  );
+  if (activeRuns.length === 0)
+    return lastManualRun !== undefined && isRecent && !isReported && <RunResult run={lastManualRun} />;
+  return activeRuns.slice(0, 3).map((run) => (
     <Banner
       key={run.ID}
       tone="busy"

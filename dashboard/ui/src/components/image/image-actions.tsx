@@ -69,13 +69,13 @@ export function PruneImages({ images }: { readonly images: readonly ImageSummary
   );
   // Remove only the images that the dialog showed, and not an image that was pushed while the dialog was open.
   const [shownKeys, setShownKeys] = useState<readonly string[]>([]);
-  const selected = unused.filter((image) => shownKeys.includes(getImageKey(image)));
-  const commands = [...Map.groupBy(selected, ({ Stack }) => Stack)].map(([stack, group]) =>
+  const imagesToRemove = unused.filter((image) => shownKeys.includes(getImageKey(image)));
+  const commands = [...Map.groupBy(imagesToRemove, ({ Stack }) => Stack)].map(([stack, group]) =>
     formatRemoveCommand(stack, group),
   );
   const run = async (signal: AbortSignal): Promise<void> => {
     const failures: string[] = [];
-    for (const image of selected) {
+    for (const image of imagesToRemove) {
       await removeImage(image, false, signal).catch((error: unknown) => {
         if (!(error instanceof ApiResponseError)) throw error;
         if (error.status !== 404) failures.push(getErrorMessage(error));
@@ -89,19 +89,19 @@ export function PruneImages({ images }: { readonly images: readonly ImageSummary
       isIrreversible
       label="Prune"
       title="Prune unused images"
-      submitLabel={`Remove ${pluralize(selected.length, "image")}`}
+      submitLabel={`Remove ${pluralize(imagesToRemove.length, "image")}`}
       icon={Trash2}
       description="Deletes the images that no service refers to in its spec, its history or its tasks. This includes images that were pushed but not deployed yet."
       command={commands.join(" && ") || "skein image rm IMAGE"}
-      isSubmitDisabled={selected.length === 0}
+      isSubmitDisabled={imagesToRemove.length === 0}
       onOpen={() => setShownKeys(unused.map(getImageKey))}
       run={run}
     >
-      {selected.length === 0 ? (
+      {imagesToRemove.length === 0 ? (
         <p>There are no unused images.</p>
       ) : (
         <ul className="effects">
-          {selected.map((image) => (
+          {imagesToRemove.map((image) => (
             <li key={getImageKey(image)}>
               {getImageName(image)}{" "}
               <span className="soft">{[image.Stack, formatBytes(image.Size)].filter(Boolean).join(", ")}</span>

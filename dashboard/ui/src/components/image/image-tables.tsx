@@ -80,18 +80,18 @@ export function StoredImageTable({ stored, used }: ImageTableProps): ReactNode {
 }
 
 function StoredCopies({ nodes }: { readonly nodes: ImageSummary["Nodes"] }): ReactNode {
-  const available = nodes.filter(({ Available }) => Available);
-  const unavailable = nodes.filter(({ Available }) => !Available).map(({ Hostname }) => Hostname);
+  const availableNodes = nodes.filter(({ Available }) => Available);
+  const unavailableHostnames = nodes.filter(({ Available }) => !Available).map(({ Hostname }) => Hostname);
   return (
     <span className="link-list">
-      {available.map(({ ID, Hostname }) => (
+      {availableNodes.map(({ ID, Hostname }) => (
         <HostLink key={ID} id={ID} hostname={Hostname} />
       ))}
-      {available.length === 0 && <Badge tone="bad">unavailable</Badge>}
-      {unavailable.length > 0 && (
+      {availableNodes.length === 0 && <Badge tone="bad">unavailable</Badge>}
+      {unavailableHostnames.length > 0 && (
         <span className="soft">
-          {unavailable.join(", ")}
-          {available.length > 0 && " (unavailable)"}
+          {unavailableHostnames.join(", ")}
+          {availableNodes.length > 0 && " (unavailable)"}
         </span>
       )}
     </span>

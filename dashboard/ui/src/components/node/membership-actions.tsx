@@ -68,9 +68,9 @@ export function RemoveNodeAction({ node }: { readonly node: LiveNode }): ReactNo
   const [isForced, setForced] = useState(false);
   const isManager = node.role === "manager" || node.isManager;
   const needsForce = node.state !== "down" && node.state !== "disconnected";
-  const forces = needsForce && isForced;
+  const shouldForce = needsForce && isForced;
   const remove = async (signal: AbortSignal): Promise<void> => {
-    await callApi(`/nodes/${node.id}${forces ? "?force=1" : ""}`, { method: "DELETE", signal });
+    await callApi(`/nodes/${node.id}${shouldForce ? "?force=1" : ""}`, { method: "DELETE", signal });
     navigate("/nodes");
   };
   return (
@@ -81,7 +81,7 @@ export function RemoveNodeAction({ node }: { readonly node: LiveNode }): ReactNo
       title="Remove node"
       icon={Trash2}
       description={`Removes ${node.name} from the cluster and rejects its certificate. To use the host again, join it as a new node.`}
-      command={`skein node rm ${forces ? "--force " : ""}${formatNodeArgument(node)}`}
+      command={`skein node rm ${shouldForce ? "--force " : ""}${formatNodeArgument(node)}`}
       isSubmitDisabled={isManager || (needsForce && !isForced)}
       onOpen={() => setForced(false)}
       run={remove}

@@ -9,27 +9,31 @@ import { countTolerableFailures } from "./quorum.ts";
 export function NodeSummary(): ReactNode {
   const cluster = useCluster();
   const nodes = getSortedNodes(cluster);
-  const ready = nodes.filter(({ state }) => state === "ready");
-  const active = ready.filter(({ availability }) => availability === "active");
+  const readyNodes = nodes.filter(({ state }) => state === "ready");
+  const active = readyNodes.filter(({ availability }) => availability === "active");
   const statuses = nodes.filter(({ isManager }) => isManager).map((node) => getManagerStatus(cluster, node));
-  const reachable = statuses.filter((status) => status === "leader" || status === "reachable").length;
-  const isKnown = !statuses.includes(undefined);
-  const tolerated = countTolerableFailures(statuses.length, reachable);
+  const reachableCount = statuses.filter((status) => status === "leader" || status === "reachable").length;
+  const areStatusesKnown = !statuses.includes(undefined);
+  const tolerableFailures = countTolerableFailures(statuses.length, reachableCount);
   const describeQuorum = (): string => {
     if (cluster.leaderless !== undefined) return "No leader";
-    if (!isKnown) return "Checking reachability…";
-    return tolerated > 0 ? `Tolerates ${pluralize(tolerated, "failure")}` : "No fault tolerance";
+    if (!areStatusesKnown) return "Checking reachability…";
+    return tolerableFailures > 0 ? `Tolerates ${pluralize(tolerableFailures, "failure")}` : "No fault tolerance";
   };
   const sum = (field: "cpus" | "memory"): number => active.reduce((total, node) => total + node[field], 0);
   return (
     <dl className="node-summary">
-      <Figure title="Nodes ready" value={`${ready.length} of ${nodes.length}`} isBad={ready.length < nodes.length}>
+      <Figure
+        title="Nodes ready"
+        value={`${readyNodes.length} of ${nodes.length}`}
+        isBad={readyNodes.length < nodes.length}
+      >
         {active.length} accepting tasks
       </Figure>
       <Figure
         title="Managers reachable"
-        value={`${isKnown ? reachable : "–"} of ${statuses.length}`}
-        isBad={cluster.leaderless !== undefined || (isKnown && reachable < statuses.length)}
+        value={`${areStatusesKnown ? reachableCount : "–"} of ${statuses.length}`}
+        isBad={cluster.leaderless !== undefined || (areStatusesKnown && reachableCount < statuses.length)}
       >
         {describeQuorum()}
       </Figure>

@@ -28,10 +28,13 @@ export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffe
     return { level: "blocked", text: "This node is the last manager. Promote another node first." };
   if (!listVoters(nodes).some(({ ID }) => ID === id))
     return { level: "info", text: "The node has not joined the managers yet, so the quorum does not change." };
-  const staying = listVoters(nodes).filter(({ ID }) => ID !== id);
-  const reachable = staying.filter(isReachable).length;
-  if (countTolerableFailures(staying.length, reachable) >= 0) return describeQuorum(staying.length, reachable);
-  const names = staying.filter((node) => !isReachable(node)).map(({ ID, Description }) => Description.Hostname ?? ID);
+  const remainingVoters = listVoters(nodes).filter(({ ID }) => ID !== id);
+  const reachable = remainingVoters.filter(isReachable).length;
+  if (countTolerableFailures(remainingVoters.length, reachable) >= 0)
+    return describeQuorum(remainingVoters.length, reachable);
+  const names = remainingVoters
+    .filter((node) => !isReachable(node))
+    .map(({ ID, Description }) => Description.Hostname ?? ID);
   const cause =
     names.length === 0
       ? "no other node has joined the managers yet. Wait until the promoted nodes are reachable"

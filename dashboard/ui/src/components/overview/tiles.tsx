@@ -22,10 +22,10 @@ export function Tiles({
   const nodes = [...cluster.tables.node.values()];
   const ready = nodes.filter(({ state }) => state === "ready");
   const managers = nodes.filter(({ isManager }) => isManager).length;
-  const troubledIds = new Set(cluster.problems.map(({ about }) => about.id));
+  const idsWithProblems = new Set(cluster.problems.map(({ about }) => about.id));
   // Jobs and stopped services are not expected to run, so they are neither healthy nor unhealthy.
   const services = rows.filter(({ service }) => !isJob(service));
-  const tones = services.map((row) => getServiceState(row, troubledIds.has(row.service.id))[0]);
+  const tones = services.map((row) => getServiceState(row, idsWithProblems.has(row.service.id))[0]);
   const idleCount = tones.filter((tone) => tone === "off").length;
   return (
     <ul className="tiles" aria-label="Cluster summary">
@@ -37,7 +37,7 @@ export function Tiles({
       >
         {health.tone === "good"
           ? "No problems detected"
-          : troubledIds.size > 0
+          : idsWithProblems.size > 0
             ? describeAffected(cluster)
             : "Data may be stale"}
       </Tile>

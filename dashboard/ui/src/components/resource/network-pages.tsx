@@ -76,7 +76,7 @@ function NetworkDetails({ row }: { readonly row: LiveNetwork }): ReactNode {
   const { data, error } = useFetch<Network>(`/networks/${row.id}`);
   const yesOrNo = (value: boolean): string => (value ? "yes" : "no");
   const options = omitAutomaticLabels(data?.Options ?? {});
-  const more = data && {
+  const extraDetails = data && {
     Subnet: data.IPAM.Config?.map(({ Subnet }) => Subnet).join(", "),
     Gateway: data.IPAM.Config?.map(({ Gateway }) => Gateway).join(", "),
     Driver: data.Driver,
@@ -93,7 +93,9 @@ function NetworkDetails({ row }: { readonly row: LiveNetwork }): ReactNode {
   };
   return (
     <Card title="Details">
-      <DetailList details={{ Stack: row.stack && <StackLink name={row.stack} />, Subnet: row.subnet, ...more }} />
+      <DetailList
+        details={{ Stack: row.stack && <StackLink name={row.stack} />, Subnet: row.subnet, ...extraDetails }}
+      />
       {error !== "" && <p className="error">{error}</p>}
     </Card>
   );

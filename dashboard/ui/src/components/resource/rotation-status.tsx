@@ -52,18 +52,18 @@ function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps)
   const revisions = candidates.map(({ revision }) => revision).join();
   const { data = [] } = useFetch<readonly Service[]>(`/services?filters=${filters}`, revisions);
   const usedOlderVersion = ({ id }: LiveService): boolean => {
-    const previous = data.find(({ ID }) => ID === id)?.PreviousSpec;
-    const names = previous === undefined ? [] : listUses(kind, previous).map(({ name }) => name);
+    const previousSpec = data.find(({ ID }) => ID === id)?.PreviousSpec;
+    const names = previousSpec === undefined ? [] : listUses(kind, previousSpec).map(({ name }) => name);
     return older.some(({ name }) => names.includes(name));
   };
   const getProgress = (service: LiveService): Progress => {
     const state = service.update?.state ?? "";
-    const outdated = older.find((version) => usesFile(service, kind, version));
-    if (outdated !== undefined) {
+    const outdatedVersion = older.find((version) => usesFile(service, kind, version));
+    if (outdatedVersion !== undefined) {
       // A rollback from before the newest version existed is unrelated to the rotation.
       const isRolledBack = state.startsWith("rollback") && (service.update?.at ?? 0) >= newest.createdAt;
       const label = isRolledBack ? "rolled back" : "not updated";
-      return { tone: isRolledBack ? "bad" : "busy", label, detail: `Uses ${outdated.name}`, isOutdated: true };
+      return { tone: isRolledBack ? "bad" : "busy", label, detail: `Uses ${outdatedVersion.name}`, isOutdated: true };
     }
     if (!isUpdating(service) || !usedOlderVersion(service))
       return { tone: "good", label: "up to date", detail: `Uses ${newest.name}` };

@@ -23,9 +23,9 @@ export function AccessLog({ serviceId }: { readonly serviceId: string }): ReactN
   const path = `/skein/v1/services/${serviceId}/access-log?tail=${tail}`;
   const { data, error } = usePolling<AccessLogResponse>(path, "", pollIntervalMs);
   const [frozen, setFrozen] = useState<AccessLogResponse>();
-  const shown = frozen ?? data;
-  if (shown === undefined) return <LoadingOrError error={error} />;
-  const warnings = [error, ...shown.Warnings].filter(Boolean);
+  const displayedLog = frozen ?? data;
+  if (displayedLog === undefined) return <LoadingOrError error={error} />;
+  const warnings = [error, ...displayedLog.Warnings].filter(Boolean);
   return (
     <>
       <p className="access-log-bar">
@@ -37,7 +37,7 @@ export function AccessLog({ serviceId }: { readonly serviceId: string }): ReactN
       {warnings.length > 0 && <p className="said error warning">{warnings.join("\n")}</p>}
       <Table
         columns={columns}
-        rows={[...shown.Entries.toReversed().entries()]}
+        rows={[...displayedLog.Entries.toReversed().entries()]}
         renderRow={([position, entry]) => <RequestRow key={position} entry={entry} />}
         empty="No recent requests. Open a URL of this service to see its requests here."
       />

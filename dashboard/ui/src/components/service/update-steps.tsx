@@ -38,7 +38,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
     ({ slot, node }) => slot || node,
   );
   const steps = [...slots.values()].flatMap((slotTasks) => getSlotStep(slotTasks, outdatedTaskIds) ?? []);
-  const done = steps.filter(({ tone }) => tone === "good").length;
+  const doneCount = steps.filter(({ tone }) => tone === "good").length;
   const visibleSteps =
     steps.length <= maxVisibleSteps ? steps : steps.filter(({ tone }) => tone === "busy" || tone === "bad");
   const isRollback = update.state.startsWith("rollback");
@@ -50,14 +50,14 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
         <h2>{title}</h2>
         <Badge tone={badge.tone}>{badge.label}</Badge>
         <span role="status">
-          {done} of {steps.length} tasks replaced
+          {doneCount} of {steps.length} tasks replaced
         </span>
         <span className="soft">
           started <RelativeTime at={update.at} /> ago
         </span>
         <div className="actions">{!isRollback && <RollBack service={service} />}</div>
       </div>
-      <progress aria-label="Tasks replaced" value={done} max={steps.length} />
+      <progress aria-label="Tasks replaced" value={doneCount} max={steps.length} />
       <ol className="steps">
         {visibleSteps.slice(0, maxVisibleSteps).map(({ task, tone, label }) => (
           <li key={task.slot || task.node}>

@@ -6,7 +6,7 @@ import { compareByTime, isManagerMessage, type LogLine, type LogQuery, readLogs 
 /** The maximum number of lines kept in memory. */
 const maxLines = 5_000;
 /** The number of lines per task that are loaded if no time range is selected. */
-const latestLines = 500;
+const defaultTailLines = 500;
 
 export type LogSelection = Omit<LogQuery, "follow" | "tail">;
 
@@ -34,7 +34,7 @@ export function useLogLines(selection: LogSelection | undefined): LogState {
     const follow = selection.until === undefined;
     // The engine applies `tail` to the whole log and not to the time range, so `tail` cannot be used if there is an end
     // time.
-    const tail = follow ? (selection.since === undefined ? latestLines : maxLines) : "all";
+    const tail = follow ? (selection.since === undefined ? defaultTailLines : maxLines) : "all";
     const read = createReader({ ...selection, follow, tail }, update);
     const showError = (error: unknown): void => update(() => ({ problem: getErrorMessage(error) }));
     if (follow)

@@ -80,7 +80,7 @@ function CopyActions({
   // Use the ID for an unavailable node, because its hostname may now belong to another node.
   const node = Availability === "available" ? Hostname : NodeID;
   const isEmpty = Content !== "data";
-  const abandoned =
+  const abandonedDataNote =
     others.length === 0 ? "" : ` The data on ${others.map((other) => other.Hostname).join(", ")} is abandoned.`;
   const isInUse = copy.Tasks.length > 0 && Availability === "available";
   return (
@@ -91,7 +91,7 @@ function CopyActions({
           variant="danger"
           label="Use this copy"
           icon={Check}
-          description={`New tasks mount the ${isEmpty ? "empty " : ""}copy of ${Name} on ${Hostname}.${abandoned} The service loses all changes that this copy lacks. No files are deleted.`}
+          description={`New tasks mount the ${isEmpty ? "empty " : ""}copy of ${Name} on ${Hostname}.${abandonedDataNote} The service loses all changes that this copy lacks. No files are deleted.`}
           command={formatCommand("volume use", Name, "--node", node, isEmpty && "--empty")}
           run={(signal) => sendChange(`${path}/use?node=${NodeID}&empty=${isEmpty}`, { signal })}
         />

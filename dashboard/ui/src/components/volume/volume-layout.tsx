@@ -51,7 +51,7 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
   const current = copies.filter(isCurrentCopy);
   const sizes = current.flatMap(({ Size }) => Size ?? []);
   const isMeasured = sizes.length > 0 && sizes.length === current.length;
-  const restored = getRestoredVolume(Name);
+  const restoredVolumeName = getRestoredVolume(Name);
   const nodes = current.map((copy) => <HostLink key={copy.NodeID} id={copy.NodeID} hostname={copy.Hostname} />);
   return (
     <>
@@ -72,11 +72,11 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
           }}
         />
       </Card>
-      {restored !== undefined && (
+      {restoredVolumeName !== undefined && (
         <Card title="Data from before a restore">
           <p>
-            This volume holds the data that <Link href={getVolumePath(restored)}>{restored}</Link> had before a restore.
-            When you no longer need the data, run this command on {Hostname}:
+            This volume holds the data that <Link href={getVolumePath(restoredVolumeName)}>{restoredVolumeName}</Link>{" "}
+            had before a restore. When you no longer need the data, run this command on {Hostname}:
           </p>
           <CommandLine text={`docker volume rm ${quoteShellArgument(Name)}`} />
         </Card>

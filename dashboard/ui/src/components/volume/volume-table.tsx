@@ -51,9 +51,13 @@ interface MeasuredTableProps {
 }
 
 function MeasuredTable({ copies, statuses, filter, empty }: MeasuredTableProps): ReactNode {
-  const measured = usePolling<readonly VolumeCopy[]>(`${volumesPath}?size=true`, `${copies.length}`, sizeIntervalMs);
-  const sizes = new Map(measured.data?.map((copy) => [getCopyKey(copy), copy.Size]));
-  const isMeasuring = measured.data === undefined && measured.error === "";
+  const copiesWithSizes = usePolling<readonly VolumeCopy[]>(
+    `${volumesPath}?size=true`,
+    `${copies.length}`,
+    sizeIntervalMs,
+  );
+  const sizes = new Map(copiesWithSizes.data?.map((copy) => [getCopyKey(copy), copy.Size]));
+  const isMeasuring = copiesWithSizes.data === undefined && copiesWithSizes.error === "";
   const renderRow = (copy: VolumeCopy): ReactNode => (
     <tr key={getCopyKey(copy)}>
       <th scope="row">

@@ -28,12 +28,12 @@ export function listChanges(before: ServiceSpec, after: ServiceSpec, catalog: Ca
   const isNew = before === blankSpec;
   const [old, updated] = [readValues(serviceFields, before), readValues(serviceFields, after)];
   const [oldImage, image] = [before.TaskTemplate.ContainerSpec.Image, after.TaskTemplate.ContainerSpec.Image];
-  const changed = listChangedFields(serviceFields, old, updated);
+  const changedFields = listChangedFields(serviceFields, old, updated);
   const fieldChanges = serviceFields.flatMap((field): readonly Change[] => {
     const setting = field.label;
     if (field === imageField)
       return oldImage === image ? [] : [{ setting, before: shortenDigests(oldImage), after: shortenDigests(image) }];
-    if (!changed.includes(field) || (isNew && !isShown(field, updated))) return [];
+    if (!changedFields.includes(field) || (isNew && !isShown(field, updated))) return [];
     return [{ setting, before: isNew ? "" : describeValue(field, old), after: describeValue(field, updated) }];
   });
   return [...fieldChanges, ...lists.flatMap((list) => listItemChanges(list, before, after, catalog))];
@@ -78,19 +78,26 @@ export interface Effect {
 export function predictEffect(before: ServiceSpec, after: ServiceSpec): Effect | undefined {
   const { effect } = diffService(before, after);
   if (effect === "keep") return undefined;
-  const keep = (title: string, detail: string): Effect => ({ replacesTasks: false, title, detail });
-  if (isStopped(after)) return keep("The service stays stopped.", "The changes take effect when you start it.");
+  const createNoRestartEffect = (title: string, detail: string): Effect => ({ replacesTasks: false, title, detail });
+  if (isStopped(after))
+    return createNoRestartEffect("The service stays stopped.", "The changes take effect when you start it.");
   if (parseSchedule(after.Labels) !== undefined)
-    return keep("The job does not run now.", "The changes take effect with its next scheduled run.");
+    return createNoRestartEffect("The job does not run now.", "The changes take effect with its next scheduled run.");
   const mode = getMode(after.Mode);
   if (mode.kind.endsWith("job"))
     return { replacesTasks: true, title: "The job runs again.", detail: "Every change to a job starts a new run." };
   if (effect === "restart")
     return { replacesTasks: true, title: "All tasks are replaced.", detail: describeRollout(before, after) };
   if (!isSame(before.TaskTemplate.Placement, after.TaskTemplate.Placement))
-    return keep("Tasks keep running where the placement still allows it.", "The other tasks move to a matching node.");
+    return createNoRestartEffect(
+      "Tasks keep running where the placement still allows it.",
+      "The other tasks move to a matching node.",
+    );
   const isScaled = !isSame(before.Mode, after.Mode);
-  return keep("No tasks are replaced.", isScaled ? "Tasks start or stop to match the new replica count." : "");
+  return createNoRestartEffect(
+    "No tasks are replaced.",
+    isScaled ? "Tasks start or stop to match the new replica count." : "",
+  );
 }
 
 function describeRollout(before: ServiceSpec, after: ServiceSpec): string {

@@ -138,12 +138,12 @@ interface ListContext {
 }
 
 function buildItems(list: List, rows: readonly Row[], context: ListContext): readonly object[] {
-  const built = rows.flatMap((row) => {
+  const builtItems = rows.flatMap((row) => {
     const item = buildItem(list, row, context);
     return item === undefined ? [] : [{ row, item, key: list.getKey(item) }];
   });
-  const byKey = Map.groupBy(built, ({ key }) => key);
-  for (const entry of built) {
+  const byKey = Map.groupBy(builtItems, ({ key }) => key);
+  for (const entry of builtItems) {
     const original = context.originals.get(entry.row.id);
     const hasNewKey = original === undefined || list.getKey(original) !== entry.key;
     if (!hasNewKey || byKey.get(entry.key)?.length === 1) continue;
@@ -152,7 +152,7 @@ function buildItems(list: List, rows: readonly Row[], context: ListContext): rea
         ? "Another route has the same route name. Change the name under More options."
         : `This ${list.noun} is listed twice. Remove or change one of the rows.`;
   }
-  return built.map(({ item }) => item);
+  return builtItems.map(({ item }) => item);
 }
 
 /** Returns undefined for an invalid row, and for a row that was added but left empty. */
@@ -160,13 +160,13 @@ function buildItem(list: List, row: Row, { originals, spec, catalog, errors }: L
   const original = originals.get(row.id);
   const start = original ?? list.blank;
   if (listChangedFields(list.columns, readValues(list.columns, start), row.values).length === 0) return original;
-  const invalid: [string, string][] = [];
+  const fieldErrors: [string, string][] = [];
   const item = writeFields(list.columns, start, row.values, (column, message) => {
-    invalid.push([locate(list, row, column), message]);
+    fieldErrors.push([locate(list, row, column), message]);
   });
-  Object.assign(errors, Object.fromEntries(invalid));
+  Object.assign(errors, Object.fromEntries(fieldErrors));
   try {
-    return invalid.length > 0 ? undefined : (list.complete?.(item, { original, spec, catalog }) ?? item);
+    return fieldErrors.length > 0 ? undefined : (list.complete?.(item, { original, spec, catalog }) ?? item);
   } catch (error) {
     errors[locate(list, row)] = getErrorMessage(error);
     return undefined;

@@ -75,7 +75,7 @@ function storedAt<Stored, Item extends object>(
   };
 }
 
-const same = <Item>(item: Item): Item => item;
+const identity = <Item>(item: Item): Item => item;
 
 interface Pair {
   readonly key: string;
@@ -119,8 +119,12 @@ function labelList(name: string, noun: string, path: string, isManaged: (key: st
     ...pairs,
     read: (spec) => getEntries(spec).flatMap(([key, value]) => (isManaged(key) ? [] : [{ key, value }])),
     write: (spec, items) => {
-      const managed = getEntries(spec).filter(([key]) => isManaged(key));
-      return withValueAt(spec, keys, Object.fromEntries([...managed, ...items.map(({ key, value }) => [key, value])]));
+      const managedLabels = getEntries(spec).filter(([key]) => isManaged(key));
+      return withValueAt(
+        spec,
+        keys,
+        Object.fromEntries([...managedLabels, ...items.map(({ key, value }) => [key, value])]),
+      );
     },
     complete: (pair) => {
       if (!isManaged(pair.key)) return requirePairName(pair);
@@ -189,7 +193,7 @@ export const ports: List<PortConfig> = {
   ],
   blank: { Protocol: "tcp", TargetPort: 0, PublishMode: "ingress" },
   getKey: ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort ?? `auto:${TargetPort}`}/${Protocol}`,
-  ...storedAt("EndpointSpec.Ports", same<PortConfig>, same),
+  ...storedAt("EndpointSpec.Ports", identity<PortConfig>, identity),
 };
 
 type RouteKey = (typeof routeKeys)[number];
@@ -252,13 +256,13 @@ export const routes: List<Route> = {
     return [...byName.keys()].sort().map((name) => byName.get(name) ?? {});
   },
   write: (spec, items) => {
-    const others = Object.entries(spec.Labels).filter(([label]) => splitRouteLabel(label) === undefined);
+    const nonRouteLabels = Object.entries(spec.Labels).filter(([label]) => splitRouteLabel(label) === undefined);
     const added = items.flatMap((route) =>
       routeKeys.flatMap((key) =>
         route[key] === undefined ? [] : [[getRouteLabel(route.name ?? "", key), route[key]]],
       ),
     );
-    return { ...spec, Labels: Object.fromEntries([...others, ...added]) };
+    return { ...spec, Labels: Object.fromEntries([...nonRouteLabels, ...added]) };
   },
 };
 
@@ -273,7 +277,7 @@ export const networks: List<NetworkAttachmentConfig> = {
   ],
   blank: { Target: "" },
   getKey: ({ Target }) => Target,
-  ...storedAt("TaskTemplate.Networks", same<NetworkAttachmentConfig>, same),
+  ...storedAt("TaskTemplate.Networks", identity<NetworkAttachmentConfig>, identity),
   // As in a compose file, the services of a stack reach each other by their short names.
   complete: (item, { original, spec, catalog }) => {
     const alias = stripStackPrefix(spec.Name, spec.Labels[stackLabel] ?? "");
@@ -303,7 +307,7 @@ export const mounts: List<Mount> = {
   ],
   blank: { Type: "volume", Target: "" },
   getKey: ({ Target }) => Target,
-  ...storedAt(`${container}.Mounts`, same<Mount>, same),
+  ...storedAt(`${container}.Mounts`, identity<Mount>, identity),
   complete: (item, { original, spec }) => {
     if (item.Type === original?.Type) return item;
     // Drop the type-specific options, because each mount type rejects the options of the other types.
@@ -386,7 +390,7 @@ export const preferences: List<{ readonly Spread?: { readonly SpreadDescriptor: 
   ],
   blank: {},
   getKey: ({ Spread }) => Spread?.SpreadDescriptor ?? "",
-  ...storedAt("TaskTemplate.Placement.Preferences", same<object>, same),
+  ...storedAt("TaskTemplate.Placement.Preferences", identity<object>, identity),
 };
 
 /** Returns a short name for a row of any list. */

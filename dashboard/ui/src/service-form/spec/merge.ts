@@ -43,7 +43,7 @@ function mergeRows(
 ): readonly Row[] {
   const index = (form: Form): ReadonlyMap<string, Row> => new Map(getRows(form, list).map((row) => [row.id, row]));
   const [original, mine, theirs] = [index(forms.original), index(forms.mine), index(forms.theirs)];
-  const kept = [...theirs.values()].flatMap((row): readonly Row[] => {
+  const keptRows = [...theirs.values()].flatMap((row): readonly Row[] => {
     const [before, edited] = [original.get(row.id), mine.get(row.id)];
     if (before === undefined) return [edited ?? row];
     if (edited !== undefined)
@@ -54,5 +54,5 @@ function mergeRows(
   const added = [...mine.values()].filter((row) => !theirs.has(row.id) && !isSame(original.get(row.id), row));
   // Report a conflict for each row that the user edited and another client removed.
   for (const row of added) if (original.has(row.id)) onConflict(row);
-  return [...kept, ...added];
+  return [...keptRows, ...added];
 }

@@ -44,8 +44,8 @@ function locateByUndoing(reason: string, base: ServiceSpec, form: Form, catalog:
   const isFixed = (undone: Form): boolean => findSpecError(applyForm(base, undone, catalog).spec)?.reason !== reason;
   for (const list of lists) {
     const rows = getRows(form, list);
-    const edited = rows.filter((row) => !getRows(original, list).some((other) => isSame(other, row)));
-    const culprit = edited.findLast((row) => isFixed(withRows(form, list, rows.toSpliced(rows.indexOf(row), 1))));
+    const editedRows = rows.filter((row) => !getRows(original, list).some((other) => isSame(other, row)));
+    const culprit = editedRows.findLast((row) => isFixed(withRows(form, list, rows.toSpliced(rows.indexOf(row), 1))));
     if (culprit !== undefined) return locate(list, culprit);
   }
   // Undoing the name or the image of a new service would only cause a different error.

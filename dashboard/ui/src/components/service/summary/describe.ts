@@ -30,12 +30,14 @@ export function describeMode({ Replicated, ReplicatedJob, GlobalJob }: ServiceMo
 
 export function describeResources(resources: ResourceLimits & ResourceReservations = {}): string {
   const { NanoCPUs = 0, MemoryBytes = 0, Pids = 0, GenericResources = [] } = resources;
-  const generic = GenericResources.flatMap((each) => each.DiscreteResourceSpec ?? each.NamedResourceSpec ?? []);
+  const genericResources = GenericResources.flatMap(
+    (each) => each.DiscreteResourceSpec ?? each.NamedResourceSpec ?? [],
+  );
   return join(
     NanoCPUs > 0 && formatCores(NanoCPUs / 1e9),
     MemoryBytes > 0 && `${formatBytes(MemoryBytes)} of memory`,
     Pids > 0 && `${Pids} PIDs`,
-    ...generic.map(({ Kind, Value }) => `${Kind}=${Value}`),
+    ...genericResources.map(({ Kind, Value }) => `${Kind}=${Value}`),
   );
 }
 

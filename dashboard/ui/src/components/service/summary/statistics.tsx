@@ -11,7 +11,7 @@ import { formatCores } from "./describe.ts";
 
 const pollIntervalMs = 5_000;
 /** The bar is drawn in the warning color when usage reaches this fraction of the limit. */
-const highShare = 0.9;
+const warningThreshold = 0.9;
 
 interface StatisticsProps {
   readonly row: ServiceRow;
@@ -58,12 +58,12 @@ export function Statistics({ row, spec, tasks }: StatisticsProps): ReactNode {
 }
 
 function describeFailures(tasks: readonly Task[]): ReactNode {
-  const failed = tasks.filter(({ Status: { State } }) => State === "failed" || State === "rejected");
-  if (failed.length === 0) return "No recent task failures";
-  const latest = Math.max(...failed.map(({ Status }) => Date.parse(Status.Timestamp)));
+  const failedTasks = tasks.filter(({ Status: { State } }) => State === "failed" || State === "rejected");
+  if (failedTasks.length === 0) return "No recent task failures";
+  const lastFailedAt = Math.max(...failedTasks.map(({ Status }) => Date.parse(Status.Timestamp)));
   return (
     <>
-      {pluralize(failed.length, "failed task")}, most recently <RelativeTime at={latest} /> ago
+      {pluralize(failedTasks.length, "failed task")}, most recently <RelativeTime at={lastFailedAt} /> ago
     </>
   );
 }
@@ -110,7 +110,7 @@ function UsageStatistic({ title, amounts, limit, format, missing }: UsageStatist
   const peakShare = Math.max(...amounts) / limit;
   const note = (
     <>
-      <span className={peakShare >= highShare ? "limit-bar high" : "limit-bar"} aria-hidden="true">
+      <span className={peakShare >= warningThreshold ? "limit-bar high" : "limit-bar"} aria-hidden="true">
         <i style={{ width: `${Math.min(100, peakShare * 100)}%` }} />
       </span>
       {amounts.length > 1 && "Busiest task: "}
