@@ -16,7 +16,6 @@ import {
   isRunning,
   type ServiceRecord,
   type Stage,
-  switchLabel,
   toStoppedSkeinSpec,
   toStoppedSwarmSpec,
   translateSpec,
