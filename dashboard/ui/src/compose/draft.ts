@@ -7,6 +7,7 @@ import type { StackRequest } from "../../../../cli/stack/deploy-stack.ts";
 import { decodeText, toBase64 } from "../../../../cli/text/encoding.ts";
 import { getRegistry } from "../../../../cli/text/image.ts";
 import { quoteShellArgument } from "../components/format.ts";
+import { live } from "../data/live.ts";
 
 /** The user's input for a deploy. */
 export interface Draft {
@@ -67,6 +68,12 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
   const stack = draft.stack || compose.name;
   const plan = checkStack(loaded, stack || "stack", (path) => toBase64(read(path) ?? throwMissingFile(path)));
   if (!stack) throw new CliError("A stack name is required. Enter it in the Stack field.");
+  // The plan would not reveal the limit: another stack is hidden, so all of its objects would appear as new.
+  const allowedStacks = live.snapshot().caller?.stacks;
+  if (allowedStacks?.includes(stack) === false)
+    throw new CliError(
+      `You cannot deploy the stack ${stack}, because your access is limited to ${allowedStacks.join(", ")}. Change the name in the Stack field.`,
+    );
   if (Object.keys(compose.services ?? {}).length === 0) {
     throw new CliError(
       disabled.length === 0

@@ -1,10 +1,12 @@
 import { useEffect, useRef, useState } from "react";
-import { callApi, getErrorMessage } from "./api.ts";
+import { ApiResponseError, callApi, getErrorMessage } from "./api.ts";
 import { useClusterSelector } from "./live.ts";
 
 export interface FetchState<Data> {
   readonly data: Data | undefined;
   readonly error: string;
+  /** Whether the object does not exist, or belongs to a stack that the user may not see. */
+  readonly isNotFound?: boolean;
 }
 
 interface CompletedFetch<Data> extends FetchState<Data> {
@@ -41,7 +43,11 @@ export function useFetch<Data>(path: string, version: unknown = ""): FetchState<
     };
     callApi<Data>(path).then(
       (data) => finish({ data }),
-      (error: unknown) => finish({ error: getErrorMessage(error) }),
+      (error: unknown) =>
+        finish({
+          error: getErrorMessage(error),
+          isNotFound: error instanceof ApiResponseError && error.status === 404,
+        }),
     );
   }, [path, version, done]);
   return done.path === path ? done : { data: undefined, error: "" };

@@ -1,8 +1,10 @@
+import { Lock } from "lucide-react";
 import { type ReactNode, useEffect, useRef } from "react";
 import { Link } from "wouter";
 import { CommandLine } from "../components/common.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { isUpdating, UpdateSteps } from "../components/service/update-steps.tsx";
+import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { type DeployState, deployment, useDeployment } from "../compose/deployment.ts";
 import { emptyDraft, formatDeployCommand } from "../compose/draft.ts";
 import { DraftForm } from "../compose/draft-form.tsx";
@@ -34,7 +36,7 @@ export function DeployPage(): ReactNode {
   }, [step]);
   // After a successful deploy, return to the editor on the next visit.
   useEffect(() => () => void (deployment.snapshot().step === "done" && deployment.edit()), []);
-  if (!useRole("deploy")) return <p className="empty">You need the deploy role to use this page.</p>;
+  if (!useRole("deploy")) return <AccessDenied />;
   return (
     <>
       <title>{`${title} · Skein`}</title>
@@ -63,6 +65,22 @@ export function DeployPage(): ReactNode {
           <DeployButtons state={state} />
         </div>
       </div>
+    </>
+  );
+}
+
+function AccessDenied(): ReactNode {
+  const back = (
+    <Link className="button" href="/stacks">
+      View the stacks
+    </Link>
+  );
+  return (
+    <>
+      <PageHeader title="Deploy a stack" parents={[["Stacks", "/stacks"]]} />
+      <EmptyState icon={Lock} title="You have read-only access" action={back}>
+        Deploying a stack requires the deploy role. An admin can grant it.
+      </EmptyState>
     </>
   );
 }

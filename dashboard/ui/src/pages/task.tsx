@@ -1,6 +1,6 @@
 import { lazy, type ReactNode, Suspense } from "react";
 import type { Task } from "../../../../model/api/responses.ts";
-import { NodeLink, RelativeTime, TaskState } from "../components/common.tsx";
+import { LoadingOrError, NodeLink, NotFound, RelativeTime, TaskState } from "../components/common.tsx";
 import { Tabs } from "../components/tabs.tsx";
 import { TaskLogs } from "../components/task/logs.tsx";
 import { TaskEvents } from "../components/task/task-events.tsx";
@@ -26,8 +26,8 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
   const { tables, caller } = cluster;
   // The live state omits finished tasks, so it is used only to trigger a refetch.
   const live = tables.task.get(id);
-  const { data: task, error } = useFetch<Task>(`/tasks/${id}`, live && getTasksVersion([live]));
-  if (task === undefined || caller === undefined) return <p className="empty">{error || "Loading…"}</p>;
+  const { data: task, error, isNotFound } = useFetch<Task>(`/tasks/${id}`, live && getTasksVersion([live]));
+  if (task === undefined) return isNotFound === true ? <NotFound kind="task" /> : <LoadingOrError error={error} />;
   const { State: state, Timestamp, Err, ContainerStatus } = task.Status;
   const service = tables.service.get(task.ServiceID);
   const container = ContainerStatus?.ContainerID ?? "";

@@ -3,7 +3,7 @@ import { type ReactNode, useState } from "react";
 import { Link, useLocation } from "wouter";
 import type { Service } from "../../../../model/api/responses.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
-import { LoadingOrError } from "../components/common.tsx";
+import { LoadingOrError, NotFound } from "../components/common.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { useClusterSelector } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
@@ -25,10 +25,11 @@ function ExistingService({ id }: { readonly id: string }): ReactNode {
   // The route passes a different value after the service has been removed, which must not discard the user's input.
   const [initialId] = useState(id);
   // The request omits `insertDefaults`, because saving would otherwise write the defaults into the spec.
-  const { data: service, error } = useFetch<Service>(`/services/${encodeURIComponent(initialId)}`);
+  const { data: service, error, isNotFound } = useFetch<Service>(`/services/${encodeURIComponent(initialId)}`);
   const mayEdit = usePermission("deploy", service?.Spec.Labels[stackLabel] ?? "");
   if (service !== undefined)
     return mayEdit ? <ServiceEditor service={service} /> : <AccessDenied title="Edit service" />;
+  if (isNotFound === true) return <NotFound kind="service" />;
   return (
     <>
       <PageHeader title="Edit service" parents={[["Services", "/services"]]} />
