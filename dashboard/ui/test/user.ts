@@ -57,11 +57,12 @@ export class DashboardUser {
   async paste(text: string): Promise<void> {
     const editor = this.#page.getByRole("textbox", { name: "Compose file" });
     await editor.press("ControlOrMeta+a");
-    await editor.evaluate((element, pasted) => {
+    // The script is a string, because the lab tests that import this file are compiled without the DOM types.
+    await this.#page.evaluate(`{
       const clipboardData = new DataTransfer();
-      clipboardData.setData("text/plain", pasted);
-      element.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
-    }, text);
+      clipboardData.setData("text/plain", ${JSON.stringify(text)});
+      document.activeElement.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
+    }`);
   }
 
   /** Requests the plan and returns its lines, such as "restart service shop_web". */
