@@ -25,7 +25,7 @@ export interface ServiceProgress {
   readonly desired: number;
 }
 
-/** Deploys the example stack. Services that are already deployed are not changed. */
+/** Deploys the example stack. Does not change services that are already deployed. */
 export async function deployStack(manager: HostPlan): Promise<void> {
   const files = ["compose.yml", "https.yml"].flatMap((name) => ["-c", `${exampleDirectory}/${name}`]);
   await skein(manager, ["stack", "deploy", ...files, stack]);
@@ -50,7 +50,7 @@ export async function waitForConvergence(manager: HostPlan, reportProgress: (mes
 }
 
 /**
- * Requests the page from the client host through each node, retrying until the node responds. Returns the last
+ * Requests the demo page through each node, from the client host. Retries until the node responds, and returns the last
  * response.
  */
 export async function waitForPublishedPort(lab: Lab, reportProgress: (message: string) => void): Promise<string> {
@@ -97,7 +97,7 @@ export async function formatStatusTables(manager: HostPlan): Promise<string> {
   return [nodes, services, tasks, routes].map((text) => text.trimEnd()).join("\n\n");
 }
 
-/** Converts Docker's service list to progress, sorted by name. */
+/** Converts Docker's service list to the task counts of each service, sorted by service name. */
 export function parseProgress(services: unknown): readonly ServiceProgress[] {
   return ((services ?? []) as readonly ListedService[])
     .map(({ Spec, ServiceStatus }) => ({
@@ -115,7 +115,8 @@ async function fetchProgress(manager: HostPlan): Promise<readonly ServiceProgres
 }
 
 /**
- * Returns the task states. Any state change counts as progress, because each state can take a long time on a slow host.
+ * Returns the task states. The caller treats any state change as progress, because a task can stay in each state for a
+ * long time on a slow host.
  */
 async function fetchTaskStates(manager: HostPlan): Promise<string> {
   // The cast follows Docker's API schema.

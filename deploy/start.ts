@@ -14,7 +14,8 @@ import { requirements } from "./setup/requirements.ts";
 import { SetupError, setUp } from "./setup/setup.ts";
 import { createStepPrinter } from "./tools/steps.ts";
 
-// npm start: sets up a fresh machine, starts a cluster of five nodes and deploys a stack, which it leaves running.
+// `npm start` sets up a fresh machine, starts a five-node cluster and deploys a stack. The cluster keeps running
+// afterwards.
 
 const size = { managers: 3, workers: 2, agents: true } as const;
 

@@ -5,7 +5,8 @@ import { findLeftovers, listLabs } from "./lab/leftovers.ts";
 import { defaultLab } from "./lab/plan.ts";
 import { createStepPrinter } from "./tools/steps.ts";
 
-// npm stop: removes everything that npm start has started. With --purge, also the built images and downloads.
+// `npm stop` removes everything that `npm start` has started. With --purge, it also removes the built images and the
+// downloads.
 
 async function stop(): Promise<void> {
   const lab = new Lab(defaultLab);

@@ -4,13 +4,13 @@ import { commands, isGroup } from "../cli/commands.ts";
 import { root } from "./docs/code-blocks.ts";
 import { readCliHelp, readDaemonHelp } from "./docs/help-texts.ts";
 
-/* Checks that the commands, flags and npm scripts that the documentation mentions exist. */
+/* Checks that every command, flag and npm script in the documentation really exists. */
 
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })].map((path) => ({
   path,
   text: readFileSync(`${root}/${path}`, "utf8"),
 }));
-/** Flags of other programs that the guides mention. */
+/** The guides also mention these flags, which belong to other programs. */
 const foreignFlags = new Set(["--arch", "--mac-address"]);
 let helpTexts: ReadonlyMap<string, string>;
 

@@ -31,7 +31,7 @@ try {
   rmSync(directory, { recursive: true });
 }
 
-/** Returns true if the committed files match the generated files, which is always the case after writing. */
+/** Returns true if the committed files match the generated files. With `--write`, always returns true. */
 function generate({ source, target, options }: (typeof pairs)[number]): boolean {
   const out = write ? join(root, target) : join(directory, basename(target));
   execFileSync("pbjs", [...commonOptions, ...options, "-o", `${out}.js`, source], { cwd: root, stdio: "inherit" });

@@ -1,7 +1,10 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "./runner/reporters.ts";
 
-/** The `*.long.ts` files of `npm run test:long`. They measure time and memory, or start labs and VMs, so they run one at a time. */
+/**
+ * Runs the `*.long.ts` files for `npm run test:long`. The files run one at a time, because they measure time and
+ * memory, or start labs and VMs.
+ */
 export default defineConfig({
   test: {
     root: new URL("../", import.meta.url).pathname,

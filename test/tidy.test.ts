@@ -5,15 +5,15 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 
 /*
- * Checks the rules of docs/internals/directories.md that can be checked automatically. It deliberately scans the source
- * as plain text, because that needs no compiler API and makes false matches easy to understand.
+ * Checks the rules in docs/internals/directories.md, as far as they can be automated. The test deliberately scans the
+ * source as plain text. This needs no compiler API, and makes false matches easy to understand.
  */
 
 const root = fileURLToPath(new URL("../", import.meta.url));
 
 /**
- * The directories that each directory may import from, as listed in docs/internals/directories.md. If several
- * directories match a file, the longest path applies.
+ * Maps each directory to the directories that it may import from, as listed in docs/internals/directories.md. If a file
+ * is inside several of these directories, the most specific entry applies.
  */
 const mayImport: Record<string, readonly string[]> = Object.fromEntries(
   [...(read("docs/internals/directories.md") ?? "").matchAll(/^- \*\*`([a-z/-]+)\/`\*\*: .* Imports (.*)\.$/gm)].map(
@@ -118,7 +118,10 @@ test("tests do not sleep", () => {
   expect(wrong).toEqual([]);
 });
 
-/** Allows `node:crypto` in the pure code of the certificate authority, because hashes depend only on their input. */
+/**
+ * Whether this is an allowed use of `node:crypto`. The certificate authority's pure code may use it, because a hash
+ * depends only on its input.
+ */
 function isPureCrypto(file: string, pattern: RegExp): boolean {
   if (pattern.source !== 'from "node:' || !/^manager\/ca\//.test(file)) return false;
   const used = [...(read(file) ?? "").matchAll(/from "(node:[a-z/]+)"/g)].map((match) => match[1]);

@@ -3,7 +3,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { root } from "./runner/step.ts";
 
-/** Phrases that must not appear in the documentation or in messages, each with the standard term to use instead. */
+/**
+ * Maps each banned phrase to the standard term that replaces it. The banned phrases must not appear in the
+ * documentation or in messages.
+ */
 const replacements: Readonly<Record<string, string>> = {
   patience: "timeout",
   "processors?": "CPU",
@@ -30,7 +33,7 @@ const replacements: Readonly<Record<string, string>> = {
   "replicas by load": "autoscaling",
   "(started|made|created) by hand": "standalone, manually",
   "heirs?": "replacement task",
-  // The exception is for an nftables chain with this name, which must not be renamed.
+  // The pattern allows one nftables chain that has this name, because the chain must not be renamed.
   "(?<!(chain|…) )strangers?": "unauthenticated client",
   "remed(y|ies)": "fix",
   meanwhile: "concurrently, in the meantime",

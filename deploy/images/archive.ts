@@ -7,7 +7,7 @@ export interface ImageRecipe {
   /** The image's name, as in `docker run NAME`. */
   readonly name: string;
   readonly layers: readonly Layer[];
-  /** The part of the image that `docker inspect` shows under Config. */
+  /** The image settings that `docker inspect` shows under Config. */
   readonly config: Readonly<Record<string, unknown>>;
 }
 

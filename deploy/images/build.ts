@@ -45,7 +45,8 @@ async function build(directory: string, busybox: Buffer): Promise<void> {
       rmSync(`${cacheDirectory}/${name}`, { recursive: true });
     }
   }
-  // Rename the directory only after it is complete, because the next run uses it without validation.
+  // Rename the directory to its final name only when it is complete. The next run uses the directory without validating
+  // it.
   renameSync(partialDirectory, directory);
 }
 

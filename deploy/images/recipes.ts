@@ -28,8 +28,8 @@ export function createBusyboxImage(base: Layer): ImageRecipe {
 }
 
 /**
- * Returns the `redis` image. Redis writes each change to /data before it handles the next, and saves its data and exits
- * on SIGTERM.
+ * Returns the `redis` image. Redis writes each change to /data before it handles the next change. On SIGTERM, Redis
+ * saves its data and exits.
  */
 export function createRedisImage(base: Layer, directory: string): ImageRecipe {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })

@@ -25,7 +25,8 @@ export async function prepareRedisFiles(cache: string): Promise<string> {
       copyWithParents(library, `${partialDirectory}${name}`);
   }
   rmSync(unpackedDirectory, { recursive: true, force: true });
-  // Rename the directory only after it is complete, because the next run uses it without validation.
+  // Rename the directory to its final name only when it is complete. The next run uses the directory without validating
+  // it.
   renameSync(partialDirectory, directory);
   return directory;
 }
@@ -36,8 +37,8 @@ export function isRedisAvailable(cache: string): boolean {
 }
 
 /**
- * Returns the libraries of a binary as [image path, host path] pairs. The dynamic loader keeps its path, because
- * binaries hard-code it.
+ * Returns a binary's libraries as pairs of [path in the image, path on the host]. The dynamic loader has the same path
+ * in both places, because binaries hard-code that path.
  */
 async function listLibraries(file: string, source: string): Promise<readonly (readonly [string, string])[]> {
   const usr = `${source}/usr/lib`;
@@ -61,5 +62,5 @@ export function parseLibraries(lddOutput: string): readonly (readonly [string, s
 
 function copyWithParents(from: string, to: string): void {
   mkdirSync(dirname(to), { recursive: true });
-  copyFileSync(from, to); // Follows symlinks, so that the image contains each library under the name that binaries load.
+  copyFileSync(from, to); // The copy follows symlinks, so each library is stored in the image under the name that binaries use to load it.
 }

@@ -3,7 +3,7 @@ import { until } from "../tools/until.ts";
 
 const root = "/sys/fs/cgroup";
 
-/** Removes a cgroup and its descendants from every hierarchy. Kill its processes first. */
+/** Removes a cgroup and its descendants from every hierarchy. The caller must kill the cgroup's processes first. */
 export async function removeCgroups(path: string): Promise<void> {
   // A cgroup stays busy for a moment after its last process is killed.
   await until({ what: `cgroup ${path} to be empty`, timeoutMs: 10_000, everyMs: 20 }, async () =>

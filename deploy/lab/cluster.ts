@@ -57,7 +57,8 @@ async function join(
     fetchJoinToken(seedManager, "manager"),
     fetchJoinToken(seedManager, "worker"),
   ]);
-  // Managers join one at a time, because each join changes the quorum. Workers join in parallel with them.
+  // Managers join one at a time, because each new manager changes the quorum. The workers join concurrently with the
+  // managers.
   const managers = async (): Promise<void> => {
     for (const host of hosts.filter(({ role }) => role === "manager")) await joinAs(host, managerToken);
   };
@@ -69,7 +70,7 @@ async function fetchJoinToken(seedManager: HostPlan, role: "manager" | "worker")
   return (await skein(seedManager, ["swarm", "join-token", "-q", role])).trim();
 }
 
-/** Returns a manager that serves cluster requests, which requires an elected leader. */
+/** Waits until a manager can serve cluster requests, and returns that manager. This requires an elected leader. */
 function waitForManager(managers: readonly HostPlan[]): Promise<HostPlan> {
   return until({ what: "a manager to respond", timeoutMs: electionTimeoutMs }, async () => {
     const responses = await Promise.all(managers.map((host) => tryGetJson(host.skeinSocket, "/swarm")));
@@ -78,8 +79,8 @@ function waitForManager(managers: readonly HostPlan[]): Promise<HostPlan> {
 }
 
 /**
- * Returns true if the host is in a cluster. Waits until skeind responds. Otherwise a slow host would look like a
- * non-member and be joined a second time.
+ * Returns true if the host is in a cluster. Waits for skeind to respond, so that a slow host is not mistaken for a
+ * non-member and joined a second time.
  */
 async function isMember(host: HostPlan): Promise<boolean> {
   const options = { what: `skeind on ${host.name} to report its state`, timeoutMs: electionTimeoutMs };

@@ -9,12 +9,15 @@ import { findHostProcesses, readCpuTime, readProcesses } from "./processes.ts";
 const engineTimeoutMs = 60_000;
 const agentTimeoutMs = 30_000;
 /**
- * A daemon is considered to have exited if its process is missing in this many consecutive checks, which are 50 ms
- * apart.
+ * The number of consecutive checks in which a daemon's process must be missing before the daemon is assumed to have
+ * exited. The checks are 50 ms apart.
  */
 const maxMissedChecks = 40;
 
-/** Starts the host's daemons that are not running. Both start at once, because the engine needs skeind's network driver. */
+/**
+ * Starts the host's Docker Engine and skeind, unless they are already running. They start concurrently, because the
+ * engine needs skeind's network driver.
+ */
 export async function startDaemons(
   host: HostPlan,
   agents: boolean,
@@ -39,15 +42,15 @@ function buildEngineCommand(host: HostPlan): readonly string[] {
     `--host=unix://${host.engineSocket}`,
     `--cgroup-parent=/${getLabPaths(host.lab).cgroup}/${host.name}`,
     "--group=0",
-    // Registries on lab hosts have no certificate.
+    // Allow insecure registries, because registries on lab hosts have no TLS certificate.
     `--insecure-registry=${router.address}/${router.prefix}`,
   ];
 }
 
 /**
- * Returns a command prefix that raises the scheduling priority. Without it, when two labs share the CPUs, container
- * starts in one lab would delay heartbeats and restarts in the other lab. The prefix also sets the session's nice
- * value, because the kernel uses only that value when scheduler autogroups are enabled.
+ * Returns a command prefix that raises the scheduling priority. Two labs may share the CPUs. At normal priority,
+ * starting containers in one lab would delay heartbeats and restarts in the other lab. The prefix also sets the
+ * session's nice value, because the kernel uses only that value when scheduler autogroups are enabled.
  */
 export function getPriorityPrefix(): readonly string[] {
   if (process.env["SKEIN_LAB_PRIORITY"] !== "1") return [];
@@ -90,8 +93,8 @@ async function waitForDaemons(host: HostPlan, agents: boolean, reportProgress: P
 /** Reports a progress message. */
 type ProgressReporter = (message: string) => void;
 /**
- * The amount of CPU time that counts as startup progress, in hundredths of a second. It is more than an idle daemon
- * uses between two checks.
+ * A starting daemon is making progress if it has used this much more CPU time, in hundredths of a second. An idle
+ * daemon uses less than this between two checks.
  */
 const cpuProgressStep = 50;
 
@@ -116,7 +119,8 @@ async function waitForDaemon(
     const daemonProcess = findHostProcesses(readProcesses(), host)[daemon];
     cpuTime = daemonProcess === undefined ? cpuTime : readCpuTime(daemonProcess.pid);
     missedChecks = daemonProcess === undefined ? missedChecks + 1 : 0;
-    // Several misses are tolerated because the shell that starts the daemon may not have called exec yet.
+    // Tolerate a missing process for several checks, because the shell that starts the daemon may not have called exec
+    // yet.
     if (missedChecks < maxMissedChecks) return false;
     throw new Error(
       `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,

@@ -6,8 +6,8 @@ export interface ImageFile {
   readonly name: string;
   readonly path: string;
   /**
-   * The value of the image's `contentLabel` label. It is compared with the engine's copy of the image to avoid loading
-   * the same content twice.
+   * The value of the image's content label (`contentLabel`). If the engine's copy of the image has the same value, the
+   * image is not loaded again.
    */
   readonly content: string;
 }

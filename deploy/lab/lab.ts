@@ -25,7 +25,7 @@ export interface UpOptions {
    * installed engine.
    */
   readonly engine?: string | undefined;
-  /** Gives the hosts no IPv4 address. Applies only to a new lab and cannot be changed later. */
+  /** If true, the hosts have no IPv4 address. This option applies only to a new lab, and cannot be changed later. */
   readonly ipv6Only?: boolean | undefined;
   /** Images that are loaded into every engine. */
   readonly images: readonly ImageFile[];
@@ -33,14 +33,14 @@ export interface UpOptions {
 }
 
 /**
- * A cluster on a single machine. Each host is a set of namespaces with its own engine and skeind. The lab's state is
- * always read from the kernel, so every command works after a crash. Requires root.
+ * A cluster on a single machine. Each host is a set of namespaces with its own Docker Engine and skeind. This class
+ * always reads the lab's state from the kernel, so every command still works after a crash. Requires root.
  */
 export class Lab {
   readonly name: string;
 
   constructor(name: string) {
-    getLabPaths(name); // Throws if the name is invalid.
+    getLabPaths(name); // Validate the lab name. This call throws if the name is invalid.
     this.name = name;
   }
 
@@ -138,8 +138,8 @@ export class Lab {
   }
 
   /**
-   * Simulates a power failure. The host's processes, containers and network disappear immediately, and its disk is
-   * kept.
+   * Simulates a power failure. The host's processes, containers and network disappear immediately. The data on the
+   * host's disk is kept.
    */
   kill(host: string): Promise<void> {
     return powerOff(this.host(host));
@@ -177,7 +177,7 @@ export class Lab {
     return setCable(this.host(host), "cut");
   }
 
-  /** Reconnects the cable. */
+  /** Reconnects the host's network cable. */
   heal(host: string): Promise<void> {
     return setCable(this.host(host), "healed");
   }
@@ -251,7 +251,7 @@ export class Lab {
       agents: requested.agents || before.agents,
       ...(engine !== undefined && { engine }),
     };
-    planHosts(this.name, size); // Throws if the size is invalid.
+    planHosts(this.name, size); // Validate the lab size. This call throws if the size is invalid.
     const { sizeFile, stateDirectory } = getLabPaths(this.name);
     mkdirSync(stateDirectory, { recursive: true });
     mkdirSync(runRoot, { recursive: true });
@@ -261,7 +261,9 @@ export class Lab {
   }
 }
 
-/** Starts a lab of engines without skeind, on hosts w1, w2, …, for the contract tests of the engine adapter. */
+/**
+ * Starts a lab for the contract tests of the engine adapter. The hosts (w1, w2, …) run Docker Engine, but not skeind.
+ */
 export async function startEngines(
   name: string,
   count: number,

@@ -34,7 +34,7 @@ export function listLabs(): readonly string[] {
     .sort();
 }
 
-/** Removes the lab's directories, and their parents if no other lab uses them. */
+/** Removes the lab's directories. Also removes their parent directories, unless another lab uses them. */
 export function removeDirectories(lab: string): void {
   const paths = getLabPaths(lab);
   for (const path of [paths.runDirectory, paths.stateDirectory]) rmSync(path, { recursive: true, force: true });

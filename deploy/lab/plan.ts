@@ -11,9 +11,9 @@ export interface HostPlan {
   readonly address: string;
   readonly address6: string;
   readonly hardwareAddress: string;
-  /** The name of its network namespace under /run/netns. */
+  /** The name of the host's network namespace under /run/netns. */
   readonly netns: string;
-  /** The directory for the host's sockets. It is on tmpfs and does not survive a reboot of the real machine. */
+  /** The directory for the host's sockets. The directory is on a tmpfs, so it is lost when the real machine reboots. */
   readonly runDirectory: string;
   /** The host's disk, which holds engine data, skeind state and logs. */
   readonly stateDirectory: string;
@@ -51,8 +51,8 @@ export const runRoot = "/run/skein-lab";
 export const stateRoot = "/var/lib/skein-lab";
 
 /**
- * Returns the lab-wide names and paths. Throws if the lab name is invalid, because it could then collide with another
- * lab's names.
+ * Returns the lab-wide names and paths. Throws if the lab name is invalid, because an invalid name could collide with
+ * another lab's names.
  */
 export function getLabPaths(lab: string) {
   // Dashes are not allowed, because the namespaces of labs "a" and "a-b" would be indistinguishable.

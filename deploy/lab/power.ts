@@ -35,15 +35,15 @@ export async function powerOff(host: HostPlan): Promise<void> {
   if (init !== undefined) process.kill(init.pid, "SIGKILL");
   await disconnectFromUnderlay(host);
   if (init !== undefined) await waitForExit(init, host);
-  // Delete the proxy's files. On a real host they are in /run and would be lost, but the lab keeps this directory after
-  // a power-off.
+  // Delete the proxy's files explicitly. A real host stores them in /run and loses them at power-off, but the lab keeps
+  // this directory.
   rmSync(`${host.runDirectory}/ingress`, { recursive: true, force: true });
   await removeCgroups(`${getLabPaths(host.lab).cgroup}/${host.name}`);
 }
 
 /**
- * Whether the host's sockets and network still work. They break if the host's run directory or network namespace is
- * removed while the host is running.
+ * Whether the host's sockets and network still work. They stop working if something removes the run directory or the
+ * network namespace of a running host.
  */
 async function isReachable(host: HostPlan, init: ProcessInfo): Promise<boolean> {
   const isSameFile = (outside: string, inside: string): boolean =>

@@ -3,8 +3,8 @@ import { basename } from "node:path";
 import type { HostPlan } from "./plan.ts";
 
 /**
- * The environment variable that marks all processes of a lab, with the value `lab/host`. Unlike a PID file, it cannot
- * become stale.
+ * The environment variable that marks all processes of a lab. Its value is `lab/host`. Unlike a PID file, such a marker
+ * cannot become stale.
  */
 export const labMarkerVariable = "SKEIN_LAB";
 
@@ -24,8 +24,8 @@ export interface ProcessInfo {
 /** The running processes of one host. */
 export interface HostProcesses {
   /**
-   * PID 1 of the host. The host is on while this process runs. When it exits, the kernel kills the host's other
-   * processes.
+   * PID 1 of the host. The host is powered on as long as this process runs. When the process exits, the kernel kills
+   * the host's other processes.
    */
   readonly init: ProcessInfo | undefined;
   readonly engine: ProcessInfo | undefined;
@@ -53,7 +53,7 @@ export function findInitProcesses(table: readonly ProcessInfo[], lab: string): r
   return table.filter((row) => row.mark.startsWith(`${lab}/`) && isInit(row));
 }
 
-/** Returns the processes in the host's PID namespace and their descendants in container namespaces. */
+/** Returns the processes in the host's PID namespace. Includes their descendants that run in container namespaces. */
 function findNamespaceProcesses(table: readonly ProcessInfo[], init: ProcessInfo): readonly ProcessInfo[] {
   const members = new Set(table.filter((row) => row.pidNamespace === init.pidNamespace).map((row) => row.pid));
   for (let before = 0; before !== members.size; ) {

@@ -2,9 +2,9 @@ import { existsSync } from "node:fs";
 import { attempt, run } from "../tools/command.ts";
 import { getLabPaths, type HostPlan, hasIpv4, router } from "./plan.ts";
 
-// With the ICMP rate limit off, every outbound packet gets an "unreachable" reply, so outbound connections fail
-// immediately instead of timing out. Bridged packets must bypass the firewall, because the bridge simulates a plain
-// cable.
+// Turn off the ICMP rate limit, so that every outbound packet gets an "unreachable" reply. Outbound connections then
+// fail immediately instead of timing out. Also let bridged packets bypass the firewall, because the bridge simulates a
+// plain cable.
 const routerSettings = `
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo 0 >/proc/sys/net/ipv4/icmp_ratelimit
@@ -12,7 +12,8 @@ echo 0 >/proc/sys/net/ipv4/icmp_ratelimit
 for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e $file ] || echo 0 >$file; done`;
 
 /**
- * Creates the lab's underlay network namespace, with a bridge and the router's address, unless the namespace exists.
+ * Creates the lab's underlay network namespace, which contains a bridge and the router's address. Does nothing if the
+ * namespace exists.
  */
 export async function ensureUnderlay(lab: string): Promise<void> {
   const { underlay } = getLabPaths(lab);
@@ -53,7 +54,7 @@ export async function connectToUnderlay(host: HostPlan): Promise<void> {
 
 /** Removes the host's network abruptly, like a power failure. Other hosts get neither replies nor resets. */
 export async function disconnectFromUnderlay(host: HostPlan): Promise<void> {
-  await attempt(["ip", "-n", getLabPaths(host.lab).underlay, "link", "delete", host.name]); // Fails if the link does not exist, which is fine.
+  await attempt(["ip", "-n", getLabPaths(host.lab).underlay, "link", "delete", host.name]); // This command fails if the link does not exist. That failure can be ignored.
   await setPacketLoss(host, 0);
   await removeNetns(host.netns);
 }
@@ -94,7 +95,7 @@ export async function removeNetns(netns: string): Promise<void> {
   if (existsSync(`/run/netns/${netns}`)) await run(["ip", "netns", "delete", netns]);
 }
 
-/** Returns the given lines, or no lines if this kernel has no IPv6 support. In that case the lab uses only IPv4. */
+/** Returns the given lines if this kernel supports IPv6. Otherwise returns no lines, and the lab uses only IPv4. */
 function ifIpv6Supported(...lines: readonly string[]): readonly string[] {
   return existsSync("/proc/sys/net/ipv6/conf/all") ? lines : [];
 }

@@ -2,13 +2,13 @@ const lineWidth = 78;
 
 export interface Release {
   readonly version: string;
-  /** In the format "Name <address>". */
+  /** The maintainer, in the format "Name <address>". */
   readonly maintainer: string;
-  /** In the format of RFC 5322. */
+  /** The release date, in RFC 5322 format. */
   readonly date: string;
 }
 
-/** Converts the newest version's section of CHANGELOG.md to the format of Debian's tools. */
+/** Converts the CHANGELOG.md section of the newest version to Debian's changelog format. */
 export function formatDebianChangelog(markdown: string, { version, maintainer, date }: Release): string {
   const newest = markdown.split(/^## /m)[1] ?? "";
   const bulletPoints = newest.split(/^(?=- |#|\n)/m).filter((part) => part.startsWith("- "));

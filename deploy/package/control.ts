@@ -4,7 +4,7 @@ export interface PackageMetadata {
   readonly version: string;
   readonly architecture: Architecture;
   readonly installedKb: number;
-  /** In the format "Name <address>". */
+  /** The maintainer, in the format "Name <address>". */
   readonly maintainer: string;
 }
 
@@ -16,13 +16,14 @@ export function formatControlFile({ version, architecture, installedKb, maintain
     `Architecture: ${architecture.deb}`,
     `Maintainer: ${maintainer}`,
     `Installed-Size: ${installedKb}`,
-    // The first three dependencies are for Node.js. No minimum HAProxy version is declared, because Debian 11 ships
-    // HAProxy 2.2, and everything except HTTP routes still works there.
+    // Node.js needs the first three dependencies. The HAProxy dependency has no minimum version, because Debian 11
+    // ships HAProxy 2.2. With that version, everything except HTTP routes works.
     "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10), haproxy, passwd, rsync",
-    // Used by encrypted networks. wireguard-go is needed only if the kernel lacks WireGuard.
-    // The SSH client is used by SFTP backup targets.
+    // Encrypted networks use the WireGuard packages, and need wireguard-go only if the kernel lacks WireGuard. SFTP
+    // backup targets use the SSH client.
     "Suggests: wireguard-tools, wireguard-go, openssh-client",
-    // restic is used by volume backups. It is only recommended, because Debian 11 has no suitable version.
+    // Volume backups use restic. It is a recommendation and not a dependency, because Debian 11 has no suitable restic
+    // version.
     "Recommends: restic (>= 0.14)",
     "Section: admin",
     "Priority: optional",

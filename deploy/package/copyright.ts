@@ -1,6 +1,6 @@
 const directory = "/usr/share/common-licenses";
 
-/** Licenses whose text is on every Debian system, so the package only has to refer to them. */
+/** Every Debian system has the text of these licenses, so the package can refer to the text instead of including it. */
 const commonLicenses = [
   { name: "Apache-2.0", text: /^[ \t]*Apache License\s+Version 2\.0[\s\S]*?END OF TERMS AND CONDITIONS$/gm },
   { name: "GPL-2", text: /^[ \t]*GNU GENERAL PUBLIC LICENSE\s+Version 2,[\s\S]*?POSSIBILITY OF SUCH DAMAGES\.$/gm },

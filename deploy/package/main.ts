@@ -71,8 +71,8 @@ function parseFormat(name: string): Format {
 }
 
 /**
- * Takes the maintainer from Debian's environment variables, falling back to the last commit's author and then to the
- * current user.
+ * Reads the maintainer from Debian's environment variables. If they are not set, uses the author of the last commit, or
+ * else the current user.
  */
 async function describeRelease(): Promise<Release> {
   const commit = await attempt(["git", "-C", repositoryRoot, "log", "-1", "--format=%an <%ae>%n%aD"]);

@@ -11,7 +11,7 @@ export async function buildRpm(staged: StagedPackage, directory: string): Promis
   tree.write("usr/share/licenses/skein/THIRD-PARTY-LICENSES", licenses.join(`\n${"=".repeat(80)}\n\n`));
   await tree.normalizeModes();
 
-  // RPM versions cannot contain "-". RPM marks a prerelease with "~" where npm uses "-".
+  // RPM versions cannot contain "-". Replace the "-" of an npm prerelease with "~", which is RPM's prerelease marker.
   const version = staged.version.replaceAll("-", "~");
   const name = `skein-${version}-1.${architecture.rpm}.rpm`;
   const workDirectory = mkdtempSync(`${tmpdir()}/skein-rpm-`);

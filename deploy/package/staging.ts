@@ -10,9 +10,9 @@ import { fetchNativePackage } from "./native-package.ts";
 
 export interface Release {
   readonly version: string;
-  /** In the format "Name <address>". */
+  /** The maintainer, in the format "Name <address>". */
   readonly maintainer: string;
-  /** In the format of RFC 2822. */
+  /** The release date, in RFC 2822 format. */
   readonly date: string;
 }
 
@@ -44,7 +44,10 @@ class FileTree {
     symlinkSync(target, this.#prepare(path));
   }
 
-  /** Makes all files readable by everyone, because the builder's umask may have removed these permissions. */
+  /**
+   * Makes all files world-readable, because the umask of the user who builds the package may have removed these
+   * permissions.
+   */
   async normalizeModes(): Promise<void> {
     await run(["chmod", "--recursive", "u=rwX,go=rX", this.root]);
   }

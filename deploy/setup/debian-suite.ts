@@ -4,9 +4,9 @@ import { run } from "../tools/command.ts";
 import { findDebianMirror, formatAptSettings } from "./newer-engine.ts";
 
 /**
- * Returns a directory with the files of packages from another Debian suite. The first call downloads the packages with
- * private package lists, so the host's apt state is unchanged. With `withDependencies`, the directory also contains
- * every library that the packages need, including libc.
+ * Returns a directory that contains the unpacked files of packages from another Debian suite. The first call downloads
+ * the packages. It uses separate package lists, so the host's apt state does not change. With `withDependencies`, the
+ * directory also contains every library that the packages need, including libc.
  */
 export async function unpackFromSuite(
   suite: "bullseye" | "trixie" | "sid",

@@ -3,8 +3,8 @@ import { cacheDirectory } from "../images/cache.ts";
 import { unpackPackages } from "./packages.ts";
 
 /**
- * Returns a directory with Debian's firewalld and its missing dependencies. firewalld is only unpacked, because
- * installing it would filter this host's traffic.
+ * Returns a directory that contains Debian's firewalld, plus the dependencies that this host lacks. firewalld is
+ * unpacked instead of installed, because an installed firewalld would filter this host's traffic.
  */
 export async function prepareFirewalld(): Promise<string> {
   const directory = `${cacheDirectory}/firewalld-${process.arch}`;

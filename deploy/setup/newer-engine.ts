@@ -17,8 +17,9 @@ type DebianSuite = "trixie" | "sid";
 const packages = ["docker.io", "containerd"];
 
 /**
- * Returns a directory with a Debian suite's engine binaries, for labs. They are downloaded once with private package
- * lists and are not installed, so the host's apt state is unchanged. Other binaries, such as runc, come from the host.
+ * Returns a directory that contains the Docker Engine binaries of a Debian suite, for use in labs. The binaries are
+ * downloaded once, using separate package lists, and are not installed. The host's apt state therefore does not change.
+ * Other binaries, such as runc, come from the host.
  */
 export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
   const directory = `${cache}/engine-${suite}-${process.arch}`;
@@ -34,7 +35,8 @@ export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianS
     }
     for (const directory of [`${workDirectory}/unpacked/usr/bin`, `${workDirectory}/unpacked/usr/sbin`])
       copyBinaries(directory, programs);
-    // Rename the directory only after it is complete, because the next run uses it without validation.
+    // Rename the directory to its final name only when it is complete. The next run uses the directory without
+    // validating it.
     renameSync(programs, directory);
   } finally {
     rmSync(workDirectory, { recursive: true, force: true });
@@ -66,7 +68,7 @@ async function download(workDirectory: string, suite: DebianSuite): Promise<void
   }
 }
 
-/** The Debian mirror that this machine's apt uses. */
+/** Returns the Debian mirror that apt is configured to use on this machine. */
 async function detectMirror(suite: DebianSuite): Promise<string> {
   const { stdout } = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
   const found = findDebianMirror(stdout.split("\n"));
@@ -79,7 +81,7 @@ export function findDebianMirror(addresses: readonly string[]): string | undefin
   return addresses.find((address) => /\/debian(\.list)?\/?$/.test(address));
 }
 
-/** Returns apt settings that override the host's. Other host settings, such as proxies, still apply. */
+/** Returns apt settings that override the host's settings. The host's other settings, such as proxies, still apply. */
 export function formatAptSettings(workDirectory: string): string {
   return [
     // Disable the host's apt hooks, which would otherwise clean the host's package cache.
@@ -91,7 +93,7 @@ export function formatAptSettings(workDirectory: string): string {
     `Dir::Etc::preferencesparts "${workDirectory}/parts";`,
     `Dir::State::lists "${workDirectory}/lists";`,
     `Dir::Cache "${workDirectory}/cache";`,
-    // The _apt user may not have access to the directory.
+    // Download as root, because the _apt user may not have access to the directory.
     'APT::Sandbox::User "root";',
     'Acquire::Languages "none";',
     'Acquire::Retries "3";',

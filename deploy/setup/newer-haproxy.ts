@@ -3,8 +3,9 @@ import { dirname } from "node:path";
 import { unpackFromSuite } from "./debian-suite.ts";
 
 /**
- * Copies HAProxy from Debian 13 or unstable into `directory`, and returns the path of a script that runs it with that
- * Debian release's libraries. A copy is needed because the user that HAProxy runs as may not be able to read the cache.
+ * Copies HAProxy from Debian 13 or unstable into `directory`. Returns the path of a script that runs this HAProxy with
+ * the libraries of the same Debian release. The copy is needed because HAProxy's user may not be able to read the
+ * cache.
  */
 export async function copyNewerHaproxy(suite: "trixie" | "sid", directory: string): Promise<string> {
   const root = await unpackFromSuite(suite, ["haproxy"], { withDependencies: true });

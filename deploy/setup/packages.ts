@@ -28,7 +28,10 @@ const units = [
   "postgresql.service",
 ];
 
-/** Installs Debian packages, but starts and enables none of their services. Fails if an installed package would have to be removed. */
+/**
+ * Installs Debian packages without starting or enabling their services. Fails if apt would have to remove an installed
+ * package.
+ */
 export async function installPackages(names: readonly string[]): Promise<void> {
   const before = units.filter(unitExists);
   blockServiceStarts();
@@ -38,7 +41,7 @@ export async function installPackages(names: readonly string[]): Promise<void> {
     unblockServiceStarts();
   }
   const added = units.filter((unit) => unitExists(unit) && !before.includes(unit));
-  // systemctl fails on a host without systemd, which is fine because there is then nothing to disable.
+  // Ignore a failure. systemctl fails on a host without systemd, but such a host has no units to disable.
   if (added.length > 0) await attempt(["systemctl", "disable", "--quiet", ...added]);
 }
 

@@ -1,4 +1,4 @@
-/** The package managers for which the required package names are known. */
+/** The supported package managers. This file lists the required package names for each of them. */
 export type PackageManager = "apt" | "dnf" | "pacman" | "apk";
 
 /** A tool that the lab needs, and the packages that provide it. */
@@ -6,7 +6,7 @@ export interface Requirement {
   readonly name: string;
   readonly purpose: string;
   readonly packages: Readonly<Record<PackageManager, string>>;
-  /** A command that succeeds if the tool is available. By default, `name` must be on the PATH. */
+  /** A command that succeeds if the tool is available. If omitted, the tool is available if `name` is on the PATH. */
   readonly probe?: readonly string[];
 }
 
@@ -155,8 +155,8 @@ export type SetupPlan =
   | { readonly kind: "refuse"; readonly reason: string };
 
 /**
- * Plans the setup. Packages are installed only on Debian and Ubuntu, and only as root. In all other cases the plan
- * contains the command to run.
+ * Plans the setup. The plan installs packages only when running as root on Debian or Ubuntu. Otherwise, the plan
+ * contains the command that the user must run.
  */
 export function planSetup(host: HostInfo): SetupPlan {
   const { linux, root, manager, missing } = host;
@@ -171,7 +171,7 @@ export function planSetup(host: HostInfo): SetupPlan {
   return failSetup(lines);
 }
 
-/** The packages of these requirements, without duplicates. */
+/** Returns the names of the packages that provide these requirements, without duplicates. */
 export function getPackageNames(missing: readonly Requirement[], manager: PackageManager): readonly string[] {
   return [...new Set(missing.map((requirement) => requirement.packages[manager]))];
 }

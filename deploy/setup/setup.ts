@@ -13,12 +13,15 @@ import {
   requirements,
 } from "./requirements.ts";
 
-/** The host lacks a requirement that cannot be installed automatically. The message explains how to fix it. */
+/** The host lacks a requirement that cannot be installed automatically. The message explains what the user must do. */
 export class SetupError extends Error {
   override readonly name = "SetupError";
 }
 
-/** Installs what the lab needs, on Debian and Ubuntu as root. Elsewhere throws SetupError and changes nothing. */
+/**
+ * Installs the lab's requirements when running as root on Debian or Ubuntu. In other cases, a missing requirement
+ * causes a SetupError, and nothing is changed.
+ */
 export async function setUp(steps: Steps, more: readonly Requirement[] = []): Promise<void> {
   const host = await inspectHost(more);
   const plan = planSetup(host);
@@ -54,7 +57,7 @@ async function inspectHost(more: readonly Requirement[] = []): Promise<HostInfo>
   const { dockerd, ip, nft, iptables, nsenter, haproxy, redis } = requirements;
   const programs = [dockerd, ip, nft, iptables, nsenter, haproxy, ...more].map(checkRequirement);
   const found = await Promise.all([...programs, checkBusybox()]);
-  // With apt, the image's files come from downloaded packages, so redis need not be installed.
+  // On hosts with apt, Redis does not have to be installed, because the Redis image is built from downloaded packages.
   if (manager !== "apt" && !isRedisAvailable(cacheDirectory)) found.push(redis);
   const missing = found.filter((requirement) => requirement !== undefined);
   return { linux: process.platform === "linux", root: process.getuid?.() === 0, manager, missing };
@@ -68,7 +71,8 @@ async function checkRequirement(requirement: Requirement): Promise<Requirement |
 
 async function checkBusybox(): Promise<Requirement | undefined> {
   const path = await findOnPath("busybox");
-  // A dynamically linked busybox would need its libraries in every image. ldd fails for a static program.
+  // busybox must be statically linked, or else every image would need its libraries. ldd succeeds only for a
+  // dynamically linked program.
   const isDynamicallyLinked = path !== "" && (await attempt(["ldd", path])).code === 0;
   return path === "" || isDynamicallyLinked ? requirements.busybox : undefined;
 }

@@ -6,7 +6,7 @@ export interface HttpRequest {
   readonly socket: string;
   readonly method?: "GET" | "POST" | "DELETE";
   readonly path: string;
-  /** A file that is sent as the body, as `docker load` does. */
+  /** The path of a file to send as the request body, such as an archive for `docker load`. */
   readonly file?: string;
   readonly json?: unknown;
   readonly timeoutMs: number;

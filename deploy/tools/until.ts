@@ -2,13 +2,13 @@ import { realClock } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 
 export interface PollOptions {
-  /** The condition being waited for. It completes the message "timed out after 60 s waiting for …". */
+  /** A description of the awaited condition. It is appended to the message "timed out after 60 s waiting for …". */
   readonly what: string;
   readonly timeoutMs: number;
   readonly everyMs?: number;
   /**
-   * Returns the current progress. Each change restarts the timeout, because the host may be slow or busy. The total
-   * wait is at most ten times the timeout.
+   * Returns a value that represents the current progress. The timeout restarts whenever this value changes, because the
+   * host may be slow or busy. The total wait is at most ten times the timeout.
    */
   readonly progress?: () => string | number;
 }

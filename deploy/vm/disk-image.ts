@@ -5,7 +5,10 @@ import { run } from "../tools/command.ts";
 import { listModuleFiles } from "./kernel.ts";
 import type { RootTree } from "./root-tree.ts";
 
-/** The files from which QEMU boots a server. Servers share them, and keep their own writes in temporary overlays. */
+/**
+ * The files from which QEMU boots a server. All servers share these files, and each server writes its changes to a
+ * temporary overlay.
+ */
 export interface DiskImage {
   readonly architecture: RootTree["architecture"];
   readonly kernel: string;
@@ -20,7 +23,7 @@ export interface DiskContent {
    * architecture.
    */
   readonly debianPackage: string;
-  /** Copied to /root. */
+  /** Files to copy to /root in the image. */
   readonly files: readonly string[];
 }
 
@@ -36,7 +39,10 @@ mount --move /dev /new/dev
 exec switch_root /new /lib/systemd/systemd
 `;
 
-/** Builds the image in `directory`. The host does this work, because emulation would take many times as long. */
+/**
+ * Builds the image in `directory`. The build runs on the host, because it would take many times longer in an emulated
+ * VM.
+ */
 export async function buildDiskImage(directory: string, content: DiskContent): Promise<DiskImage> {
   const { tree, debianPackage, files } = content;
   const kind = tree.isForeign ? "foreign" : "native";

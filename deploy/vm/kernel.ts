@@ -37,7 +37,7 @@ async function download({ version, root }: Kernel): Promise<void> {
   }
 }
 
-/** The files of these modules and of their dependencies, in the order in which they must be loaded. */
+/** Returns the files of these kernel modules and their dependencies, in load order. */
 export async function listModuleFiles(
   { root, version }: Kernel,
   modules: readonly string[],

@@ -60,8 +60,8 @@ async function bootstrap(root: string, options: readonly string[]): Promise<void
   const mirror = findDebianMirror(targets.stdout.split("\n"));
   if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run apt-get update");
   const command = ["mmdebstrap", '--aptopt=APT::Sandbox::User "root"', ...options, partialDirectory, mirror];
-  // Run in a mount namespace, so that an interrupted build leaves no mounts behind. No initrd is generated, because the
-  // VMs boot with their own initramfs.
+  // Run in a mount namespace, so that an interrupted build does not leave mounts behind. Skip generating an initrd,
+  // because the VMs boot with their own initramfs.
   await run(["unshare", "--mount", ...command], { env: { INITRD: "No" } });
   await run(["depmod", "-b", partialDirectory, await readKernelVersion(partialDirectory)]);
   await rename(partialDirectory, root);

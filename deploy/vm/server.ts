@@ -7,7 +7,10 @@ import type { VmNetwork } from "./network.ts";
 /** Emulation on a busy host can be 100 times slower than real hardware. */
 export const emulationTimeoutMs = 900_000;
 
-/** Older CPU models are faster to emulate than "max", which has AVX, five-level paging and pointer authentication. */
+/**
+ * QEMU emulates older CPU models faster than its "max" model, which has AVX, five-level paging and pointer
+ * authentication.
+ */
 const machines = {
   amd64: { qemu: ["qemu-system-x86_64", "-cpu", "Westmere"], console: "ttyS0" },
   arm64: { qemu: ["qemu-system-aarch64", "-machine", "virt", "-cpu", "cortex-a72"], console: "ttyAMA0" },
@@ -52,7 +55,7 @@ export class Server {
   }
 
   async reboot(): Promise<void> {
-    // The shell may be stopped before it responds.
+    // Ignore a failure, because the reboot may stop the shell before the shell responds.
     await this.attempt("systemctl --no-block --job-mode=replace-irreversibly start reboot.target", 60_000);
     await this.#waitForBoot();
   }

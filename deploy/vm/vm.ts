@@ -6,15 +6,18 @@ import { run } from "../tools/command.ts";
 import { fetchDebianKernel, type Kernel, listModuleFiles } from "./kernel.ts";
 
 /*
- * Virtual machines with Debian's own kernel, for tests that a namespace cannot run, such as a power cut. QEMU emulates the
- * CPU in software, because /dev/kvm is often missing or unusable in CI. Needs an x86-64 host with Debian's packages
- * qemu-system-x86, busybox-static, kmod, cpio and e2fsprogs.
+ * Virtual machines that run Debian's kernel. They are for tests that are impossible with namespaces, such as a power
+ * cut. QEMU emulates the CPU in software, because /dev/kvm is often missing or unusable in CI. Requires an x86-64 host
+ * with the Debian packages qemu-system-x86, busybox-static, kmod, cpio and e2fsprogs.
  */
 
 export interface VmOptions {
   /** A shell script that runs as root and as process 1. The machine stops when the script exits. */
   readonly script: string;
-  /** Host directories that appear at the same paths, in addition to /usr and /etc. Writes to them stay in the guest's memory. */
+  /**
+   * Host directories to mount in the guest at the same paths, in addition to /usr and /etc. The guest's writes to these
+   * directories are kept only in its memory.
+   */
   readonly directories?: readonly string[];
   /** Disk images, which appear as /dev/vda, /dev/vdb and so on. */
   readonly disks?: readonly string[];
@@ -27,7 +30,10 @@ export interface VmOptions {
 }
 
 export interface Vm {
-  /** The serial console so far: the kernel's warnings and the script's output. With LOGS=1 it is also printed. */
+  /**
+   * The serial console output so far, which contains the kernel's warnings and the script's output. With LOGS=1, it is
+   * also printed.
+   */
   readonly output: string;
   readonly isRunning: boolean;
   /** Kills QEMU with SIGKILL. The guest's page cache is lost; the disks keep what the guest has written to them. */
@@ -87,7 +93,7 @@ interface Boot {
   readonly shares: readonly { readonly host: string; readonly guest: string; readonly tag: string }[];
 }
 
-/** The modules that init.sh needs. The guest loads all others on demand. */
+/** The kernel modules that init.sh needs. The guest loads all other modules on demand. */
 const bootModules = ["virtio_pci", "virtio_blk", "virtio_net", "9pnet_virtio", "9p", "overlay"];
 
 async function buildInitramfs(

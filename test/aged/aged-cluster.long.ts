@@ -2,7 +2,10 @@ import { expect, test } from "vitest";
 import { TestCluster } from "../cluster/harness/cluster.ts";
 import { AgedCluster } from "./aged-cluster.ts";
 
-/** Measures CPU time instead of elapsed time, because elections and timeouts take equally long at every size. */
+/**
+ * Measures CPU time instead of elapsed time. Elapsed time includes elections and timeouts, whose duration does not
+ * depend on the cluster size.
+ */
 async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: number }> {
   const world = new TestCluster();
   let cpuSeconds = 0;

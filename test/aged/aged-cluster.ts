@@ -49,7 +49,7 @@ export class AgedCluster {
     execFileSync("tar", ["-C", directory, "--no-same-owner", "-xzf", fixture]);
     this.#expected = readFileSync(join(directory, "digest.txt"), "utf8").split("\n");
     expect(this.#snapshotBytes("m1")).toBeGreaterThan(2_000_000);
-    // The port in the fixture may be taken on this host.
+    // Listen on any free port, because the port stored in the fixture may be in use on this host.
     const identity = join(directory, "m1", "identity.json");
     writeFileSync(
       identity,
@@ -73,7 +73,8 @@ export class AgedCluster {
     }
     await create(leader, "services", {
       Name: "running",
-      // All nodes share one event loop here, so a heartbeat may be late.
+      // Allow nodes to be unresponsive for a long time. All nodes share one event loop in this test, so heartbeats may
+      // be late.
       Labels: { "skein.lost-after": "1h" },
       Mode: { Replicated: { Replicas: 10 } },
       TaskTemplate: {
@@ -87,7 +88,7 @@ export class AgedCluster {
     this.#expected = getDigest(leader);
   }
 
-  /** Commits enough entries to trigger both kinds of snapshot: after 10,000 entries, and after 64 MiB of entries. */
+  /** Commits enough Raft entries to reach both snapshot thresholds: 10,000 entries, and 64 MiB of entries. */
   async #age(): Promise<void> {
     await this.#churn(10_000 * this.#scale, 10);
     await this.#churn(110 * this.#scale, 1_000_000);
@@ -110,7 +111,8 @@ export class AgedCluster {
     );
     const installed = this.#logged(name, "installed a snapshot");
     await this.#stop(name);
-    // The Raft log retains the 500 entries before a snapshot, so the follower must fall more than 500 entries behind.
+    // The follower must fall more than 500 entries behind, because the Raft log keeps the last 500 entries after a
+    // snapshot.
     await this.#churn(600, 10);
     const taken = this.#logged(leader.name, "took a snapshot");
     while (this.#logged(leader.name, "took a snapshot") === taken) await this.#churn(10, 1_000_000);
@@ -187,8 +189,8 @@ export class AgedCluster {
       RemoteAddrs: [leader.address],
       JoinToken: token,
     });
-    // As in Docker, the request times out after 20 seconds. Transferring a large cluster state can take longer than
-    // that.
+    // Transferring a large cluster state can take longer than the request's 20-second timeout, which is the same as in
+    // Docker.
     if (status !== 200) expect(body.message).toContain("will continue in the background");
     await expect.poll(() => machine.node.state().local, this.#polling).toBe("active");
     return machine;

@@ -20,11 +20,12 @@ export function createData(
 }
 
 /**
- * Creates 100 networks, and 300 services with different specs and 10 tasks each. The tasks stay pending, so that they
- * are part of the state without needing 3,000 containers.
+ * Creates 100 networks and 300 services. Each service has a different spec and 10 tasks. The tasks stay pending, so
+ * they add to the cluster state without needing 3,000 containers.
  */
 export async function createServices(manager: TestNode, prefix: string): Promise<void> {
-  // Start a fake engine, because creating a network checks that the node's Docker Engine has no network with that name.
+  // Start a fake engine. Before a network is created, the node queries its Docker Engine for a network with the same
+  // name.
   const engine = new FakeEngine();
   await engine.listen(manager.engineSocket);
   for (let network = 0; network < 100; network += 1) {

@@ -11,10 +11,11 @@ import { createData, createServices } from "./objects.ts";
 import { digestState } from "./state-digest.ts";
 
 /*
- * Writes an archive to the path given as the argument. The archive contains a manager's state directory with a large
- * snapshot, and a digest of the state. To create test/data/large-snapshot-6b3cf54.tgz, test/aged was copied into a
- * checkout of that commit. This script was run there under `faketime -f -120d`, so that the node's certificate is also
- * expired.
+ * Writes a test fixture archive to the path in the first argument. The archive contains a manager's state directory
+ * with a large snapshot, and a digest of the state.
+ *
+ * To create test/data/large-snapshot-6b3cf54.tgz, test/aged was copied into a checkout of commit 6b3cf54. This script
+ * was run in that checkout under `faketime -f -120d`, so that the node's certificate is also expired.
  */
 
 const world = new TestCluster();

@@ -5,11 +5,13 @@ import { benchImage, RestClient } from "./rest-client.ts";
 export interface BareOptions {
   readonly tasks: number;
   /**
-   * The network for the containers. `bridge` is Docker's default network. For any other name, a bridge network is
-   * created on every engine for this run.
+   * The network for the containers. `bridge` selects Docker's default network. Any other name creates a temporary
+   * bridge network on every engine.
    */
   readonly network: string;
-  /** If true, replaces the containers one at a time afterwards, and measures only the replacement. */
+  /**
+   * If true, the containers are replaced one at a time after they have started, and only the replacement is measured.
+   */
   readonly replace?: boolean;
 }
 

@@ -6,8 +6,8 @@ import type { Row } from "./run.ts";
 const perRun = 600;
 
 /**
- * Measures service creates per second for each client count, on the leader and through a follower. The services have no
- * replicas, so only the control plane is exercised.
+ * Measures how many services per second can be created, for each number of clients. Requests go to the leader, and
+ * separately to a follower. The services have no replicas, so the benchmark exercises only the control plane.
  */
 export async function createsPerSecond(): Promise<readonly Row[]> {
   const leading = await leader();

@@ -86,7 +86,8 @@ try {
 }
 
 /**
- * Returns the total task duration of the page's main thread. This is wall time, so it includes contention on the host.
+ * Returns the total time that the page's main thread has been busy. This is wall-clock time, so it includes waiting for
+ * a CPU on a busy host.
  */
 async function scriptSeconds(devtools: {
   send(method: "Performance.getMetrics"): Promise<{ metrics: { name: string; value: number }[] }>;

@@ -20,13 +20,13 @@ import { quantile } from "./rest-client.ts";
 import type { Benchmark, Row } from "./run.ts";
 
 /*
- * Redeploys a 130 MB image to five nodes after changing 1 MB of it. Each cluster has a client host that runs an engine
- * for the builds, and Debian's docker-registry. With Skein, the registry is used only to count how often an external
- * image is downloaded.
+ * Changes 1 MB of a 130 MB image, and redeploys the image to five nodes. Each cluster has a client host, which runs
+ * Debian's docker-registry and a Docker Engine for the builds. The Skein benchmark uses the registry only to count the
+ * downloads of an external image.
  */
 
 const registryPort = 5_000;
-/** The pause before each run, in which the engines remove the containers of the previous run. */
+/** The delay before each run. It gives the engines time to remove the containers of the previous run. */
 const cleanUpMs = 3_000;
 
 interface Run {
@@ -98,7 +98,7 @@ async function measureDeploy(cluster: Cluster, version: string): Promise<Run> {
   };
 }
 
-/** Both clusters deploy with --detach, so that the timer stops on the same event for both. */
+/** Both clusters deploy with --detach, so that the same event ends the measurement in both clusters. */
 function listDeployCommands(cluster: Cluster): readonly (readonly string[])[] {
   const { lab } = cluster;
   const deploy = ["stack", "deploy", "--detach=true", "-c", `${getDirectory(lab)}/compose.yml`, "shop"];
@@ -128,7 +128,10 @@ async function measureStarts(lab: Lab, change: () => Promise<unknown>): Promise<
   }).finally(() => starts.close());
 }
 
-/** Runs an image with a new layer from the registry on every node, and counts the downloads of that layer. */
+/**
+ * Runs an image from the registry on every node. The image has one new layer. Returns how often that layer was
+ * downloaded.
+ */
 async function countDownloads(cluster: Cluster): Promise<number> {
   const { lab } = cluster;
   const [directory, image] = [getDirectory(lab), getRegistryImage(lab, "outside")];

@@ -7,7 +7,7 @@ interface ServiceOptions {
   readonly name: string;
   readonly replicas: number;
   readonly port?: number;
-  /** The host to run all tasks on. By default, any host. */
+  /** The host on which all tasks must run. By default, tasks can run on any host. */
   readonly host?: string;
   /** Incrementing this forces an update that replaces every task. */
   readonly version?: number;
@@ -36,7 +36,7 @@ export class Deployment {
     return deployment;
   }
 
-  /** Creates the overlay network for the services created afterwards. */
+  /** Creates an overlay network. Services that are created later are attached to this network. */
   async createNetwork(Options: Readonly<Record<string, string>> = {}): Promise<void> {
     const created = await this.#rest.requestOk("POST", "/networks/create", {
       Name: this.#name,
@@ -58,8 +58,8 @@ export class Deployment {
   /** Waits until the given number of tasks is running across all services. */
   async running(count: number): Promise<void> {
     await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 20 }, async () => {
-      // Do not poll the API until enough containers have started. Polling takes CPU time from the engines, and the
-      // baseline run without an orchestrator does not have that cost.
+      // Do not poll the API until enough containers have started. Polling would take CPU time away from the engines.
+      // That would be unfair, because the baseline run without an orchestrator does not poll.
       if (this.#starts.count < count) return false;
       const services = (await this.#rest.requestOk("GET", `/services?status=true&filters=${this.#filter}`)) as {
         ServiceStatus: { RunningTasks: number };
@@ -96,7 +96,7 @@ export class Deployment {
     const about = { timeoutMs: 180_000, everyMs: 200 };
     const network = this.#network;
     if (network !== undefined) {
-      // The network counts as in use until the last task is gone.
+      // Retry the removal, because the network remains in use until its last task is gone.
       await until({ ...about, what: `network ${this.#name} to be removed` }, async () => {
         const { status } = await this.#rest.request("DELETE", `/networks/${network}`);
         return status < 300 || status === 404;
@@ -133,7 +133,8 @@ export class Deployment {
       Labels: { bench: this.#name, "skein.pull": "missing" },
       Mode: { Replicated: { Replicas: replicas } },
       TaskTemplate: {
-        // A task with a published port must listen on it, because Skein waits for the port to open.
+        // If the task has a published port, the task must listen on that port, because Skein waits for the port to
+        // open.
         ContainerSpec: {
           Image: this.#image,
           Command: port === undefined ? ["sleep", "100000"] : ["httpd", "-f", "-p", "80"],
@@ -143,7 +144,7 @@ export class Deployment {
         ...(host === undefined ? {} : { Placement: { Constraints: [`node.hostname==${host}`] } }),
         ...(this.#network === undefined ? {} : { Networks: [{ Target: this.#network }] }),
       },
-      // Replace tasks one at a time, which is the default, with a negligible monitor period.
+      // Replace tasks one at a time, as by default. Use a very short monitor period.
       UpdateConfig: { Parallelism: 1, Order: "start-first", Monitor: 1_000_000 },
       ...(port === undefined ? {} : { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: port }] } }),
     };

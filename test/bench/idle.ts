@@ -5,7 +5,10 @@ import { Deployment } from "./deployment.ts";
 import { cpuSecondsWithChildren, residentMb } from "./process-cost.ts";
 import type { Row } from "./run.ts";
 
-/** The wait before measuring, because V8 keeps compiling and collecting garbage for a while after the last activity. */
+/**
+ * The delay before the measurement starts. V8 keeps compiling and collecting garbage for a while after the last
+ * activity.
+ */
 const settleSeconds = 60;
 /** The measurement duration, which is long enough to include all work that runs once a minute. */
 const seconds = 120;

@@ -16,14 +16,14 @@ const host = "w1";
 const idleTasks = 20;
 const idleSeconds = 60;
 /**
- * How long to wait for the work that follows a task's removal: the network drift check, and the removal of the unused
- * network.
+ * How long to wait for the cleanup after a task is removed. The worker checks the network configuration for drift, and
+ * removes the unused network.
  */
 const afterwardsMs = 5_000;
 
 /**
- * Counts the processes that a worker starts for one task and while idle, and measures the CPU time of its skeind.
- * Requires strace.
+ * Counts the processes that a worker spawns to run one task, and the processes that it spawns while idle. Also measures
+ * the CPU time of the worker's skeind. Requires strace.
  */
 export async function countProcesses(): Promise<readonly Row[]> {
   if ((await attempt(["strace", "-V"])).code !== 0)

@@ -5,7 +5,7 @@ import type { Row } from "./run.ts";
 const rounds = 5;
 const readsPerClient = 300;
 
-/** Measures service inspects per second, alternating between the leader and a follower. */
+/** Measures `service inspect` requests per second, alternating between the leader and a follower. */
 export async function readsPerSecond(): Promise<readonly Row[]> {
   const leading = await leader();
   const following = managerNames.find((host) => host !== leading) ?? leading;

@@ -71,7 +71,7 @@ await setUp(steps, [
   requirements.registry,
 ]);
 const images = await steps.step("demo images", buildDemoImages);
-// Benchmark the built binary that users install, not the sources.
+// Build first, so that the benchmarks run the binary that users install instead of the sources.
 await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));
 process.env["SKEIN_LAB_SKEIND"] ??= `${root}/dist/skein/bin/skeind`;
 const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.down());

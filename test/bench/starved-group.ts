@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * The CPU quota period. A short period throttles the cgroup evenly, instead of alternating between full speed and long
- * pauses.
+ * The CPU quota period. With a short period, the cgroup is throttled evenly. With a long period, it would alternate
+ * between full speed and long pauses.
  */
 const periodUs = 20_000;
 /** A high CPU weight ensures that the cgroup gets its full quota, regardless of other load on the host. */
@@ -39,8 +39,8 @@ export class StarvedGroup {
   }
 
   /**
-   * Removes the cgroup. Its processes must already have been killed. This blocks the thread, because an exit handler
-   * cannot wait asynchronously.
+   * Removes the cgroup. The caller must kill the cgroup's processes first. This method blocks the thread, because it
+   * runs in an exit handler, which cannot wait asynchronously.
    */
   remove(): void {
     for (const end = performance.now() + emptyWithinMs; ; Atomics.wait(sleepBuffer, 0, 0, 20)) {

@@ -22,8 +22,8 @@ import { StarvedGroup } from "./starved-group.ts";
 /*
  * Usage: npm run bench:starved [-- --minutes 10] [--cores N] [--busy 40] [--payloads]. Runs five complete manager
  * processes that compete with forty busy processes per CPU. One client per manager writes periodically. With
- * --payloads, another client creates configs and secrets of the maximum size. Requires root, because --cores uses a
- * cgroup to leave the rest of the host unaffected.
+ * --payloads, another client creates configs and secrets of the maximum size. Requires root, because --cores confines
+ * the processes to a cgroup so that they do not slow down the rest of the host.
  */
 
 interface Manager {
@@ -134,7 +134,7 @@ async function startManager(name: string): Promise<Manager> {
   return { name, address, process: child, rest: new RestClient(socket, 8), logFile };
 }
 
-/** Starts a process that keeps a CPU busy. It exits when this process exits, for any reason. */
+/** Starts a child process that keeps a CPU busy. The child exits whenever this process exits. */
 function keepBusy(): void {
   const loop = `while kill -0 ${process.pid}; do i=0; while [ $i -lt 1000000 ]; do i=$((i + 1)); done; done`;
   const child = spawn("sh", ["-c", loop], { stdio: "ignore" });

@@ -1,4 +1,7 @@
-/** Counts how often each command was started in the output of `strace -f -z -e trace=execve`, most frequent first. */
+/**
+ * Parses the output of `strace -f -z -e trace=execve`. Returns how often each command was started, most frequent
+ * command first.
+ */
 export function countStartedProcesses(trace: string): readonly (readonly [string, number])[] {
   const counts = new Map<string, number>();
   // Use argv[0], because daemons re-execute /proc/self/exe under other names.

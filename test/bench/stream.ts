@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 
 /*
- * Runs one end of a TCP stream. Without arguments it is the sender, which writes to one connection as fast as possible.
- * With an address and a duration it is the receiver, which prints a StreamReport.
+ * Runs one end of a TCP stream. Without arguments, this script is the sender, and writes to one connection as fast as
+ * possible. Given an address and a duration, this script is the receiver, and prints a StreamReport.
  */
 
 export interface StreamReport {

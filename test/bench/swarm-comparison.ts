@@ -11,8 +11,8 @@ import type { Benchmarks, Row } from "./run.ts";
 
 const restSeconds = 20;
 /**
- * The pause between runs. The engines and the kernel keep cleaning up a network after the API stops listing it, which
- * would slow down the next run.
+ * The delay between runs. After the API stops listing a network, the engines and the kernel are still cleaning it up.
+ * That cleanup would slow down the next run.
  */
 const cleanUpMs = 3_000;
 
@@ -31,7 +31,8 @@ const scenarios: readonly Scenario[] = [
 ];
 
 /**
- * Returns the comparisons with Docker Swarm, by name. Each alternates its rounds between Skein, Swarm and bare engines.
+ * Returns the benchmarks that compare Skein with Docker Swarm, by name. Each benchmark alternates between Skein, Swarm
+ * and engines without an orchestrator.
  */
 export function swarmComparisons(rounds: number): Benchmarks {
   return [
@@ -46,8 +47,8 @@ export function swarmComparisons(rounds: number): Benchmarks {
 }
 
 /**
- * Measures the idle CPU usage of each cluster's hosts. While one cluster is being measured, the other cluster adds this
- * much background load.
+ * Measures the idle CPU usage of each cluster's hosts. This is the background load that each cluster adds while the
+ * other cluster is being measured.
  */
 async function measureIdle(): Promise<Row> {
   const clusters = [skeinCluster, swarmCluster];
@@ -81,8 +82,7 @@ async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOp
   const runs = [
     async () => times.skein.push(await timeScenario(skeinCluster, scenario)),
     async () => times.swarm.push(await timeScenario(swarmCluster, scenario)),
-    // Run the baseline on the Swarm lab's engines, because on the Skein lab's engines skeind would react to the new
-    // containers.
+    // Run the baseline on the Swarm lab's engines. In the Skein lab, skeind would react to the new containers.
     async () => times.bare.push(await runOnBareEngines(swarmCluster.lab, { ...bare, network })),
   ];
   for (let round = 0; round < rounds; round += 1) {

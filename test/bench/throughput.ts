@@ -11,7 +11,7 @@ import type { StreamReport } from "./stream.ts";
 const streamSeconds = 5;
 const stream = [process.execPath, `${import.meta.dirname}/stream.ts`];
 
-/** One end of a stream: its address, and the command prefix that runs a process there. */
+/** One end of a stream. Has the endpoint's address, and the command prefix that runs a process at that endpoint. */
 interface StreamEndpoint {
   readonly address: string;
   readonly enter: readonly string[];
@@ -90,8 +90,8 @@ async function findTaskEndpoint({ lab }: Cluster, host: string): Promise<StreamE
 }
 
 /**
- * Measures a plain VXLAN link. It uses the Swarm lab's hosts, because on the Skein lab's hosts skeind would react to
- * the network changes.
+ * Measures a plain VXLAN link between the Swarm lab's hosts. In the Skein lab, skeind would react to the network
+ * changes.
  */
 async function overBareVxlan(): Promise<StreamReport> {
   const { lab } = swarmCluster;

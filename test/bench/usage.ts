@@ -5,8 +5,8 @@ import { minuteMs, UsageHistory } from "../../model/usage/history.ts";
 import { buildUsage } from "../../model/usage/track.ts";
 
 /*
- * Measures the leader's cost for a day of usage history of 5,000 tasks on 100 nodes, excluding the network. Usage: node
- * --expose-gc test/bench/usage.ts
+ * Measures the leader's cost of keeping one day of resource usage history for 5,000 tasks on 100 nodes. Network costs
+ * are not included. Usage: node --expose-gc test/bench/usage.ts
  */
 
 let now = 1_800_000_004_000;
@@ -58,7 +58,8 @@ async function measure(what: string, rounds: number, work: () => Promise<unknown
 async function measureMemoryBytes(): Promise<number> {
   if (globalThis.gc === undefined) throw new Error("start node with --expose-gc");
   globalThis.gc();
-  // Collect twice, because unreachable buffers are freed only after the garbage collection that finds them.
+  // Run the garbage collector twice. The first run finds the unreachable buffers, but their memory is freed only after
+  // that run.
   await setImmediate();
   globalThis.gc();
   const { heapUsed, arrayBuffers } = process.memoryUsage();

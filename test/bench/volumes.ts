@@ -11,14 +11,15 @@ import { docker, engine, lab, measureSeconds, removeAllServices, skein, splitLin
 import type { Benchmark } from "./run.ts";
 
 /*
- * Moves a PostgreSQL database under constant random updates from w1 to w2 with `skein service move`. Then moves it back
- * by stopping the service, copying with a plain rsync daemon, and starting the service. The downtime is the longest time
- * between two acknowledged transactions. `megabytes=N` sets the size, and `mbit=N` sets the speed of every node's link.
+ * Measures the downtime of moving a PostgreSQL database that receives constant random updates. First, `skein service
+ * move` moves the database from w1 to w2. Then the benchmark moves it back manually: it stops the service, copies the
+ * data with a plain rsync daemon, and starts the service. The downtime is the longest time between two acknowledged
+ * transactions. `megabytes=N` sets the database size, and `mbit=N` sets the speed of every node's link.
  */
 
 const [service, volume, port] = ["bench-db", "bench-data", 15_432];
 const pollMs = 100;
-/** The size of one unit of pgbench's scale factor, which has 100,000 rows. */
+/** The data size per unit of pgbench's scale factor. One unit is 100,000 rows. */
 const megabytesPerScale = 15.7;
 
 export function volumeMoves(words: readonly string[]): Benchmark {
@@ -82,7 +83,10 @@ async function createDatabase(scale: number): Promise<void> {
   await query("w1", service, "checkpoint");
 }
 
-/** Returns the speed of the first pass, including the time that the target needs to write the data to disk. */
+/**
+ * Moves the service, and returns the speed of the first copy pass. The speed includes the time that the target node
+ * needs to write the data to disk.
+ */
 async function move(): Promise<number> {
   await skein("m1", "service", "move", "--detach", "--to", "w2", service);
   const passes = new Map<number, { readonly at: number; readonly bytes: number }>();

@@ -7,8 +7,8 @@ import { runSequence } from "./run-sequence.ts";
 const sequenceTimeoutMs = 900_000;
 
 /**
- * Defines a test for each seed. Sequences spend most of their time waiting for Swarm, so several run concurrently in
- * one lab.
+ * Defines a test for each seed. Several command sequences run concurrently in one lab, because they spend most of their
+ * time waiting for Swarm.
  */
 export function defineDifferentialTests(seeds: readonly number[]): void {
   const lab = new Lab(`${labName}twin`);

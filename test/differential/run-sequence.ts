@@ -10,8 +10,8 @@ const dumpDirectory = `${root}dist/differential`;
 const timeouts = { convergenceMs: 120_000, agreementMs: 60_000 };
 
 /**
- * Runs a seed's commands on both clusters, and writes the raw observations to `dist/differential/SEED.jsonl`. Throws at
- * the first unintentional difference, because the clusters have diverged from then on.
+ * Runs the commands for a seed on both clusters, and writes the raw observations to `dist/differential/SEED.jsonl`.
+ * Throws at the first unintentional difference, because the clusters are no longer comparable after that point.
  */
 export async function runSequence(twins: Twins, seed: number): Promise<void> {
   const { prefix, steps } = generateSequence(seed);

@@ -30,7 +30,9 @@ export interface StepOptions {
 
 const pollMs = 400;
 
-/** Runs a command on both clusters, and returns their observations as soon as they agree, or after a timeout. */
+/**
+ * Runs a command on both clusters. Returns the observations of both clusters as soon as they match, or after a timeout.
+ */
 export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options: StepOptions): Promise<StepRecord> {
   const outputs = {
     skein: skein.run(step.node, step.line),
@@ -45,8 +47,8 @@ export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options
   const deadline = realClock.monotonic() + options.agreementMs;
   for (let isLate = false; ; record = await observeBoth()) {
     const differences = unexpectedDifferences(record).filter((difference) => !options.isReported(difference));
-    // Stop polling if waiting cannot help. There are two such cases: a command's result differs, which never changes,
-    // or a cluster has already timed out without converging.
+    // Stop polling if waiting cannot resolve the difference. This is the case if the command's results differ, or if a
+    // cluster has already timed out without converging.
     const isFinal = differences.some(({ path }) => /^(command|convergence):/.test(path));
     if (differences.length === 0 || isFinal || isLate) return record;
     await wait(pollMs, new AbortController().signal);

@@ -1,4 +1,6 @@
-/** The seeds of `npm test`. `generator/sequence.test.ts` checks that they cover every kind of object and command. */
+/**
+ * The seeds that `npm test` uses. `generator/sequence.test.ts` checks that they cover every kind of object and command.
+ */
 export const quickSeeds: readonly number[] = [9, 12, 17];
 
 /** The seeds of `npm run test:long`, unless the SEEDS environment variable overrides them. */

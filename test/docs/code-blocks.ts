@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 
 export const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
 
-/** getting-started.long.ts runs the `console` blocks of this page. */
+/** The tutorial page. getting-started.long.ts runs its `console` code blocks. */
 export const tutorialPage = "docs/getting-started.md";
 
 export interface CodeBlock {
@@ -42,7 +42,10 @@ export function parseCodeBlocks(page: string, markdown: string): readonly CodeBl
   });
 }
 
-/** Splits a shell block into commands, joining continuation lines and dropping comments. If the block has `$ ` prompts, other lines are ignored. */
+/**
+ * Splits a shell block into commands. Joins continuation lines and drops comments. If the block has `$ ` prompts, lines
+ * without a prompt are ignored.
+ */
 export function splitCommands(text: string): readonly string[] {
   const lines = text.replace(/\\\n\s*/g, "").split("\n");
   const prompted = lines.filter((line) => line.startsWith("$ ")).map((line) => line.slice(2));

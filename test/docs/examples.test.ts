@@ -84,7 +84,8 @@ async function runPrometheus({ text }: CodeBlock, cluster: ExampleCluster): Prom
     job_name: "tasks",
     dockerswarm_sd_configs: [{ host: `unix://${cluster.machine("m1").socket}`, role: "tasks" }],
     ...example,
-    // Save the address that the example computes, then redirect the scrape so that Prometheus never connects to a task address.
+    // Save the address that the example's configuration computes. Then redirect the scrape, so that Prometheus never
+    // connects to a task address.
     relabel_configs: [
       ...relabelling,
       { source_labels: ["__address__"], target_label: "address" },
@@ -118,7 +119,7 @@ const examples = blocks.flatMap((block) => {
       { block, plan: planBlock(block), title: `${block.location}: ${block.text.split("\n", 1)[0]?.slice(0, 60)}` },
     ];
   } catch {
-    return []; // The first test in this file reports this error.
+    return []; // Ignore the error here, because the first test in this file reports it.
   }
 });
 

@@ -1,4 +1,7 @@
-/** An example that the tests in this directory do not run. Exclusions match on text, so examples can move between pages. */
+/**
+ * An example that the tests in this directory do not run. An exclusion identifies its example by content, so the
+ * example can move to another page.
+ */
 export interface Exclusion {
   readonly matches: RegExp;
   readonly reason: string;

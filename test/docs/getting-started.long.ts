@@ -9,7 +9,10 @@ import { root, tutorialPage } from "./code-blocks.ts";
 
 const lab = new SshLab(`${labName.slice(0, 5)}tut`, { managers: 3, workers: 0 });
 const page = readFileSync(`${root}/${tutorialPage}`, "utf8");
-/** A command with its prompt and output, or a comment that switches a host off or on. */
+/**
+ * Matches one tutorial step. A step is either a command with its prompt and output, or a comment that powers a host off
+ * or on.
+ */
 const stepPattern =
   /^(?<host>\w+)\$ (?<command>.*)\n(?<output>[\s\S]*?)(?=^\w+\$ |^```)|^<!-- lab: power (?<power>on|off) (?<target>\w+) -->/gm;
 /** Read-only commands are repeated until the cluster has converged. */
@@ -36,7 +39,7 @@ function normalize(output: string): string {
     .replace(/^\w+: \d+\/\d+ running.*\n/gm, "")
     .replace(/^m\d(?=: (uploading|installing))/gm, "NODE")
     .replace(/^NODE: uploading.*\n/gm, "")
-    .replace(/^warning: .*external DNS names.*\n/gm, "") // The lab has no nameserver.
+    .replace(/^warning: .*external DNS names.*\n/gm, "") // Remove the warning about external DNS names, which appears because the lab has no nameserver.
     .replace(/build [\da-f]{8}/g, "build ID")
     .replace(/\b([a-z0-9]{25}|[a-z0-9]{12}(?= +hello_web\.))\b/g, "ID")
     .replace(/(\d+|Less than a|About a) (second|minute)s? ago/g, "TIME")
@@ -76,7 +79,7 @@ test("every command of the tutorial prints the documented output", async () => {
       const actual = await runOnHost(host, offline);
       expect(normalize(actual), command).toBe(normalize(output));
     }
-    // `normalize` masks the placement, so check it separately.
+    // Check the task placement separately, because `normalize` masks it.
     if (/^skein service (ps|rebalance) /.test(command))
       await expect.poll(listTaskNodes, { timeout: 30_000 }).toEqual(onlineNodes);
   }

@@ -2,7 +2,10 @@ import { listCommands } from "../../cli/commands.ts";
 import { run } from "../../cli/run.ts";
 import { parseFlags } from "../../daemon/flags.ts";
 
-/** Returns the --help output of every `skein` command and command group, by name ("service ls"). The top-level help has the name "". */
+/**
+ * Returns the --help output of every `skein` command and command group. The key is the command name, such as "service
+ * ls". The key of the top-level help is "".
+ */
 export async function readCliHelp(): Promise<ReadonlyMap<string, string>> {
   const names = listCommands().map(({ words }) => words.join(" "));
   const helpTexts = new Map<string, string>();

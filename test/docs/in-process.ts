@@ -91,7 +91,8 @@ export class ExampleCluster {
       `control() { node -e 'fetch(process.argv[1]).then(({ ok }) => process.exit(ok ? 0 : 1))' "$WEBHOOK/$1"; }`,
       "restart_m1() { control restart; }",
       "has_output() { control print; test -s followed; }",
-      // Runs a log-following command until it prints a line. `kill` fails if the command has already exited.
+      // `follow` runs a command that follows logs, and stops the command after its first line of output. If the command
+      // has already exited, `kill` fails.
       'follow() { "$@" >followed & pid=$!; retry has_output; kill $pid; }',
       "set -x",
       ...["{", ":", ...before, "} >&2"],
@@ -122,7 +123,7 @@ export class ExampleCluster {
     for (const name of ["m1", "w1", "w2", "spare"]) {
       const machine = await this.world.start(name);
       this.#machines.set(name, machine);
-      machine.engine.registry.has = () => true; // Examples can use any image name.
+      machine.engine.registry.has = () => true; // Pretend that the registry has every image, so that examples can use any image name.
       const engine = new FakeEngine();
       engine.networks = [];
       engine.replyTo = () => ({ status: 404, value: { message: "this engine has no registry and no containers" } });
@@ -144,8 +145,8 @@ export class ExampleCluster {
   }
 
   /**
-   * Makes the examples order certificates from a local CA that is unavailable, with a resolver that knows no hostnames.
-   * No request leaves this host.
+   * Ensures that certificate orders never leave this host. Configures a local CA that is unavailable, and a DNS
+   * resolver that resolves no hostnames.
    */
   async #useLocalCa(manager: TestNode): Promise<void> {
     const resolver = createSocket("udp4", (query, { address, port }) => {
@@ -157,7 +158,7 @@ export class ExampleCluster {
     this.#cleanups.defer(() => ca.close().closeAllConnections());
     await Promise.all([once(resolver, "listening"), once(ca, "listening")]);
     const { status } = await manager.request("POST", "/skein/v1/ingress", {
-      AcmeDirectory: `https://127.0.0.1:${(ca.address() as AddressInfo).port}/dir`, // A TCP server always has an AddressInfo.
+      AcmeDirectory: `https://127.0.0.1:${(ca.address() as AddressInfo).port}/dir`, // The cast is safe, because the server listens on TCP.
       DnsResolver: `127.0.0.1:${resolver.address().port}`,
     });
     if (status !== 200) throw new Error(`failed to set the ACME directory: status ${status}`);
@@ -185,6 +186,6 @@ export class ExampleCluster {
     }).listen(0, "127.0.0.1");
     await once(server, "listening");
     this.#cleanups.defer(() => server.close().closeAllConnections());
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`; // A TCP server always has an AddressInfo.
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`; // The cast is safe, because the server listens on TCP.
   }
 }

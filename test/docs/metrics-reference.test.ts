@@ -8,13 +8,13 @@ import { root } from "./code-blocks.ts";
 test("documents every metric with its type, and no other metric", async () => {
   const endpoint = await FakeEndpoint.start();
   onTestFinished(() => endpoint.stop());
-  // Only the leader exports the resource usage metrics.
+  // Make this manager act as the leader, because only the leader exports the resource usage metrics.
   endpoint.node.presumed = { manager: endpoint.manager, confirm: async () => true };
-  // The metrics of routes exist only while a route exists.
+  // Create an HTTP route, because the route metrics are exported only while a route exists.
   const Labels = { "skein.http.host": "shop.test", "skein.http.port": "80" };
   const service = sample.service("web", sample.spec("web", { Labels }));
   endpoint.manager.put("service", service);
-  // The metrics of backups exist only while a backup is scheduled.
+  // Schedule a backup, because the backup metrics are exported only while a backup is scheduled.
   const { id, meta } = service;
   endpoint.manager.put("backupTarget", { id: "offsite", meta } as BackupTarget);
   endpoint.manager.put("backupSchedule", { id, meta, target: "offsite", due: {}, slots: {} });

@@ -82,7 +82,7 @@ function requireSafe({ location }: CodeBlock, command: string, isInLab: boolean)
 
 type ComposeSection = Readonly<Record<string, { readonly external?: boolean; readonly name?: string } | null>>;
 
-/** Returns a script that creates the compose file's external objects and then deploys the file. */
+/** Returns a script that creates the objects that the compose file declares as external, and then deploys the file. */
 function buildComposeScript(compose: string): Script {
   // The cast is unchecked, because `stack deploy` validates the file later.
   const file = parse(compose) as Readonly<Record<string, ComposeSection | undefined>>;
@@ -102,7 +102,10 @@ function buildComposeScript(compose: string): Script {
   return { before, commands, after: ['test -n "$(docker service ls -q)"'], withoutSwarm: false, compose };
 }
 
-/** Returns a script that builds and deploys a compose file with a build section, which needs a real engine. */
+/**
+ * Returns a script that builds and deploys a compose file that has a build section. The script needs a real Docker
+ * Engine.
+ */
 function buildSourceScript(compose: string): Script {
   const before = [writeDockerfile, `echo ${btoa(compose)} | base64 --decode >build.yml`];
   const commands = ["skein stack deploy -c build.yml shop"];

@@ -1,9 +1,11 @@
 /**
- * The setup and checks for a documentation example. A recipe applies to every shell block that contains a matching command, and several recipes can
- * apply to one block. An example that works on a healthy cluster with the nodes m1, w1 and w2 needs no recipe.
+ * The setup and checks for a documentation example. A recipe applies to every shell block that contains a matching
+ * command, and several recipes can apply to one block. An example needs no recipe if it works on a healthy cluster with
+ * the nodes m1, w1 and w2.
  *
- * Commands run on m1. They can use `retry COMMAND`, and `on NODE COMMAND` to run on another node. In-process clusters also have the node
- * `spare`, which has not joined the swarm, and the shell variables and functions from in-process.ts.
+ * Commands run on m1. They can use `retry COMMAND` to retry, and `on NODE COMMAND` to run on another node. In-process
+ * clusters have an additional node, `spare`, which has not joined the swarm. They also provide the shell variables and
+ * functions that in-process.ts defines.
  */
 export interface Recipe {
   readonly matches: RegExp;
@@ -40,7 +42,7 @@ export const writeDockerfile =
 const addRoute = (tls: string): string =>
   `docker service update --detach --no-resolve-image --label-add skein.http.host=shop.test --label-add skein.http.port=80 --label-add skein.http.tls=${tls}`;
 
-/** The commands that create the files that compose examples refer to. */
+/** Compose examples refer to these files. Each value is a command that creates the file. */
 export const composeFiles: Readonly<Record<string, string>> = {
   "users.txt": 'echo "ann:$(openssl passwd -6 secret)" >users.txt',
   "site.pem":
@@ -283,7 +285,10 @@ export const recipes: readonly Recipe[] = [
   },
 ];
 
-/** Setup commands for the planner scenario excerpts in the docs. Each pattern matches the excerpt's first command. */
+/**
+ * Setup commands for the excerpts of planner scenarios that appear in the docs. Each pattern matches the first command
+ * of an excerpt.
+ */
 export const scenarioPreambles: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^update /, ["nodes w1", "create web replicas=1 constraint=node.role==worker", "work"]],
   [/^availability /, ["nodes w1 w2", "create web replicas=1 order=start-first constraint=node.role==worker", "work"]],

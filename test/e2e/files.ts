@@ -1,11 +1,11 @@
 /*
- * The end-to-end files in the topic directories, by suite. Add each new file to one of these lists: suites.ts fails if a
- * file is in no suite.
+ * Lists the end-to-end test files, grouped by suite. Add each new file to one of these lists, because suites.ts fails
+ * if a file belongs to no suite.
  */
 
 /**
- * The suite that runs on the cluster that `npm start` creates. The quick start comes first, because it checks the
- * untouched cluster.
+ * These files run on the cluster that `npm start` creates. The quick start test comes first, because it needs the
+ * cluster in its initial state.
  */
 export const clusterFiles = toPaths([
   "install/quick-start",
@@ -19,7 +19,7 @@ export const clusterFiles = toPaths([
   "install/old-state-format",
 ]);
 
-/** The suite on a second cluster, which starts without the demo stack. */
+/** These files run on a second cluster, which starts without the demo stack. */
 export const featureFiles = toPaths([
   "networking/zero-downtime",
   "networking/container-addresses",
@@ -67,7 +67,7 @@ export const ownLabFiles = toPaths(["monitoring/doctor", "recovery/backup"]);
 /** Slow files that start their own lab or systemd host. `test:long` runs them. */
 export const slowOwnLabFiles = toPaths(["install/debian", "recovery/clock-skew", "networking/nat"]);
 
-/** The files that install the Debian package, which must be built before the suites start. */
+/** These files install the Debian package. The package must be built before the suites start. */
 export const packageFiles = toPaths(["install/package", "install/debian"]);
 
 /** All files that use a shared cluster, in the order in which they run within a suite. */

@@ -5,8 +5,8 @@ import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { buildDebianPackage } from "./harness/debian-package.ts";
 
 /*
- * Builds the files that the end-to-end suites share, so that two suites never build them concurrently: the demo images,
- * `dist/skein` and, with the argument `package`, the Debian package.
+ * Builds the shared inputs of the end-to-end suites in advance, so that two suites never build them concurrently. These
+ * inputs are the demo images and `dist/skein`. With the argument `package`, this script also builds the Debian package.
  */
 
 const steps = createStepPrinter(process.stdout);

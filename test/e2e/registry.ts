@@ -92,7 +92,7 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
 }
 
 /**
- * Wraps a manifest in an index. As on Docker Hub, the index also lists another platform and an attestation. The
+ * Wraps a manifest in an image index. As on Docker Hub, the index also lists a second platform and an attestation. This
  * registry has no manifests for those two entries.
  */
 function wrapInIndex(key: string): boolean {

@@ -4,11 +4,12 @@ import { attach } from "../../deploy/tools/command.ts";
 import { lab, labName, root } from "./harness/cluster.ts";
 
 /**
- * Starts the lab with `npm start`, as a new user would, and stops it after the last file. With SKEIN_E2E_EMPTY=1, the
- * cluster starts without the demo stack, and SKEIN_E2E_STORE=containerd then selects that image store.
+ * Starts the lab with `npm start`, as a new user would, and stops the lab after the last test file. With
+ * SKEIN_E2E_EMPTY=1, the cluster starts without the demo stack. In that mode, SKEIN_E2E_STORE=containerd selects the
+ * containerd image store.
  */
 export async function setup(): Promise<() => Promise<void>> {
-  process.env["SKEIN_LAB"] = labName; // Makes every command that the tests start use this lab.
+  process.env["SKEIN_LAB"] = labName; // Set SKEIN_LAB, so that all commands in the tests use this lab.
   const keep = process.env["SKEIN_E2E_KEEP"] === "1";
   if (!keep) await runScript("stop");
   if (process.env["SKEIN_E2E_EMPTY"] === "1") {

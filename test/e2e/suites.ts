@@ -81,7 +81,7 @@ export const suites: readonly Suite[] = [
 ];
 
 /**
- * The suites of `npm run test:long`. The `install` suite rebuilds `dist/skein`, so it comes after the suites that may
+ * The suites of `npm run test:long`. The `install` suite rebuilds `dist/skein`, so it runs after all suites that may
  * read that directory.
  */
 export const longSuites: readonly Suite[] = [
@@ -149,7 +149,7 @@ interface SuiteOptions {
   readonly config: string;
   readonly files: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Downloads external binaries. If that fails, the suite is skipped. */
+  /** Downloads the external binaries that the suite needs. If the download fails, the suite is skipped. */
   readonly download?: () => Promise<unknown>;
 }
 

@@ -12,7 +12,9 @@ class InListedOrder extends BaseSequencer {
   }
 }
 
-/** Runs the files in sequence on one lab. Each file leaves the cluster healthy and empty for the next. */
+/**
+ * Runs the test files one after another in one lab. Each file leaves the cluster healthy and empty for the next file.
+ */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,

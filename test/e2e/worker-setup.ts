@@ -2,7 +2,10 @@ import { buildDemoImages } from "../../deploy/images/build.ts";
 import { startEngines } from "../../deploy/lab/lab.ts";
 import { downloadContainerdEngine } from "../../deploy/setup/newer-engine.ts";
 
-/** Starts a lab with one engine, unless SKEIN_ENGINE_SOCKET already names an engine. SKEIN_E2E_STORE=containerd selects that image store. */
+/**
+ * Starts a lab with one Docker Engine, unless SKEIN_ENGINE_SOCKET points to an existing engine.
+ * SKEIN_E2E_STORE=containerd selects the containerd image store.
+ */
 export async function setup(): Promise<(() => Promise<void>) | undefined> {
   if (process.env["SKEIN_ENGINE_SOCKET"] !== undefined) return undefined;
   const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await downloadContainerdEngine() : undefined;

@@ -8,7 +8,7 @@ export interface Failure {
 const widthMax = 400;
 const detailsMax = 12;
 
-/** Formats the failures in at most `linesMax` lines. The more failures there are, the fewer lines each gets. */
+/** Formats the failures in at most `linesMax` lines. The lines are divided among the failures. */
 export function formatFailures(failures: readonly Failure[], linesMax: number): readonly string[] {
   const shown = failures.length > linesMax ? failures.slice(0, linesMax - 1) : failures;
   const detailsEach = Math.min(detailsMax, Math.floor(linesMax / Math.max(1, failures.length)) - 1);

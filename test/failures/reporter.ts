@@ -5,8 +5,9 @@ import type { Reporter, SerializedError, TestModule } from "vitest/node";
 import type { Failure } from "./failure.ts";
 
 /**
- * Appends each failure as a JSON line to the file named by the FAILURES environment variable. `npm test` prints them at
- * the end. Vitest's built-in machine-readable reports either omit unhandled errors or use XML.
+ * Appends each failure as a JSON line to the file named by the FAILURES environment variable. `npm test` prints these
+ * failures at the end. This custom reporter is needed because Vitest's built-in machine-readable reports either omit
+ * unhandled errors or use XML.
  */
 export class FailureReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {

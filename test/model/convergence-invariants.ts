@@ -38,7 +38,7 @@ function checkDesiredState(state: State, task: Task): void {
   if (isLive(task)) {
     if (task.status.error !== undefined) return; // The task is pending and reports why.
     if (isUnreachable(state, task) || isWaitingForFencedTask(state, task)) return;
-    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // At the minimum number of available tasks, the task being replaced must keep running.
+    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // The old task must keep running if stopping it would take the service below its minimum number of available tasks.
     assertInvariant(
       task.nodeId !== undefined && status.state === "running",
       `${id} is ${status.state}, but its desired state is ${desiredState}`,
@@ -84,8 +84,8 @@ function isAtMinimum(state: State, serviceId: ServiceId): boolean {
 }
 
 /**
- * Whether a task of a fenced service (skein.on-lost=fence) must wait, because an earlier task in the same replica slot
- * may still be running on a node that is down.
+ * Whether the task must wait for an earlier task in the same replica slot. This applies to services with
+ * skein.on-lost=fence, if the earlier task's node is down and may still be running that task.
  */
 function isWaitingForFencedTask(state: State, task: Task): boolean {
   const service = state.service(task.serviceId);
@@ -96,12 +96,15 @@ function isWaitingForFencedTask(state: State, task: Task): boolean {
   return task.desiredState === "ready" && siblings.some((item) => isUnreachable(state, item));
 }
 
-/** Whether the task's node is down, so that the task's real state is unknown. */
+/** Whether the task's node is down. In that case, the task's real state is unknown. */
 function isUnreachable(state: State, task: Task): boolean {
   return !isTerminal(task) && task.nodeId !== undefined && state.node(task.nodeId)?.status.state === "down";
 }
 
-/** Checks that every replica slot has a task, unless the slot's last task has terminated and must not be restarted. */
+/**
+ * Checks that every replica slot has a task. A slot is exempt if its last task has terminated and must not be
+ * restarted.
+ */
 function checkSlotsFilled(state: State, service: Service, tasks: readonly Task[]): void {
   // A scheduled job has no desired tasks between runs.
   if (isStopped(service.spec) || (service.runs !== undefined && findActiveRun(service.runs) === undefined)) return;
@@ -141,14 +144,17 @@ function listEligibleNodes(state: State, { spec: { TaskTemplate: spec } }: Servi
     .map(({ id }) => id);
 }
 
-/** Checks that an update has finished, successfully or not, unless one of its tasks is unschedulable. */
+/**
+ * Checks that the service's update has finished, whether it succeeded or failed. An update is exempt if one of its
+ * tasks cannot be scheduled.
+ */
 function checkUpdateFinished(state: State, service: Service, tasks: readonly Task[]): void {
   const { updateStatus: { state: step = "" } = {}, spec } = service;
   const isOver = !["updating", "rollback_started", "paused", "rollback_paused"].includes(step);
   const left = tasks.find(
     (task) => isLive(task) && task.nodeId === undefined && task.specVersion !== service.specVersion,
   );
-  // A scheduled job's run keeps the spec that it started with.
+  // Scheduled jobs are exempt, because each run keeps the spec that it started with.
   const isKept = !isOver || service.runs !== undefined;
   assertInvariant(isKept || left === undefined, `${left?.id} of ${spec.Name} is still pending with an old spec`);
   if (tasks.some((task) => isLive(task) && !isActive(state, task))) return;

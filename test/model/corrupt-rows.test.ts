@@ -11,8 +11,8 @@ import { corruptRows } from "./corrupt-rows.ts";
 import { getRows, Leader } from "./leader.ts";
 
 /*
- * A leader takes over a cluster state that contains corrupt records (rows). The leader must keep running, and all
- * unrelated objects must work normally. `SEED=n` replays one case, and `RUNS=n` sets how many are tried.
+ * Tests a new leader whose cluster state contains corrupt records. The leader must keep running, and all unrelated
+ * objects must work normally. `SEED=n` replays one case, and `RUNS=n` sets the number of cases.
  */
 
 const seed = process.env["SEED"];
@@ -49,8 +49,8 @@ for (const line of [
 const rows = getRows(script.world);
 const healthyService = script.world.state.serviceByName("calm")?.id ?? asId("");
 /**
- * Returns false for records that must stay intact. These are the records of one service that must keep working, and of
- * a node that can always run that service.
+ * Returns false for the records that must stay intact. They belong to one service that must keep working, and to one
+ * node that can always run that service.
  */
 const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   change.id !== "m1" &&
@@ -88,7 +88,10 @@ function checkOthers(item: number): void {
   ).toEqual([]);
 }
 
-/** The maximum number of planning cycles per hour, even if the leader keeps retrying something that never succeeds. */
+/**
+ * The maximum number of planning cycles per hour. This limit must hold even if the leader keeps retrying an operation
+ * that always fails.
+ */
 const cyclesMax = 300;
 
 /** Simulates an ordinary hour: a service and a network are created, a service is updated, and a node fails. */

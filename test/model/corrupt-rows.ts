@@ -14,7 +14,8 @@ export function corruptRows(
   let result = rows;
   const corruptions: string[] = [];
   for (let left = 1 + random.below(4); left > 0; left -= 1) {
-    // Pick the table first, so that tasks, which far outnumber nodes, are not picked almost every time.
+    // Pick a table first, and then a row in that table. Tasks far outnumber nodes, so picking among all rows would
+    // almost always select a task.
     const table = random.pick(["node", "service", "task", "network"]);
     const victim = random.pick(result.filter((change) => change.table === table && mayBeCorrupted(change)));
     if (victim?.row === undefined) continue;
@@ -64,8 +65,8 @@ const values: readonly unknown[] = [
 ];
 
 /**
- * Returns false if the rows cannot be indexed. Such rows could never have been committed, because every manager would
- * have crashed.
+ * Returns false if the store cannot index the rows. A real cluster could never contain such rows, because every manager
+ * would have crashed while applying them.
  */
 function canBeStored(rows: readonly Change[]): boolean {
   try {

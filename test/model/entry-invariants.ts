@@ -52,14 +52,14 @@ function checkStateAdvances(old: Task, task: Task): void {
   assertInvariant(old.nodeId === undefined || old.nodeId === task.nodeId, `${task.id} changed its node`);
 }
 
-/** Checks that a replacement starts only after its delay and after its predecessor has stopped. */
+/** Checks that a replacement task starts only after its restart delay has passed and the previous task has stopped. */
 function checkStartTime({ state, now }: TestLeader, task: Task): void {
   if (task.desiredState !== "running" && task.desiredState !== "complete") return;
   assertInvariant((task.startAfter ?? 0) <= now, `${task.id} did not wait for its delay`);
   const before = task.startAfterTask === undefined ? undefined : state.task(task.startAfterTask);
   if (before === undefined || isTerminal(before) || before.nodeId === undefined) return;
   const service = state.service(task.serviceId);
-  // A task of a fenced service need not wait for a predecessor that never ran.
+  // In a service with skein.on-lost=fence, a task does not have to wait for a previous task that never ran.
   if (before.neverStarted === true && service !== undefined && isFenced(service)) return;
   const node = state.node(before.nodeId);
   const isLost = node === undefined || node.status.state === "down";
@@ -69,8 +69,8 @@ function checkStartTime({ state, now }: TestLeader, task: Task): void {
 }
 
 /**
- * Checks that an update stops a running task only when the replacement task is ready to start, or cannot get an
- * address.
+ * Checks that an update does not stop a running task too early. The replacement task must either be ready to start, or
+ * be unable to get an address.
  */
 function checkSuccessorPrepared({ state }: TestLeader, old: Task): void {
   const service = state.service(old.serviceId);
@@ -134,8 +134,8 @@ function checkPlacement(state: State, task: Task): void {
 }
 
 /**
- * Returns the predecessor that a task waits for, if both tasks are on the same node. Such tasks share their host ports
- * and reserved resources.
+ * Returns the previous task that `task` is waiting for, if both are on the same node. The two tasks then share their
+ * host ports and reserved resources.
  */
 function findColocatedPredecessor(state: State, task: Task): Task | undefined {
   const predecessor = isPlaced(task) && isSuccessor(task) ? state.task(task.startAfterTask) : undefined;
@@ -225,8 +225,8 @@ function checkTaskCounts(state: State, service: Service): void {
 }
 
 /**
- * Whether `task` replaces one of the `live` tasks, directly or through a chain of replacements. Also true if a replaced
- * task has been deleted, because the chain is then unknown.
+ * Whether `task` replaces one of the `live` tasks, either directly or through a chain of replacements. Also returns
+ * true if a task in that chain has been deleted, because the chain can then no longer be followed.
  */
 function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
   if (task.replaces === undefined) return false;
@@ -235,8 +235,8 @@ function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
 }
 
 /**
- * Returns how many extra tasks a replica slot may have. When a failed node returns, its task coexists with the
- * replacement task until one task in the slot is running.
+ * Returns how many extra tasks a replica slot may have. When a failed node comes back, the slot has both the original
+ * task and its replacement until one of the two is running.
  */
 function countExtraTasks(live: readonly Task[]): number {
   return live.some((task) => task.status.state === "running") ? 0 : 2;
@@ -287,7 +287,7 @@ function checkNodeAllowed(state: State, task: Task): void {
     !isDown || isKnown || task.desiredState === "ready",
     `${task.id} is not marked away even though its node is down`,
   );
-  // A task that is waiting for its volume's node is not placed there yet.
+  // If a task is waiting for the node that has its volume, the task has not been placed on that node yet.
   const isWaiting = task.homeId !== undefined && compareStates(task.status.state, "assigned") < 0;
   const isDrained = node?.spec.Availability === "drain";
   const mayLinger =
@@ -299,8 +299,8 @@ function checkNodeAllowed(state: State, task: Task): void {
 }
 
 /**
- * Whether a task may keep running on a drained node until its replacement is running, or until enough other tasks are
- * running.
+ * Whether a task may temporarily keep running on a drained node. It may do so until its replacement is running, or
+ * until enough other tasks are running.
  */
 function mayStayOnDrainedNode({ spec }: Service, task: Task): boolean {
   return (startsReplacementFirst(spec) || getMinAvailable(spec) > 0) && task.status.state === "running";

@@ -12,13 +12,13 @@ import { compareStates, isLive, type Task } from "../../model/task/task.ts";
 import { assertInvariant } from "./invariant.ts";
 
 /**
- * Checks the invariants of Skein's extensions after every Raft entry. This class tracks history that is not in the
- * cluster state: the node on which each replica slot ran, and the runs of scheduled jobs.
+ * Checks the invariants of Skein's extensions after every Raft entry. This class records history that the cluster state
+ * does not contain. It records the node on which each replica slot ran, and the runs of scheduled jobs.
  */
 export class ExtensionInvariants {
   /**
-   * For each replica slot that is pinned to a node by a volume, the node where the slot's newest task ran. Keyed by
-   * service, then by slot.
+   * The node on which the newest task of each replica slot ran. Covers only the slots that a volume pins to a node.
+   * Keyed by service, then by slot.
    */
   readonly #volumeNodes = new Map<ServiceId, Map<number, VolumeNode>>();
   /** The due time and the job iteration of every scheduled run, by service. */
@@ -71,7 +71,10 @@ export class ExtensionInvariants {
     }
   }
 
-  /** Checks that each due time is handled exactly once, either by a run or by a record of why it was skipped. */
+  /**
+   * Checks that each scheduled time is handled exactly once. The job must either run, or record why the run was
+   * skipped.
+   */
   #checkRuns(old: Service | undefined, service: Service, now: number): void {
     if (service.runs === undefined) return;
     const begun = this.#runs.get(service.id) ?? new Map<number, number>();
@@ -103,7 +106,10 @@ function isNumbered({ spec }: Service): boolean {
   return kind === "replicated" || kind === "replicated-job";
 }
 
-/** Checks that a task's placement satisfies its own affinity rules and those of the other services on the node. */
+/**
+ * Checks that a task's placement satisfies the task's own affinity rules. The placement must also satisfy the affinity
+ * rules of the other services on the node.
+ */
 function checkAffinity(state: State, service: Service, task: Task, node: NodeId): void {
   const otherTasks = [...state.tasksOfNode(node)].filter(
     (other) => other.id !== task.id && isLive(other) && isPlaced(other),

@@ -25,5 +25,5 @@ export const scheduleOptions = [
   "label=skein.schedule.suspend=false",
 ];
 
-/** The possible durations without a leader, in milliseconds. */
+/** The possible lengths of a period in which the cluster has no leader, in milliseconds. */
 export const leaderlessDurations = ["1000", "59000", "130000", "4000000"];

@@ -5,9 +5,9 @@ import { assertDistinct } from "./invariant.ts";
 import type { Worker } from "./worker.ts";
 
 /**
- * Checks that a fenced service (skein.on-lost=fence) never has two active containers in the same replica slot.
- * Containers on all nodes count, even if they have not been reported yet. Removed nodes are ignored, because by
- * removing a node the user declares that nothing runs on it.
+ * Checks that a service with skein.on-lost=fence never has two active containers in the same replica slot. The check
+ * includes containers that their node has not reported yet. It ignores removed nodes, because a user who removes a node
+ * thereby declares that nothing runs on it.
  */
 export function checkWriters(state: State, workers: Iterable<Worker>): void {
   const places: string[] = [];

@@ -10,7 +10,10 @@ import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
 
-/** Returns all stored objects (rows) of a test cluster, as an older version might have left them. */
+/**
+ * Returns all stored objects (rows) of a test cluster. Tests use them to simulate the state that an older version left
+ * behind.
+ */
 export function getRows({ state }: Pick<TestLeader, "state">): Change[] {
   return state.tableNames.flatMap((table) =>
     [...state.all(table)].map((row) => ({ table, id: row.id, row }) as Change),
@@ -82,7 +85,7 @@ export class Leader {
     return outcomes;
   }
 
-  /** Runs all planning cycles that the planner requests within `untilMs`, and returns how many ran. */
+  /** Runs all planning cycles that the planner requests within `untilMs`. Returns the number of cycles. */
   runUntilIdle(untilMs = 0): number {
     const until = this.now + untilMs;
     let cycles = 0;

@@ -7,8 +7,8 @@ import { isAvailable, isTerminal, type Task } from "../../model/task/task.ts";
 import { assertInvariant } from "./invariant.ts";
 
 /**
- * Checks that a Raft entry that voluntarily stops a task leaves the service with at least its minimum number of running
- * tasks.
+ * Checks every Raft entry in which the planner chooses to stop a task. Afterwards, the service must still have its
+ * minimum number of running tasks.
  */
 export function checkAvailable(state: State, changes: readonly AppliedChange[]): void {
   for (const { change, before } of changes) {

@@ -2,8 +2,8 @@ import type { Random } from "../../raft/test/random.ts";
 import { extensionOptions, leaderlessDurations, scheduleOptions } from "./extension-options.ts";
 
 /*
- * Generates random cluster operations as lines of text. An operation that is invalid in the current state is ignored,
- * so any line can be removed when a failing history is minimized.
+ * Generates random cluster operations as lines of text. The simulation ignores an operation that is invalid in the
+ * current state. Any line can therefore be removed when a failing history is minimized.
  */
 
 const services = ["a", "b", "c", "d"];
@@ -136,7 +136,10 @@ function create(random: Random): string {
   return `create ${pickOne(random, services)} ${pickOne(random, modes)} ${network}${lost}${pickSeveral(random, listAllOptions(), 3)}`.trim();
 }
 
-/** Creates a scheduled job under one of two fixed names, so that such a job usually exists. */
+/**
+ * Creates a scheduled job. The name is one of only two fixed names, so that other operations on that name usually find
+ * the job.
+ */
 function createScheduled(random: Random): string {
   const extra = pickSeveral(random, [...scheduleOptions, ...extensionOptions], 2);
   return `create ${pickOne(random, ["a", "d"])} ${pickOne(random, jobs)} ${scheduleOptions[random.below(2)]} ${extra}`.trim();
@@ -159,7 +162,7 @@ function pickOne(random: Random, options: readonly string[]): string {
 function pickSeveral(random: Random, from: readonly string[], most: number): string {
   const chosen = Array.from({ length: random.below(most + 1) }, () => pickOne(random, from));
   const options = new Set(chosen);
-  // `port=none` first removes the previous ports, because a spec with a duplicate port would be rejected before
-  // planning.
+  // Put `port=none` first to remove the previous ports. Otherwise the spec could contain a duplicate port, and would be
+  // rejected before it reaches the planner.
   return [...(chosen.some((option) => option.startsWith("port=")) ? ["port=none"] : []), ...options].join(" ");
 }

@@ -43,8 +43,8 @@ function findViolation(lines: readonly string[], mode: TestLeaderOptions): strin
 }
 
 /**
- * Minimizes a failing history by removing the lines that are not needed to reproduce the failure, in chunks of
- * decreasing size.
+ * Minimizes a failing history by removing the lines that are not needed to reproduce the failure. Tries to remove large
+ * groups of lines first, and then smaller groups.
  */
 function shrink(lines: readonly string[], mode: TestLeaderOptions, rule: string): readonly string[] {
   let short = lines;

@@ -16,7 +16,8 @@ import { checkAvailable } from "./min-available-invariant.ts";
 import { toText, Worker } from "./worker.ts";
 
 /**
- * Simulates a cluster from its first node until it converges, with real planning cycles and workers without engines.
+ * Simulates a cluster from the time its first node starts until it converges. The planning cycles are real. The workers
+ * are simulated, and have no Docker Engine.
  */
 export class ClusterSimulation {
   readonly #script: ScenarioRunner;
@@ -45,7 +46,7 @@ export class ClusterSimulation {
   }
 
   /**
-   * Suspends all schedules and lets the reachable nodes run until nothing changes. Then checks the invariants of a
+   * Suspends all job schedules, and runs the reachable nodes until nothing changes. Then checks the invariants of a
    * converged cluster.
    */
   converge(): void {
@@ -122,8 +123,8 @@ export class ClusterSimulation {
   }
 
   /**
-   * Runs a few rounds in which all reachable workers advance their containers and report, and most receive new
-   * assignments.
+   * Runs a few rounds of activity. In each round, all reachable workers advance their containers and send reports. Most
+   * workers also receive new assignments.
    */
   #busy(random: Random): void {
     for (let rounds = 1 + random.below(4); rounds > 0; rounds -= 1) {
@@ -192,7 +193,7 @@ export class ClusterSimulation {
 
   #observe(all: readonly (Observation & { kind: "reports" })[]): number {
     const some = all.filter(({ reports }) => reports.length > 0);
-    this.#world.now += 1; // Advance the clock, so that a report never arrives in the same millisecond as its cause.
+    this.#world.now += 1; // Advance the clock, so that a report always arrives at least one millisecond after the change that caused it.
     if (some.length > 0) this.#world.observe(...some);
     return some.length;
   }
@@ -228,8 +229,8 @@ export class ClusterSimulation {
   }
 
   /**
-   * Like `#checkFullPlan`, for use while operations are in progress. It tolerates automatic rebalancing, which may
-   * start up to a minute after other services free capacity.
+   * Like `#checkFullPlan`, but can be used while operations are in progress. It allows changes from automatic
+   * rebalancing, which may start up to a minute after other services have freed capacity.
    */
   #checkFullPlanExceptRebalance(): void {
     const more = this.#world.replan();

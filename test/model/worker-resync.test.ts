@@ -12,8 +12,8 @@ import { buildInventory } from "../../worker/io/session/bucket-digests.ts";
 import { toText } from "./worker.ts";
 
 /*
- * Tests the assignment sync of one worker while the leader keeps changing. There are few items and few states, so
- * changes made while the worker is disconnected often cancel each other out. `SEED=n` replays one run.
+ * Tests that one worker's assignments stay in sync while the leader keeps changing. The test uses few items and few
+ * states, so that changes often cancel each other out while the worker is disconnected. `SEED=n` replays one run.
  */
 
 const seed = process.env["SEED"];
@@ -40,8 +40,8 @@ interface Connection {
 class SyncSimulation {
   readonly #random: Random;
   /**
-   * The stored objects from which each part of the assignments is built. All managers have the same objects, but each
-   * manager builds the parts separately.
+   * The stored objects that each part of the assignments is built from. All managers have the same objects, but each
+   * manager builds its own copy of the parts.
    */
   readonly #rows = new Map(partNames.map((name) => [name, new Map<string, AssignmentItem>()]));
   #parts = new Map<string, SharedPart>();
@@ -52,8 +52,8 @@ class SyncSimulation {
   #held: Assignments = new Map();
   #connection: Connection;
   /**
-   * The connection to the previous leader. Its messages may still arrive until the first message from the new leader
-   * arrives.
+   * The connection to the previous leader. Messages on this connection can still arrive until the worker receives the
+   * first message from the new leader.
    */
   #previous: Connection | undefined;
 
@@ -122,7 +122,9 @@ class SyncSimulation {
     this.#networks = ["n1", "n2"].filter(() => this.#random.chance(0.5));
   }
 
-  /** Switches to another leader, which built the assignments from the same objects in a different order. */
+  /**
+   * Switches to a new leader. That leader has built the assignments from the same objects, but in a different order.
+   */
   #changeLeader(): void {
     this.#parts = new Map(partNames.map((name) => [name, new SharedPart()]));
     for (const [name, rows] of this.#rows)
@@ -157,7 +159,7 @@ class SyncSimulation {
 
   #updateAssignments(): void {
     const { stream, messages } = this.#connection;
-    // Split each message in two, as a large message would be.
+    // Split each message in two, to simulate how large messages are sent.
     for (const { put, drop, ...shared } of stream.next(this.#desired())) {
       messages.push({ ...shared, put: [], drop: [], last: false }, { ...shared, put, drop, shared: [], kept: [] });
     }

@@ -28,9 +28,9 @@ export class Worker {
   }
 
   /**
-   * Opens a new session, in which the leader sends everything that the worker lacks, and the worker reports all its
-   * tasks. Successive calls cycle through three cases: a broken connection, a worker restart, and a late message from
-   * the previous leader.
+   * Opens a new session. The leader sends all assignments that the worker lacks, and the worker reports all its tasks.
+   * Successive calls cycle through three cases: a broken connection, a worker restart, and a late message from the
+   * previous leader.
    */
   reconnect(): void {
     const mode = this.#returns++ % 3;
@@ -55,7 +55,7 @@ export class Worker {
     return toText(this.#items);
   }
 
-  /** Returns the tasks with starting or running containers, whether or not they have been reported. */
+  /** Returns the tasks whose containers are starting or running, even if the worker has not reported that state yet. */
   activeTasks(): readonly TaskId[] {
     return [...this.#containers].flatMap(([id, state]) => (state === "starting" || state === "running" ? [id] : []));
   }
@@ -86,12 +86,14 @@ export class Worker {
     if (victim !== undefined) this.#report(victim[0], random.chance(0.3) ? "complete" : "failed");
   }
 
-  /** Simulates a host reboot, which no container survives. */
+  /** Simulates a host reboot, which stops all containers. */
   crash(): void {
     for (const [id, state] of this.#containers) if (isAlive(state)) this.#report(id, "failed");
   }
 
-  /** Returns the reports to deliver. With `random`, some are delayed, so that reports arrive out of order. */
+  /**
+   * Returns the reports to deliver. If `random` is given, some reports are delayed, so that they arrive out of order.
+   */
   deliver(random: Random | undefined): readonly TaskReport[] {
     if (random === undefined) return this.#outbox.splice(0);
     const [now, later] = [[] as TaskReport[], [] as TaskReport[]];
@@ -121,7 +123,10 @@ export function toText(items: ReadonlyMap<string, unknown>): string {
   return JSON.stringify([...items].sort(([left], [right]) => (left < right ? -1 : 1)));
 }
 
-/** Returns the items as a worker restores them from disk, which excludes secrets. */
+/**
+ * Returns the assignments that a worker would restore from disk. Secrets are left out, because workers do not store
+ * them on disk.
+ */
 function fromDisk(items: Assignments): Assignments {
   const kept = [...items].filter(([, item]) => item.kind !== "secret");
   return new Map(JSON.parse(JSON.stringify(kept)) as typeof kept); // The cast is safe because the items survive the JSON round trip unchanged.

@@ -3,7 +3,8 @@ import type { StressCase } from "./stress-case.ts";
 import { runStressCase } from "./stress-case.ts";
 
 /*
- * The child process of findOverruns(). It runs a module's stress cases from the given index, and reports its progress.
+ * The child process that findOverruns() starts. It runs a module's stress cases, starting at the given index, and
+ * reports its progress.
  */
 
 const [table = "", first = "0"] = process.argv.slice(2);

@@ -34,8 +34,8 @@ import { alignColumns } from "../../cli/text/table.ts";
 import type { StressCase } from "./stress-case.ts";
 
 /**
- * The input length for command-line arguments. Inputs are also tried at ten times this length, which is about four
- * times Linux's limit of 131,072 characters per argument.
+ * The input length for command-line arguments. The tests also try inputs that are ten times longer. Those inputs are
+ * about four times Linux's limit of 131,072 characters per argument.
  */
 const argumentLength = 50_000;
 const setting = { directory: "/", variables: { A: "a", LONG: "long ".repeat(10_000) }, readText: () => undefined };
@@ -131,8 +131,8 @@ const services: typeof lines = {
 };
 
 /**
- * Creates a stress case that passes the input length to `make` as a line count. The case ignores the common input
- * patterns, which do not apply to it.
+ * Creates a stress case that calls `make` with a number of lines instead of an input string. The number is the input
+ * length. The common input patterns do not apply to such a case, and are ignored.
  */
 function createGeneratedCase(name: string, make: (count: number) => unknown): StressCase {
   const parse = (input: string): unknown => (input.startsWith("built") ? make(input.length) : undefined);
@@ -185,8 +185,8 @@ export const stressCases: readonly StressCase[] = [
   ...toStressCases(argumentParsers, argumentLength),
   ...toStressCases(files, 100_000),
   ...toStressCases(responseParsers, 100_000),
-  // Inputs are tried at up to ten times this length. The longest input is then a tenth of the file size limit. The
-  // length is kept low because the YAML parser needs seconds for a million repetitions of certain characters.
+  // The tests try inputs of up to ten times this length, which is a tenth of the file size limit. Longer inputs would
+  // be too slow: the YAML parser needs seconds for a million repetitions of certain characters.
   { name: "a compose file", length: 10_000, parse: (input) => compose(input), expectedError: CliError },
   ...expansionCases,
 ];

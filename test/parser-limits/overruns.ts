@@ -5,16 +5,17 @@ import { fileURLToPath } from "node:url";
 
 export interface ResourceLimits {
   /**
-   * The CPU time limit per input. Wall clock time would depend on host load. A runaway parser takes minutes or never
-   * finishes.
+   * The CPU time limit per input. The limit uses CPU time, because wall-clock time depends on the host's load. A
+   * runaway parser takes minutes or never finishes.
    */
   readonly cpuMs: number;
   readonly memoryMb: number;
 }
 
 /**
- * Runs a module's `stressCases` in child processes, which are killed if an input takes too long. Returns a line for
- * each attempt that exceeded the limits or threw an unexpected error. After a kill, the rest of that case is skipped.
+ * Runs a module's `stressCases` in child processes. Returns a line for each attempt that exceeded the limits or threw
+ * an unexpected error. If an input takes too long, the child process is killed, and the remaining inputs of that case
+ * are skipped.
  */
 export async function findOverruns(
   table: URL,
@@ -31,7 +32,7 @@ export async function findOverruns(
 
 interface Run {
   readonly found: readonly string[];
-  /** If a case killed the process, the index of the next case. Undefined if all cases ran. */
+  /** The index of the case at which to resume, if the child process died during a case. Undefined if all cases ran. */
   readonly next: number | undefined;
 }
 

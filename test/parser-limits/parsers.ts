@@ -51,7 +51,8 @@ import { LogFrames } from "../../worker/engine/docker/log-frames.ts";
 import type { StressCase } from "./stress-case.ts";
 
 /**
- * The length for inputs that have no limit of their own, such as streams and fields that only the request size limits.
+ * The input length for parsers that have no length limit of their own. Examples are streams, and fields that are
+ * limited only by the request size.
  */
 const longLength = 100_000;
 

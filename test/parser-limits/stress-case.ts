@@ -1,7 +1,10 @@
 import { SkeinError } from "../../base/error.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 
-/** A parser and the input length that it must handle. It is tested at that length and at ten times that length. */
+/**
+ * A parser, and the input length that the parser must handle. The parser is tested with inputs of that length, and with
+ * inputs that are ten times longer.
+ */
 export interface StressCase {
   readonly name: string;
   readonly length: number;

@@ -4,13 +4,17 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { VmManager } from "./vm-manager.ts";
 
 /*
- * Cuts the power of a manager in a virtual machine, so that its page cache is lost. This process is the client, and records
- * which writes the manager has acknowledged. The tests build on each other, because each boot takes about 40 seconds of CPU time.
+ * Cuts the power to a virtual machine that runs a manager, so that the machine's page cache is lost. This process is
+ * the client, and records which writes the manager has acknowledged. Each test continues from the previous test's
+ * state, because a boot takes about 40 seconds of CPU time.
  */
 
 const timeout = 1_800_000;
 const writers = 4;
-/** Only this many configs are kept. Removing older configs tests removals, and keeps snapshots at about 500 KB. */
+/**
+ * The number of configs to keep. The test removes older configs, which exercises removals and keeps snapshots at about
+ * 500 KB.
+ */
 const configsKept = 60;
 
 let manager: VmManager;
@@ -36,7 +40,8 @@ describe("a manager whose power is cut", { timeout }, () => {
     expect(await manager.request("GET", "/swarm")).toMatchObject({ Spec: { Raft } });
   });
 
-  // Each boot starts a new log file. A power cut after a few writes interrupts the compaction of the previous file.
+  // Each boot starts a new Raft log file. With a small number of writes, the power cut interrupts the compaction of the
+  // previous file.
   test.each([100, randomInt(3, 12), randomInt(20, 60)])(
     "keeps every acknowledged write (%i writes)",
     async (writes) => {
@@ -49,8 +54,8 @@ describe("a manager whose power is cut", { timeout }, () => {
   );
 
   test("loses acknowledged writes when fsync is disabled (negative control)", async () => {
-    // Disable snapshots so that the log stays readable. Data loss then shows up as missing writes instead of a damaged
-    // file.
+    // Disable snapshots, so that the Raft log stays readable after data is lost. The loss then appears as missing
+    // writes instead of a damaged file.
     const { Version, Spec } = await manager.request<Swarm>("GET", "/swarm");
     const spec = { ...Spec, Raft: { ...Spec.Raft, SnapshotInterval: 10_000 } };
     await manager.request("POST", `/swarm/update?version=${Version.Index}`, spec);
@@ -79,7 +84,7 @@ async function writeUntilPowerCut(count: number): Promise<void> {
     }
   };
   const running = Array.from({ length: writers }, write);
-  // A write that fails before the cut fails the test. After the cut, every writer fails.
+  // If a write fails before the power cut, the test fails. After the power cut, all writes are expected to fail.
   await Promise.race([enough.promise.then(() => sleep(randomInt(300))), ...running]);
   await manager.cutPower();
   await Promise.allSettled(running);

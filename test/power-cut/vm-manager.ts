@@ -40,7 +40,7 @@ export class VmManager {
     this.#directory = directory;
   }
 
-  /** The console output of the last boot. It starts with a listing of the Raft directory at that boot. */
+  /** The console output of the last boot. The output starts with a listing of the Raft directory at boot time. */
   get output(): string {
     return this.#vm?.output ?? "";
   }

@@ -14,7 +14,7 @@ import { emulationTimeoutMs, Server } from "../../deploy/vm/server.ts";
 import { debianPackage } from "../e2e/harness/debian-package.ts";
 
 const network = new VmNetwork();
-// The example stack places redis on the node called w2.
+// The worker is named w2, because the example stack places Redis on a node with that name.
 const manager = new Server(network, "m1", 11);
 const worker = new Server(network, "w2", 12);
 const servers = [manager, worker];
@@ -74,8 +74,8 @@ async function checkHosts(kernel: RegExp): Promise<void> {
 }
 
 async function createSwarm(): Promise<void> {
-  // Use a long heartbeat period. A busy guest's clock runs slower than an idle guest's clock, so the busy guest's
-  // heartbeats would otherwise seem late.
+  // Use a long heartbeat period. The clock of a busy guest runs slower than the clock of an idle guest. With a short
+  // period, the busy guest's heartbeats would appear to be late.
   const init = await manager.sh(`skein swarm init --advertise-addr ${manager.address} --dispatcher-heartbeat 10m`);
   const token = /SWMTKN-\S+/.exec(init)?.[0];
   await worker.sh(`skein swarm join --token ${token} ${manager.address}:2377`);
@@ -134,7 +134,8 @@ async function checkEncryption(): Promise<void> {
   try {
     await captured("listening on");
     expect(await exec("vault_client", "wget -qO- http://encrypted-server/secret")).toBe("SECRET");
-    // The unencrypted response proves that the capture would show plaintext.
+    // Check that the capture contains the response from the unencrypted network. This proves that the capture can
+    // detect plaintext.
     expect(await exec("vault_client", "wget -qO- http://plain-server/public")).toBe("PUBLIC");
     await captured("PUBLIC");
     expect(packets).toContain(`${manager.address}.4790`);
@@ -149,8 +150,8 @@ async function checkReboot(): Promise<void> {
   const visits = await countVisits();
   expect(visits).toBeGreaterThan(0);
   await Promise.all(servers.map((server) => server.reboot()));
-  // Query the engines first, because the manager keeps reporting the tasks from before the reboot until the nodes have
-  // reconnected.
+  // Query the engines first. Until the nodes have reconnected, the manager still reports the task states from before
+  // the reboot.
   const countHealthy = async (): Promise<number> => {
     const lists = servers.map((server) => server.docker("ps", "--quiet", "--filter", "health=healthy"));
     return (await Promise.all(lists)).join("\n").match(/\w+/g)?.length ?? 0;
@@ -181,8 +182,8 @@ async function list(kind: "node" | "service", format: string): Promise<readonly 
 }
 
 /**
- * Runs a shell command in the container of `service` that runs on the manager node. Uses the docker CLI inside the
- * guest, because the socket proxy drops half-closed connections.
+ * Runs a shell command in the service's container on the manager node. Uses the docker CLI inside the guest, because
+ * the socket proxy drops half-closed connections.
  */
 async function exec(service: string, command: string): Promise<string> {
   const container = await manager.docker("ps", "--quiet", "--filter", `name=${service}`);

@@ -35,7 +35,7 @@ test("the arm64 package installs, creates a swarm and runs a service with a publ
     .poll(() => server.docker("node", "ls", "--format", "{{.Status}} {{.ManagerStatus}}"), polling)
     .toBe("Ready Leader");
 
-  // A published port exercises the native calls to netlink and libnftables.
+  // Publish a port, because that exercises the native calls to netlink and libnftables.
   await server.sh("mkdir /image; cp /bin/busybox /image; echo hello >/image/index.html");
   await server.sh("tar -C /image -c . | docker import - web");
   const flags = ["--detach", "--no-resolve-image", "--publish", "8080:80"];

@@ -14,8 +14,8 @@ export class FileResultReporter implements Reporter {
     const path = process.env["FILE_RESULTS"];
     if (path === undefined) return;
     const { duration, collectDuration } = module.diagnostic();
-    // Ignore skipped tests in a failed file, because Vitest also skips the tests after a failed hook. That hook is
-    // reported as a failure instead.
+    // If a file failed, ignore its skipped tests. Vitest skips the remaining tests when a hook fails, and the failed
+    // hook is already reported as a failure.
     const skipped = module.ok() ? [...module.children.allTests("skipped")] : [];
     const result: FileResult = {
       file: module.relativeModuleId,

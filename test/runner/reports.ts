@@ -9,7 +9,10 @@ export interface Reports {
   readonly files: readonly FileResult[];
 }
 
-/** Runs `work` with an environment in which every run of vitest writes its reports, and returns them with the result. */
+/**
+ * Runs `work` with environment variables that make every vitest run write its reports. Returns the reports together
+ * with the result of `work`.
+ */
 export async function collectReports<Result>(
   work: (env: NodeJS.ProcessEnv) => Result | Promise<Result>,
 ): Promise<Reports & { readonly result: Result }> {

@@ -24,14 +24,14 @@ export interface Outcome extends Reports {
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 
 /**
- * The directory for Node's compile cache. Tests start hundreds of Node.js processes, and without a cache each process
- * would strip the types from every source file that it imports.
+ * The directory for Node's compile cache. Tests start hundreds of Node.js processes. Without a cache, each process
+ * would have to strip the types from every source file that it imports.
  */
 const compileCache = `${root}.cache/compile`;
 
 /**
- * Runs the steps in order, `lanes` of them at a time. With several lanes, each line of output starts with the name of
- * its step.
+ * Runs the steps in order, with up to `lanes` steps in parallel. If steps run in parallel, each line of output is
+ * prefixed with the name of its step.
  */
 export async function runSteps(steps: readonly Step[], lanes = 1): Promise<readonly Outcome[]> {
   const outcomes: Outcome[] = [];
@@ -68,7 +68,8 @@ function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean)
   return new Promise((resolve) => {
     child.on("error", (error) => resolve(error.message));
     child.on("close", (code, signal) => resolve(code === 0 ? undefined : `exit code ${code ?? signal}`));
-    // A daemon that a failed test leaves behind can hold the pipes open, which would delay "close" forever.
+    // Do not rely on the "close" event alone. If a failed test leaves a daemon running, the daemon can hold the pipes
+    // open forever.
     child.on("exit", () => {
       setTimeout(() => {
         child.stdout?.destroy();

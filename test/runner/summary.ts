@@ -7,7 +7,10 @@ interface Summary {
 }
 
 const slowestFilesMax = 15;
-/** With this line limit, the failures and the table of steps together fit into the last 60 lines of a log. */
+/**
+ * The maximum number of lines for failures. It is chosen so that the failures and the table of steps fit into the last
+ * 60 lines of a log.
+ */
 const failureLinesMax = 36;
 
 /** Prints the summary of this process's run and exits. */
@@ -17,7 +20,10 @@ export function exitWithSummary(outcomes: readonly Outcome[]): void {
   process.exitCode = exitCode;
 }
 
-/** In CI, a step is treated as failed if it did not run or skipped a test. Outside CI, such a step is only listed. */
+/**
+ * In CI, a step fails if it did not run or if it skipped a test. Outside CI, the summary lists such a step but does not
+ * treat it as a failure.
+ */
 export function summarize(all: readonly Outcome[], run: { readonly isCi: boolean; readonly seconds: number }): Summary {
   const outcomes = run.isCi ? all.map(failIfSkipped) : all;
   const count = (kind: Outcome["kind"]): number => outcomes.filter((outcome) => outcome.kind === kind).length;

@@ -17,8 +17,8 @@ import { fillCluster } from "./test/cluster.ts";
 import { Prometheus } from "./test/prometheus.ts";
 
 /*
- * Runs a real Prometheus with the example's files against an in-memory cluster, both on the read-only socket and over
- * TLS.
+ * Runs a real Prometheus server with the example's files against an in-memory cluster. Tests both the read-only socket
+ * and TLS.
  */
 
 const directory = fileURLToPath(new URL(".", import.meta.url));
@@ -59,7 +59,7 @@ beforeAll(async () => {
   await once(rest, "listening");
   cleanups.push(() => rest.close().closeAllConnections());
   port = getPort(rest);
-  // Uses the labels from compose.yml, so that the test checks compose.yml and prometheus.yml against each other. The
+  // Reads the labels from compose.yml, so that the test fails if compose.yml and prometheus.yml are inconsistent. The
   // cast is safe, because `stack config` validates the file.
   const { services } = parse(read("compose.yml")) as Compose;
   relayPort = await freePort();

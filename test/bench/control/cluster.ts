@@ -33,8 +33,8 @@ interface NodeRow {
 
 const clientsMax = 32;
 /**
- * The maximum number of simulated workers per process. The number is limited because these workers share one event
- * loop, whereas each real worker has its own event loop.
+ * The maximum number of simulated workers per process. The limit is needed because the workers in a process share one
+ * event loop, whereas each real worker has its own event loop.
  */
 const workersPerProcessMax = 450;
 
@@ -46,7 +46,7 @@ export class Cluster {
   readonly #managers: BenchManager[] = [];
   /** The processes that host the workers. The first process is killed in the recovery phase. */
   readonly #workerGroups: { readonly size: number; readonly process: Worker<WorkersCalls> }[] = [];
-  /** The node IDs of the workers in the first worker process, which hosts a tenth of all workers. */
+  /** The node IDs of the workers in the first worker process. That process hosts a tenth of all workers. */
   #victims: ReadonlySet<string> = new Set();
 
   constructor(runScope: RunScope) {
@@ -181,7 +181,7 @@ export class Cluster {
     return (await this.#read("/nodes")) as NodeRow[];
   }
 
-  /** Sends a GET request, and retries it during leader changes, which happen on a busy host. */
+  /** Sends a GET request. Retries if the leader changes, which can happen on a busy host. */
   async #read(path: string): Promise<unknown> {
     return await until({ what: `a response to GET ${path}`, timeoutMs: 60_000 }, async () => {
       const response = await this.#managers[0]?.rest.request("GET", path);

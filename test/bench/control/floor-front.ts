@@ -2,8 +2,8 @@ import fastify from "fastify";
 import type { RaftNode } from "../../../raft/io/types.ts";
 
 /**
- * Accepts service creates like the Docker API and commits them through Raft, but does no validation, planning or
- * storage.
+ * Accepts requests to create a service, as the Docker API does, and commits them through Raft. Does no validation,
+ * planning or storage.
  */
 export async function open(node: RaftNode, directory: string): Promise<void> {
   const app = fastify();

@@ -33,7 +33,9 @@ export async function measureFloor(runScope: RunScope, add: (line: Line) => void
   await system.close();
 }
 
-/** Simulates only the transport part of a join: two mutual TLS connections with one Raft entry each. */
+/**
+ * Simulates only the network traffic of a node join: two mutual TLS connections, each of which commits one Raft entry.
+ */
 async function joinsPerSecond(system: RaftSystem, certificate: Certificate, count: number): Promise<number> {
   const address = await system.leader();
   const read = readCertificate(certificate);

@@ -14,9 +14,9 @@ import type { SharedAssignments } from "./shared-assignments.ts";
 type Task = Omit<TaskContext, "path" | "container"> & { container?: ContainerStatus; timer?: NodeJS.Timeout };
 
 /**
- * A lightweight worker that appears real to the managers: it has a real certificate and session, and runs the real task
- * state machine. Its containers exist only in memory. The worker stores only its own tasks. All other assignment items
- * are in a `SharedAssignments` object that many workers share.
+ * A lightweight worker that the managers cannot distinguish from a real worker. It has a real certificate and session,
+ * and runs the real task state machine. Its containers exist only in memory. The worker stores only its own tasks. The
+ * rest of its assignments is stored in one `SharedAssignments` object for many workers.
  */
 export class LightWorker {
   readonly #shared: SharedAssignments;

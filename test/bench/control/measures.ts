@@ -13,8 +13,8 @@ export interface CreateResult {
 }
 
 /**
- * Measures service creates through the Docker API. The services have no replicas, so only the control plane is
- * exercised.
+ * Measures how many services per second can be created through the Docker API. The services have no replicas, so the
+ * benchmark exercises only the control plane.
  */
 export async function createsPerSecond(
   { rest }: Pick<BenchManager, "rest">,
@@ -37,7 +37,7 @@ export async function createsPerSecond(
   return { perSecond: count / seconds, p50Ms: quantile(times, 0.5), p99Ms: quantile(times, 0.99), ids };
 }
 
-/** Creates a service. Returns the seconds until all its tasks are running, and its ID for cleanup. */
+/** Creates a service. Returns the number of seconds until all its tasks are running, and the service ID for cleanup. */
 export async function tasksRunning(
   { rest }: BenchManager,
   tasks: number,
@@ -79,13 +79,13 @@ export interface RecoveryResult {
   readonly firstWriteSeconds: number;
   /** The number of tasks that were running on the killed workers. */
   readonly replacements: number;
-  /** Resolves with the seconds from the failure until all replacements are running. */
+  /** Resolves with the number of seconds between the failure and the time when all replacement tasks are running. */
   readonly replaced: () => Promise<number>;
 }
 
 /**
- * Kills the leader and a tenth of the workers at once, while a service with `tasks` tasks runs. Resolves after the
- * first successful write.
+ * Kills the leader and a tenth of the workers at the same time. `tasks` is the number of tasks of the service that is
+ * running during the failure. Resolves after the first successful write.
  */
 export async function injectFailure(cluster: Cluster, tasks: number): Promise<RecoveryResult> {
   const { id } = await tasksRunning(await cluster.leader(), tasks);
@@ -106,7 +106,7 @@ export async function injectFailure(cluster: Cluster, tasks: number): Promise<Re
   const firstWriteSeconds = since();
   const replaced = async (): Promise<number> => {
     await until({ what: "all replacements to run", timeoutMs: 120_000, everyMs: 100 }, async () => {
-      // A manager that forwards the request may fail during another leader change. The next poll retries.
+      // The request may fail if the leader changes again while a manager is forwarding it. The next poll retries.
       const nodes = await Promise.any(managers.map(({ rest }) => getRunningNodes(rest, id))).catch(() => []);
       return nodes.filter((node) => !lost.has(node)).length === tasks;
     });

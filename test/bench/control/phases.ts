@@ -80,7 +80,7 @@ export class Phases {
       const cost = costText(left, ({ process }) => cpuSeconds(process.pid) - (before.get(process.pid) ?? 0));
       return { result, cost: `${cost}, ${clientSeconds.toFixed(2)} s clients` };
     } finally {
-      // Also write profiles for failed phases, where they are most useful.
+      // Write profiles even if the phase failed, because they are most useful in that case.
       if (profiles !== undefined) {
         const pathOf = (part: ClusterProcess): string => join(profiles, `${label}-${name}-${part.name}.cpuprofile`);
         const left = await cluster.processes();

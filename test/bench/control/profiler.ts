@@ -12,7 +12,10 @@ export const profilerCalls = {
     await session.post("Profiler.enable");
     await session.post("Profiler.start");
   },
-  /** Writes the profile since `startProfile` to a file, which a browser's developer tools can open. */
+  /**
+   * Writes the CPU profile that was recorded since `startProfile` to a file. The file can be opened in a browser's
+   * developer tools.
+   */
   stopProfile: async (path: string): Promise<void> => {
     const { profile } = await session.post("Profiler.stop");
     session.disconnect();

@@ -57,7 +57,7 @@ async function printFloor(): Promise<void> {
   await measureFloor(runScope, printLine);
 }
 
-/** Benchmarks a fresh cluster. Returns false if a phase failed. Earlier results have already been printed. */
+/** Benchmarks a fresh cluster, and prints each result as soon as it is available. Returns false if a phase failed. */
 async function measure(workers: number): Promise<boolean> {
   const kind = workers <= fullWorkersMax ? "full" : "light";
   const about =

@@ -18,11 +18,11 @@ export interface SectionSettings {
 
 export type SectionName = keyof typeof sections;
 
-/** The measurements that run, in this order, once all workers have joined. */
+/** The measurements. They run in this order after all workers have joined. */
 export const sections = { idle: measureIdle, create: measureCreates, tasks: measureTasks, recovery: measureRecovery };
 
 const joiningAtOnce = 64;
-/** The maximum number of tasks per worker, which is the number of task addresses in a node's routing mesh subnet. */
+/** The maximum number of tasks per worker. A node's routing mesh subnet has this many addresses for tasks. */
 const tasksPerWorkerMax = 253;
 
 /** Returns false if the workers did not all join in time. */
@@ -67,7 +67,7 @@ async function measureCreates(cluster: Cluster, phases: Phases, { add }: Section
 }
 
 async function measureTasks(cluster: Cluster, phases: Phases, { workers, add }: SectionSettings): Promise<void> {
-  // The first batch of tasks includes JIT warm-up in all processes, so it is reported separately.
+  // Report the first batch of tasks separately, because its time includes JIT warm-up in all processes.
   for (const [name, tasks] of [
     ["first 1000", 1_000],
     ["1000", 1_000],

@@ -3,8 +3,8 @@ import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts"
 import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.ts";
 
 /**
- * The assignment items that are the same for all workers. They are stored once per process instead of once per
- * simulated worker. As a result, a worker may report a digest that includes an item it has not received yet. That is
+ * The part of the assignments that is the same for all workers. It is stored once per process instead of once per
+ * simulated worker. A worker's digest may therefore include an item that the worker has not received yet. This is
  * acceptable, because all workers receive these items within seconds.
  */
 export class SharedAssignments {

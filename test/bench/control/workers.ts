@@ -16,7 +16,10 @@ export interface WorkersSetup {
 }
 
 export interface JoinOrder {
-  /** The cluster-wide number of the first worker to join. Worker names and addresses are derived from their numbers. */
+  /**
+   * The cluster-wide index of the first worker in this batch. Each worker's name and address are derived from its
+   * index.
+   */
   readonly first: number;
   readonly count: number;
   /** The number of concurrent joins. */
@@ -55,7 +58,7 @@ const calls = {
 setPriority(10);
 serve(calls);
 
-/** Retries like a provisioning script would, because a call may fail during a leader change on a busy host. */
+/** Retries `work`, as a provisioning script would. On a busy host, a call may fail because the leader changes. */
 async function withRetries<Result>(work: () => Promise<Result>): Promise<Result> {
   for (let attempt = 1; ; attempt += 1) {
     try {

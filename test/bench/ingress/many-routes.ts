@@ -11,13 +11,16 @@ const routesPerService = 25;
 const changes = 7;
 const server = ["sh", "-c", "echo ok >/tmp/index.html; exec httpd -f -p 3000 -h /tmp"];
 
-/** With 1,000 routes and certificates, measures the proxy's memory, and the time until a change is live on all nodes. */
+/**
+ * Creates 1,000 routes and certificates. Measures the proxy's memory usage, and how long a change takes to reach all
+ * nodes.
+ */
 export const manyRoutes: Benchmark = async (reportProgress) => {
   const api = new RestClient(lab.host("m1").skeinSocket, 1);
   const listHosts = (service: number): string[] =>
     Array.from({ length: routesPerService }, (_, route) => `r${route}.s${service}.test`);
   const measureLabels = async (host: string, status: number, labels: object): Promise<number> => {
-    await sleep(2_000); // Each change starts on an idle cluster.
+    await sleep(2_000); // Wait, so that the cluster is idle before each change.
     const { Version, Spec } = (await api.requestOk("GET", "/services/s0")) as {
       Version: { Index: number };
       Spec: { Labels: object };

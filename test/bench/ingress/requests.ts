@@ -25,7 +25,9 @@ interface Proxy {
   readonly rates: number[];
 }
 
-/** Compares the requests per CPU second of three proxies on the same node, in front of the same task. */
+/**
+ * Compares the requests per CPU second of three proxies. All proxies run on the same node and forward to the same task.
+ */
 export function requestsPerCpuSecond(rounds: number): Benchmark {
   return async (reportProgress) => {
     const traefik = await findOrInstallTraefik();
@@ -74,8 +76,7 @@ async function startProxies(traefik: string, started: number[]): Promise<readonl
   await api.requestOk("POST", "/services/create", { ...spec, TaskTemplate }).finally(() => api.close());
   const [task] = await waitForContainers("bench", 1);
   const taskPid = await engine(node, "inspect", "--format", "{{.State.Pid}}", task?.id ?? "");
-  // The test images have no fast web server, so the backend is the host's HAProxy, running in the task's network
-  // namespace.
+  // The test images have no fast web server. As the backend, run the host's HAProxy in the task's network namespace.
   const backend = `frontend task\n bind :3000\n http-request return content-type text/plain string ${"x".repeat(1_024)}\n`;
   await measureChange(host, 200, () =>
     start("task.cfg", defaults + backend, ["nsenter", "--net", `--target=${taskPid}`, "haproxy", "-f"]),

@@ -3,7 +3,10 @@ import { lab, nodeNames } from "../../e2e/harness/cluster.ts";
 import { startOnClient } from "../../e2e/ingress/processes.ts";
 import { benchImage } from "../rest-client.ts";
 
-/** Returns the spec of a service with one task, and one route with an internal certificate for each host. */
+/**
+ * Returns the spec of a service with one task. The service has one route for each host, and each route has an internal
+ * certificate.
+ */
 export function createSiteSpec(name: string, hosts: readonly string[], command: readonly string[]) {
   const labels = hosts.flatMap((host, index) => [
     [`skein.http.r${index}.host`, host],

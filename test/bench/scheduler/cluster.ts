@@ -64,7 +64,7 @@ function* getRows(layout: ClusterLayout): Generator<Change> {
   }
 }
 
-/** Returns the zone of a node, or the zone that a constrained service requires. */
+/** Returns the zone for a node number or a service number. A constrained service must run in its zone. */
 export function getZone(number: number): string {
   return "abc".charAt(number % 3);
 }

@@ -23,8 +23,8 @@ export interface CycleCost {
   readonly lagMs: number;
   readonly bytes: number;
   /**
-   * Averages per operation. `computed` counts the nodes whose assignments were computed, and `messages` counts the
-   * messages sent to nodes.
+   * Averages per operation. `computed` is the number of nodes whose assignments were computed. `messages` is the number
+   * of messages sent to nodes.
    */
   readonly computed: number;
   readonly messages: number;
@@ -46,7 +46,7 @@ export const operations: Readonly<Record<string, (bench: Bench) => Promise<Cycle
   "one node is lost": (bench) => bench.measure(30, (round) => bench.lose(round)),
 };
 
-/** A store with its leader and workers, on which operations are measured in sequence. */
+/** A store, a leader and workers. Operations on them are measured one after another. */
 export class Bench {
   readonly #store: Store;
   readonly #leader: Leader;

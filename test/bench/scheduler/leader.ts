@@ -16,8 +16,8 @@ export interface Measurement {
 }
 
 /**
- * "entries": changes are encoded as a Raft entry, as on a real leader. "rows": changes are written directly to the
- * store, as in swarmkit's benchmark.
+ * How changes are applied. With "entries", they are encoded as a Raft entry, as on a real leader. With "rows", they are
+ * written directly to the store, as in swarmkit's benchmark.
  */
 export type ApplyMode = "entries" | "rows";
 
@@ -52,7 +52,10 @@ export class Leader {
     return cycles;
   }
 
-  /** Plans, encodes and applies an entry. As on a real leader, the store does not decode its own proposal. */
+  /**
+   * Plans the changes, encodes them as a Raft entry, and applies them. As on a real leader, the store does not have to
+   * decode the entry.
+   */
   #takeEntry(inputs: readonly Input[]): number {
     const context = this.#context();
     const plan = (draft: Draft): number => this.#planning.plan(draft, context);

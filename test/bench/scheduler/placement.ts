@@ -8,7 +8,10 @@ import { type ApplyMode, Leader, type Measurement } from "./leader.ts";
 export interface PlacingRow {
   readonly what: string;
   readonly tasks: number;
-  /** The time to plan and apply, from pending tasks to assigned tasks in the store. */
+  /**
+   * The time to plan and apply the placement. It starts with pending tasks, and ends when the store has the assigned
+   * tasks.
+   */
   readonly scheduling: Times;
   /** The time including the encoding of Raft entries. This covers all of the leader's work except Raft itself. */
   readonly turns: Times & { readonly count: number; readonly worstMs: number; readonly megabytes: number };
@@ -42,7 +45,8 @@ export const placingCases: readonly Case[] = [
 ];
 
 /**
- * Places all tasks of a benchmark case in both apply modes, and verifies the result. Small cases are run several times.
+ * Places all tasks of a benchmark case, and verifies the result. Runs once with Raft entry encoding and once without.
+ * Small cases are run several times.
  */
 export function measurePlacing(item: Case): PlacingRow {
   const rounds = item.tasks <= 10_000 ? 5 : item.tasks <= 100_000 ? 3 : 1;
@@ -105,8 +109,8 @@ function verifyPlacement({ state }: Store, { isConstrained }: ClusterLayout): st
     if (!isConstrained && getSpan(ofService.values()) > 1) faults.add("a service is spread unevenly");
     if (isConstrained && getSpan(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
   }
-  // Check the per-node totals only if there are no placement preferences. With preferences, spreading across racks
-  // takes priority over node load. Racks may differ in size, so the per-node totals may be uneven.
+  // Check the number of tasks per node only if there are no placement preferences. A preference to spread across racks
+  // takes priority over node load. Because racks may differ in size, nodes may then have different numbers of tasks.
   if (!isConstrained && getSpan(perNode.values()) > 1) faults.add("the node loads are uneven");
   return faults.size === 0 ? (isConstrained ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
 }

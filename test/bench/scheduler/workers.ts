@@ -5,7 +5,7 @@ import type { SessionCall } from "../../../manager/io/dispatcher/session.ts";
 import { Sessions } from "../../../manager/io/dispatcher/sessions.ts";
 import type { Store } from "../../../manager/io/store.ts";
 
-/** Opens a session for every node. The worker side only counts messages. */
+/** Opens a session for every node. The simulated workers do nothing except count the messages that they receive. */
 export class Workers {
   /** The number of nodes whose assignments were computed since the last `take`. */
   #computed = 0;

@@ -12,9 +12,9 @@ import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { buildNetworkContainers, engineEvents, engineResponses } from "../harness/stack-containers.ts";
 
 /*
- * Callers with limited permissions call every route with valid and invalid input, and make changes that conflict with
- * other stacks. Every name and value that these callers must not see is a unique word, so that leaks are easy to
- * detect.
+ * Tests that callers with limited permissions cannot see other stacks. The callers send valid and invalid input to
+ * every route, and make changes that conflict with other stacks. Each name and value that must stay hidden is a unique
+ * word, so leaks are easy to detect.
  */
 
 const walnutDeployer: Caller = { name: "ci", role: "deploy", stacks: ["walnut"] };
@@ -27,7 +27,7 @@ let cluster: TestCluster;
 let testNode: TestNode;
 let engine: FakeEngine;
 const apis: Api[] = [];
-/** The leader's API, and a follower's API, which forwards writes. */
+/** The tests call both the leader and a follower. The follower forwards writes to the leader. */
 const managers = ["leader", "follower"] as const;
 let caller: Caller;
 let ids: { readonly hidden: readonly string[]; readonly own: readonly string[] };
@@ -261,8 +261,8 @@ test("never lets a caller limited to one stack see or change another stack", asy
   const before = await getStackSpecs("granite");
   await fc.assert(
     fc.asyncProperty(anyRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
-      // Set the affinity label only on services. Other objects would store the label unchanged and return it later,
-      // which this test would mistake for a leak.
+      // Set the affinity label only on services. Other objects would store the label unchanged and include it in later
+      // responses. This test would mistake such a response for a leak.
       const isService = route.includes("/services/") && affinity !== undefined;
       const Labels = { ...rest.body.Labels, ...(isService && { "skein.affinity": affinity }) };
       const body = { ...rest.body, Labels };
@@ -277,8 +277,8 @@ test("never lets a caller limited to one stack see or change another stack", asy
       );
       const requestText = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
       const leaks = [...(responseText.match(hidden) ?? []), ...ids.hidden.filter((id) => responseText.includes(id))];
-      // Ignore words that occur in the request. An access-denied error may repeat the requested name when it suggests
-      // adding the caller's stack as a prefix.
+      // Ignore words that occur in the request. An "access denied" error may suggest prefixing a name with the caller's
+      // stack, and then repeats the requested name.
       expect(leaks.filter((word) => !requestText.includes(word.replace(/^walnut_/, "")))).toEqual([]);
     }),
     { numRuns: 300 },

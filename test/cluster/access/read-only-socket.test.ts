@@ -9,8 +9,9 @@ import { readOnlyCaller } from "../../../worker/docker-socket.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 
 /*
- * Replays the requests of the Dozzle log viewer on the read-only socket, in Dozzle's standalone and swarm modes. In
- * swarm mode, Dozzle runs on every node, and finds its service name by using its hostname as a container ID.
+ * Replays the requests of the Dozzle log viewer on the read-only socket. Covers Dozzle's standalone mode and its swarm
+ * mode. In swarm mode, Dozzle runs on every node. To find its service name, it inspects the container whose ID is its
+ * own hostname.
  */
 
 const id = "d0".repeat(32);

@@ -8,7 +8,10 @@ import { TestCluster, type TestNode } from "../harness/cluster.ts";
 import { startSwarm, trustRoot } from "../harness/rotation.ts";
 import { serveOverTcp, type TcpApi } from "../harness/serve-over-tcp.ts";
 
-/* A deployer that is limited to the stack "shop" uses the docker CLI over TCP. The stack "bank" belongs to an admin. */
+/*
+ * Tests a user with the deploy role who is limited to the stack "shop". The user runs the docker CLI over TCP. Another
+ * stack, "bank", belongs to an admin.
+ */
 
 const cluster = new TestCluster();
 const engine = new FakeEngine();

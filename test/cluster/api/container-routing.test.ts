@@ -5,8 +5,8 @@ import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
 /*
- * Container requests go to a manager that does not run the container: m1 is the leader, m2 a follower, and w1 runs the
- * only task.
+ * Tests container requests that are sent to a manager other than the container's node. m1 is the leader, m2 is a
+ * follower, and w1 runs the only task.
  */
 
 let cluster: TestCluster;

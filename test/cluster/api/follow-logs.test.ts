@@ -7,7 +7,7 @@ import { docker } from "../../../cli/test/cluster.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* Real command-line clients follow logs on real nodes while nodes stop and start. */
+/* Tests following logs with the real CLIs while real nodes stop and start. */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {
@@ -77,7 +77,7 @@ async function startCluster(managerCount: number) {
     const [task] = (await first.request("GET", "/tasks")).body;
     return task?.Status.State === "running" && task.ID;
   });
-  /** All lines have the same timestamp, so that timestamps alone cannot determine where to resume. */
+  /** Give all lines the same timestamp. The timestamp alone is then not enough to find the line at which to resume. */
   const print = (...lines: string[]): void => {
     const timestamp = new Date().toISOString().replace("Z", "000000Z");
     for (const line of lines) worker.engine.print(`web.1.${taskId}`, "stdout", line, timestamp);

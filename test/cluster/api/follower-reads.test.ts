@@ -33,7 +33,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/ingress/ca": () => ["/skein/v1/ingress/ca"],
   "/skein/v1/routes": () => ["/skein/v1/routes"],
   "/skein/v1/routes/traffic": () => ["/skein/v1/routes/traffic"],
-  // The services of this test have no routes.
+  // This route has no example request, because the services in this test have no HTTP routes.
   "/skein/v1/services/:id/access-log": () => [],
   "/nodes": () => ["/nodes", `/nodes?filters=${filter({ role: ["manager"] })}`],
   "/nodes/:id": ({ node }) => [`/nodes/${node}`, "/nodes/nobody"],
@@ -59,7 +59,8 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/networks/:id": ({ network }) => [`/networks/${network}`, `/networks/${network}?verbose=true`],
   "/secrets": () => ["/secrets"],
   "/secrets/:id": ({ secret }) => [`/secrets/${secret}`],
-  // No example, because resource usage would change between the two responses that are compared.
+  // This route has no example request, because resource usage would change between the leader's response and the
+  // follower's response.
   "/skein/v1/usage/nodes": () => [],
   "/skein/v1/usage/tasks": () => [],
   "/skein/v1/nodes/:id/usage": () => [],
@@ -123,7 +124,7 @@ test("returns the same responses from a follower as from the leader", async () =
       expect(await getResponse(follower, path), path).toEqual(leaderResponse);
     }
   }
-  // Repeat the check over the API socket, for a service whose previous spec is stored only on the leader.
+  // Repeat the check over the API socket. Use a service whose previous spec is stored only on the leader.
   const responses = await Promise.all(testNodes.map(({ request }) => request("GET", `/services/${objects.same}`)));
   for (const { body } of responses) expect(body.PreviousSpec).toEqual(body.Spec);
 });
@@ -209,7 +210,7 @@ async function createTestObjects({ request, engineSocket }: TestNode): Promise<T
   return { network, secret, config, service, same, task, node, container: Status.ContainerStatus.ContainerID };
 }
 
-/** Returns the manager's response without the fields that its local node or engine adds. */
+/** Returns the manager's response, without the fields that come from the manager's own node or engine. */
 async function getResponse({ node }: TestNode, url: string): Promise<object> {
   const { signal } = new AbortController();
   const [path = "", query = ""] = url.split("?");

@@ -8,7 +8,9 @@ import { allocateNodeIndex, findFreeMeshHost } from "../../../overlay-net/ipam/n
 import { dynamicPorts } from "../../../overlay-net/ipam/published-port.ts";
 import { TestCluster, type TestNode } from "../harness/cluster.ts";
 
-/* Sends input beyond each limit of docs/reference/limits.md to a real manager. */
+/*
+ * Tests that a real manager enforces each limit in docs/reference/limits.md, by sending input that exceeds the limit.
+ */
 
 const page = readFileSync(new URL("../../../docs/reference/limits.md", import.meta.url), "utf8");
 const cluster = new TestCluster();
@@ -57,7 +59,7 @@ async function relabel(path: string, bytes: number): Promise<Send> {
   return post(`${path}/update?version=${Version.Index}`, { ...Spec, Labels: createLabels(bytes) });
 }
 
-/** Sends only the headers if there is no body, so that the response does not race with the upload. */
+/** If there is no body, sends only the headers. The server's response then cannot race with an upload. */
 function withHeaders(headers: Readonly<Record<string, string>>, body?: object): Send {
   return () =>
     new Promise((resolve, reject) => {
@@ -186,7 +188,7 @@ const cases: Readonly<Record<string, Case>> = {
   "Alert webhooks": [
     limits.alertsMax,
     async (count) => {
-      // The webhook URL points to the manager's own port, which expects TLS, so that no alert is delivered anywhere.
+      // Point the webhook URL at the manager's own port. That port expects TLS, so no alert is ever delivered.
       const alert = (at: number) => ({ URL: `http://${manager.address}/${at}` });
       await Promise.all(many(count - 1, (at) => create("/skein/v1/alerts", alert(at))));
       return post("/skein/v1/alerts", alert(count));

@@ -17,8 +17,8 @@ import { sendRequest, TestCluster, type TestNode, until } from "../harness/clust
 import { startSwarm } from "../harness/rotation.ts";
 
 /*
- * Real managers, Raft and HTTP, with simulated replies to the leader's backup queries. Requests go to a follower. The
- * tests build on each other.
+ * Tests the backup API through a follower. The managers, Raft and HTTP are real, but the replies to the leader's backup
+ * queries are simulated. Each test continues from the previous test's state.
  */
 
 const cluster = new TestCluster();

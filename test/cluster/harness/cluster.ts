@@ -36,7 +36,7 @@ export interface TestNode {
   readonly engineSocket: string;
   /** The API socket for clients. */
   readonly socket: string;
-  /** The leader addresses that Raft reported to this node's worker, in order. */
+  /** The leader addresses that this node's worker has received from Raft, in order. */
   readonly announcedLeaders: readonly string[];
   readonly request: (method: string, path: string, body?: unknown, headers?: OutgoingHttpHeaders) => Promise<Reply>;
   /**
@@ -67,7 +67,7 @@ interface Reply {
  */
 export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), "skein-world-"));
-  /** A tmpfs directory that is used instead of /run, because /run is not a tmpfs on every test host. */
+  /** A directory on a tmpfs. It replaces /run, because /run is not a tmpfs on some test hosts. */
   readonly #memory = join("/dev/shm", basename(this.directory));
   readonly #machines = new Map<string, TestNode>();
   readonly #engines = new Map<string, MemoryEngine>();
@@ -84,7 +84,7 @@ export class TestCluster {
   /** `customize` changes the description that a node reports, for example to set its hostname. */
   constructor(customize: Customize = (_name, description) => description, options: ClusterOptions = {}) {
     this.#options = options;
-    // HAProxy runs as an unprivileged user.
+    // Let other users traverse the directory, because HAProxy runs as an unprivileged user.
     if (options.proxy !== undefined) chmodSync(this.directory, 0o711);
     this.#customize = customize;
   }

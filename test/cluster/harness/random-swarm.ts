@@ -27,8 +27,8 @@ const kinds: readonly (readonly [number, string])[] = [
 ];
 const weightedKinds = kinds.flatMap(([weight, kind]) => Array.from({ length: weight }, () => kind));
 /**
- * These events never run concurrently with another event. Quorum could be lost if one manager failed permanently while
- * another manager was leaving. The `rest` event needs an idle cluster.
+ * These events never run concurrently with another event. If one manager failed permanently while another manager was
+ * leaving, quorum could be lost. The `rest` event is in this list because it needs an idle cluster.
  */
 const exclusiveKinds = ["leave", "wipe", "rest"];
 const concurrentKinds = weightedKinds.filter((kind) => !exclusiveKinds.includes(kind));
@@ -44,7 +44,7 @@ export function generateEvents(random: Random): readonly string[] {
   return Array.from({ length: 6 + random.below(10) }, line);
 }
 
-/** The Docker API node, service and task fields that are used here. */
+/** The fields of Docker API nodes, services and tasks that this file reads. */
 interface Row {
   readonly ID: string;
   readonly Version: { readonly Index: number };
@@ -69,9 +69,11 @@ export class RandomSwarm {
   readonly #cluster: TestCluster;
   readonly #machines = new Map<string, TestNode>();
   readonly #stopped = new Set<string>();
-  /** The latest start or stop operation of each node. The next operation on that node waits for it. */
+  /**
+   * The latest start or stop operation of each node. A node's next operation waits until this operation has finished.
+   */
   readonly #powerChanges = new Map<string, Promise<void>>();
-  /** Services whose creation was confirmed. */
+  /** The services that the API has confirmed as created. */
   readonly #created = ["web"];
   /** The unlock keys that the API has returned to the operator. */
   readonly #unlockKeys: string[] = [];
@@ -238,8 +240,8 @@ export class RandomSwarm {
   }
 
   /**
-   * Removes failed nodes as an operator would. Returns a description of what is still pending, or undefined if nothing
-   * is.
+   * Removes failed nodes, as an operator would. Returns a description of the remaining work, or undefined if no work
+   * remains.
    */
   async #removeFailedNodes(): Promise<string | undefined> {
     const via = this.#manager;

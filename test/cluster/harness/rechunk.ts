@@ -4,14 +4,14 @@ import { pipeline } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 
 /**
- * The chunk sizes. Single-byte chunks split multi-byte characters and frame headers. The large primes keep big
- * transfers fast, and shift the chunk boundaries that follow.
+ * The chunk sizes. Single-byte chunks split multi-byte characters and frame headers. The large sizes keep big transfers
+ * fast. They are primes, so that later chunk boundaries fall at varying offsets.
  */
 const sizes = [1, 1, 2, 1, 3, 5, 1, 7, 251, 1, 1, 4_099, 1, 1, 131_071];
 
 /**
- * Splits a byte stream into different chunks. Yields one chunk per event loop iteration, so that a socket's reader
- * receives each chunk separately.
+ * Splits a byte stream at new chunk boundaries. Yields one chunk per event loop iteration, so that the reader of a
+ * socket receives each chunk separately.
  */
 export async function* rechunk(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let count = 0;
@@ -25,7 +25,10 @@ export async function* rechunk(chunks: Iterable<Uint8Array> | AsyncIterable<Uint
   }
 }
 
-/** Listens on a Unix socket next to `target`, and passes both directions of each connection through `rechunk`. */
+/**
+ * Starts a proxy for the Unix socket `target`, on a new socket in the same directory. The proxy passes the data in both
+ * directions through `rechunk`.
+ */
 export async function startRechunkProxy(target: string): Promise<{ readonly path: string; close(): void }> {
   const sockets = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true }, (client) => {
@@ -35,7 +38,8 @@ export async function startRechunkProxy(target: string): Promise<{ readonly path
       [upstream, client],
     ] as const) {
       sockets.add(from.on("error", () => to.destroy()));
-      // By default, iterating a socket to its end destroys the socket, which would also close the opposite direction.
+      // Keep the socket open after the iteration ends. By default it would be destroyed, which would also close the
+      // opposite direction.
       pipeline(rechunk(from.iterator({ destroyOnReturn: false })), to, () => undefined);
     }
   });

@@ -10,7 +10,7 @@ const manifestType = "application/vnd.docker.distribution.manifest.v2+json";
  * to a second server.
  */
 export class TestRegistry {
-  /** "METHOD reference" of each authorized request for a manifest. */
+  /** The authorized manifest requests, each in the form "METHOD reference". */
   readonly manifestRequests: string[] = [];
   /** The digest of each downloaded blob. */
   readonly downloads: string[] = [];
@@ -48,7 +48,9 @@ export class TestRegistry {
     return { digest, size: bytes.length };
   }
 
-  /** Adds an image with one layer for each string, and points the tag `latest` to it. Returns the descriptor. */
+  /**
+   * Adds an image that has one layer for each string, and tags the image as `latest`. Returns the image's descriptor.
+   */
   push(layers: readonly string[], architecture = "amd64") {
     const config = this.add({ os: "linux", architecture, history: layers });
     const manifest = this.add({
@@ -92,7 +94,7 @@ export class TestRegistry {
 }
 
 function getHost(server: Server): string {
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`; // The server listens on TCP.
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`; // The cast is safe, because the server listens on TCP.
 }
 
 export function encodeAuth(username: string, password: string): string {

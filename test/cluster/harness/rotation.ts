@@ -3,7 +3,7 @@ import type { CaConfig } from "../../../model/cluster/cluster.ts";
 import { readIdentity } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "./cluster.ts";
 
-/* Helpers for CA rotation tests, which observe the rotation as the docker CLI does. */
+/* Helpers for CA rotation tests. The helpers observe the rotation in the same way as the docker CLI. */
 
 interface TlsInfo {
   readonly TrustRoot: string;

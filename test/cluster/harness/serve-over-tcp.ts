@@ -22,7 +22,7 @@ export async function serveOverTcp(
   const { promise: port, resolve } = Promise.withResolvers<number>();
   const listen: Api["listen"] = async (socket, callerOf) => {
     const server = await api.listen(socket, callerOf);
-    resolve((server.address() as AddressInfo).port); // The server listens on a TCP port, so its address is not a path.
+    resolve((server.address() as AddressInfo).port); // The cast is safe, because the server listens on TCP.
     return server;
   };
   const hosts = [{ kind: "tcp", address: "127.0.0.1", port: 0 }] as const;

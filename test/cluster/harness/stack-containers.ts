@@ -3,7 +3,10 @@
 // biome-ignore lint/suspicious/noExplicitAny: untyped JSON from the API.
 type Row = any;
 
-/** Returns the responses for a `FakeEngine`. Containers are named after their stacks, as in "c-shop". */
+/**
+ * Returns the responses for a `FakeEngine`. Each container is named after its stack. For example, "c-shop" belongs to
+ * the stack "shop".
+ */
 export function engineResponses(services: readonly Row[], tasks: readonly Row[]) {
   const all = buildContainers(services, tasks);
   const images = all.map(({ stack }) => ({

@@ -6,7 +6,7 @@ import { useTestCluster } from "../harness/hooks.ts";
 import { joinSwarm, startSwarm } from "../harness/rotation.ts";
 import { getBlobDirectory, hasLayer, PushClient, sha256 } from "./push-client.ts";
 
-/* Tests image pushes and the repair of missing copies while real nodes fail. */
+/* Tests image pushes while real nodes fail. Also tests that the image store replaces lost copies of an image. */
 
 let cluster: TestCluster;
 useTestCluster((made) => {

@@ -5,7 +5,10 @@ import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm } from "../harness/rotation.ts";
 import { hasLayer, PushClient } from "./push-client.ts";
 
-/* Failures during a push. These tests wait for real timeouts: the reconnect grace period and the nodes' retries. */
+/*
+ * Tests failures during an image push. These tests are slow, because they wait for the real reconnect grace period and
+ * the nodes' real retry delays.
+ */
 
 let cluster: TestCluster;
 useTestCluster((made) => {
@@ -39,8 +42,8 @@ test("keeps the old tag when the leader fails while it has the only copy of a la
   await until("the second copy to start", async () => stalled.mock.calls.length > 0);
   await leader.stop();
   resume();
-  // Either status is possible, because the follower retries the request if it learns that the old leader did not
-  // complete it.
+  // Both statuses are possible. The follower retries the request if it detects that the old leader did not complete the
+  // request.
   expect([409, 503]).toContain((await interrupted).status);
 
   const retried = await until("a response from the new leader", async () => {

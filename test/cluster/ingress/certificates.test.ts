@@ -16,7 +16,10 @@ interface Swarm {
   readonly cluster: TestCluster;
   readonly nodes: readonly TestNode[];
   readonly addresses: readonly string[];
-  /** Waits until every proxy presents a certificate for the host, signed by `ca` if given. */
+  /**
+   * Waits until every proxy presents a certificate for the host. If `ca` is given, the certificate must be signed by
+   * that CA.
+   */
   readonly fetchCertificates: (host: string, ca?: string) => Promise<readonly X509Certificate[]>;
 }
 
@@ -84,7 +87,7 @@ test("serves internal certificates that are signed by the CA from `skein ingress
   expect(JSON.stringify([replies, cluster.logs])).not.toContain("PRIVATE KEY");
 });
 
-// The leader's probe uses port 80, which only root can bind.
+// This test needs root, because the leader's probe uses port 80.
 test.runIf(process.getuid?.() === 0)(
   "distributes the certificate from a single order to every node when the leader fails during validation",
   async () => {

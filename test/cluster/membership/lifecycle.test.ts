@@ -67,8 +67,8 @@ describe("swarm lifecycle", () => {
     await leader.stop();
     const left = testNodes.filter((testNode) => testNode !== leader);
     const successor = await waitForLeader(left);
-    // The worker component of each manager gets the new leader from its local Raft member. It does not have to detect
-    // first that the old leader is down.
+    // On each manager node, the worker gets the new leader's address from the local Raft member. The worker therefore
+    // does not have to detect that the old leader is down.
     await until("both workers to receive the new leader", async () =>
       left.every(({ announcedLeaders }) => announcedLeaders.at(-1) === successor.address),
     );
@@ -78,7 +78,7 @@ describe("swarm lifecycle", () => {
     }
     const follower = left.find((testNode) => testNode !== successor);
     expect((await follower?.request("POST", "/services/create", service("after")))?.status).toBe(201);
-    // The manager that was stopped returns and catches up.
+    // Restart the stopped manager, which must then catch up with the leader.
     const back = await cluster.start(leader.name);
     expect((await back.request("GET", "/services")).body).toHaveLength(21);
   });
@@ -133,7 +133,8 @@ describe("nodes and tasks", () => {
     await until("two tasks to run", async () =>
       (await listTasks(manager)).every(({ Status }) => Status.State === "running"),
     );
-    // Emulates a host shutdown: the engine stops first, so skeind cannot announce that it will return.
+    // Simulate a host shutdown. The engine stops before skeind, so skeind cannot notify the managers that it will be
+    // back shortly.
     worker.engine.setUnavailable(true);
     await until("skeind to notice", async () => cluster.logs.includes("Docker Engine is unavailable"));
     await worker.stop();
@@ -211,7 +212,7 @@ describe("nodes and tasks", () => {
       return now !== first && now;
     });
     await until("a third", async () => (await certificate()) !== second);
-    // The first certificate has expired or is about to expire, so a node that still works must have renewed its
+    // By now, the original certificate has expired or is about to expire. If the node still works, it has renewed its
     // certificate.
     await until(
       "the first certificate to expire",
@@ -249,7 +250,10 @@ async function pair(): Promise<{ readonly manager: TestNode; readonly worker: Te
   return { manager, worker };
 }
 
-/** Sets a certificate lifetime below the API's minimum of one hour. */
+/**
+ * Builds a `swarm init` request directly, so that the certificate lifetime can be shorter than the API's minimum of one
+ * hour.
+ */
 function initRequest({ address }: TestNode, lifeMs: number): InitRequest {
   const spec: SwarmSpec = {
     ...defaultSwarmSpec,
@@ -278,7 +282,7 @@ async function setRole(manager: TestNode, testNode: TestNode, Role: string): Pro
   expect(reply).toEqual({ status: 200, body: "" });
 }
 
-/** The Docker API node and task fields that these tests use. */
+/** The fields of Docker API nodes and tasks that these tests read. */
 interface Row {
   readonly ID: string;
   readonly Version: { readonly Index: number };

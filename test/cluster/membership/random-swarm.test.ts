@@ -6,8 +6,8 @@ import { useTestCluster } from "../harness/hooks.ts";
 import { generateEvents, RandomSwarm } from "../harness/random-swarm.ts";
 
 /*
- * Applies random events to a swarm, and checks that all nodes converge afterwards. `SEED=n` repeats a run, as far as
- * real nodes are deterministic. `RUNS=n` sets the number of runs.
+ * Applies random events to a swarm, and checks that all nodes converge afterwards. `SEED=n` repeats a run, although
+ * real nodes are not fully deterministic. `RUNS=n` sets the number of runs.
  */
 
 let cluster: TestCluster;

@@ -6,7 +6,7 @@ import { statePaths } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* Managers that hit a disk or port failure during a role change. */
+/* Tests disk and port failures on a manager during a role change. */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {

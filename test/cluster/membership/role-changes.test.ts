@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* Role changes that start before the previous change has finished. */
+/* Tests role changes that start before the previous role change has finished. */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {
@@ -71,7 +71,7 @@ test("lets a re-promoted manager rejoin when all its saved peers are gone", asyn
     [second, first],
     [first, second],
   ] as const) {
-    // The manager joins with a new Raft ID.
+    // Demote and promote the manager, so that it rejoins with a new Raft ID.
     await setRole(via, testNode.node.state().nodeId, "worker");
     await until("a worker", async () => testNode.node.state().role === "worker");
     await setRole(via, testNode.node.state().nodeId, "manager");
@@ -111,7 +111,10 @@ test("keeps quorum when a manager aborts its join", async () => {
   await expectSingleManager(first);
 });
 
-/** Creates a swarm whose only manager is about to be replaced by `w2`. `w1` is not involved in the change. */
+/**
+ * Creates a swarm with one manager, for a test in which `w2` replaces that manager. `w1` is not involved in the
+ * replacement.
+ */
 async function prepareReplacement(): Promise<{
   readonly first: TestNode;
   readonly idle: TestNode;

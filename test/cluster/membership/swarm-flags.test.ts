@@ -16,8 +16,9 @@ import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm } from "../harness/rotation.ts";
 
 /*
- * Every flag of `swarm init`, `swarm join` and `swarm update` has an effect, or is rejected with an error that names it. The flags come
- * from the --help of both CLIs, so a new flag fails these tests until it has an entry in `flags`.
+ * Tests that every flag of `swarm init`, `swarm join` and `swarm update` either has an effect or is rejected with an
+ * error that names the flag. The list of flags comes from the --help output of both CLIs. A new flag therefore fails
+ * these tests until it has an entry in `flags`.
  */
 
 let cluster: TestCluster;
@@ -29,7 +30,9 @@ type Cli = "skein" | "docker";
 type Path = "init" | "recovery" | "join as worker" | "join as manager" | "update";
 
 interface Setup {
-  /** The node that runs the command, and a manager of its swarm. They are different nodes only for `swarm join`. */
+  /**
+   * The node that runs the command, and a manager in the same swarm. These are the same node, except for `swarm join`.
+   */
   readonly testNode: TestNode;
   readonly manager: TestNode;
   readonly port: number;
@@ -39,7 +42,10 @@ interface Setup {
 interface FlagCase {
   readonly value?: (setup: Setup) => string;
   readonly hasEffect: (setup: Setup) => Promise<boolean>;
-  /** For a setting that cannot change, the expected error when the flag is combined with --force-new-cluster. */
+  /**
+   * The expected error when the flag is combined with --force-new-cluster. Set only for settings that cannot be changed
+   * later.
+   */
   readonly recoveryError?: string;
 }
 
@@ -103,8 +109,8 @@ const flags: Readonly<Record<string, FlagCase>> = {
   "rotate-encryption-keys": swarmField(undefined, ["Spec", "Labels", "skein.encryption-generation"], "1"),
 };
 /**
- * These flags select the code path under test (such as join or recovery), so every test of that path already checks
- * their effect. `--token-stdin` has its own test.
+ * These flags need no test case, because they select the operation under test, such as a join or a recovery. Every test
+ * of that operation already checks their effect. `--token-stdin` has its own test.
  */
 const pathFlags = ["force-new-cluster", "token", "token-stdin", "help"];
 

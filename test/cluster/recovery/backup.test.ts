@@ -102,7 +102,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   const addresses = ["--advertise-addr", first.address, "--listen-addr", first.address];
   const { stdout } = await run(rebuilt, "swarm", "restore", "--key-file", "key", ...addresses, "swarm.age");
   expect(stdout).toContain("already have this address and will reconnect automatically");
-  expect(stdout).not.toContain("skein node rm"); // No node must be suggested for removal, even though all nodes in this test have the same hostname.
+  expect(stdout).not.toContain("skein node rm"); // The output must not suggest removing a node, even though all nodes in this test have the same hostname.
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
   await rebuilt.request("POST", "/services/create", {
     Name: "web",
@@ -145,7 +145,7 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   const later = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 61_000);
   onTestFinished(() => later.mockRestore());
   const restarted = await cluster.start("r1");
-  // Commit a write. When that write completes, the leader has planned all services.
+  // Commit a write as a barrier. Once the write has completed, the leader has planned all services.
   expect((await restarted.request("POST", "/configs/create", { Name: "c", Data: "eA==" })).status).toBe(201);
   expect(runsAt(restarted)?.due).toBe(due);
   expect((await restarted.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");

@@ -12,7 +12,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-/** The Docker API node fields that these tests use. */
+/** The fields of a Docker API node that these tests read. */
 interface Row {
   readonly ID: string;
   readonly Spec: { readonly Role: string };
@@ -75,7 +75,7 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
     ["worker", undefined],
   ]);
 
-  // A failed manager returns. It must become a worker of the recovered swarm, and not remain a manager of the old
+  // Restart a failed manager. It must become a worker in the recovered swarm, instead of remaining a manager of the old
   // swarm.
   const back = await cluster.start("m2");
   await until("the node to become a worker", async () => back.node.state().role === "worker");

@@ -12,8 +12,8 @@ import { useTestCluster } from "../harness/hooks.ts";
 
 let cluster: TestCluster;
 const mounts: string[] = [];
-// This hook is registered first, so that it runs after the nodes have stopped. The mounts are outside the test
-// cluster's directory.
+// Register this hook first, so that it runs last, after the nodes have stopped. The mounts need their own cleanup,
+// because they are outside the test cluster's directory.
 afterEach(() => {
   for (const mount of mounts.splice(0)) {
     execFileSync("umount", ["--lazy", mount]);
@@ -179,8 +179,8 @@ function free({ stateDir }: TestNode): void {
 }
 
 /**
- * Stops the node, fills its disk and starts it again. The disk is filled after the stop, because stopping deletes the
- * preallocated Raft log segment.
+ * Stops the node, fills its disk and starts the node again. The node must stop first, because stopping frees the space
+ * of the preallocated Raft log segment.
  */
 async function restartFull(testNode: TestNode): Promise<TestNode> {
   await testNode.stop();
@@ -239,7 +239,7 @@ function createConfig(testNode: TestNode, Name: string, bytes = 10) {
   return testNode.request("POST", "/configs/create", { Name, Data: randomBytes(bytes).toString("base64") });
 }
 
-/** The Raft log has preallocated up to 16 MB, and these writes use up that space. */
+/** The Raft log has preallocated up to 16 MB. These writes are large enough to exhaust that space. */
 const large = { count: 60, bytes: 400_000 } as const;
 
 async function writeUntil(testNode: TestNode, isDone: () => boolean): Promise<void> {

@@ -11,14 +11,14 @@ import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { joinSwarm, rotate, trustRoot, usesRoot } from "../harness/rotation.ts";
 
-/* Autolock combined with CA rotation. */
+/* Tests autolock in combination with CA rotation. */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-/** The swarm's first root CA. It is old enough to have issued certificates that have since expired. */
+/** The swarm's first root CA. It is backdated, so that it can have issued certificates that are now expired. */
 const firstRoot = createRoot(realClock.now() - 400 * dayMs, realRandom);
 
 async function lockedSwarm(...names: readonly string[]): Promise<[TestNode, ...TestNode[]]> {
@@ -99,7 +99,7 @@ test("lets a locked manager rejoin after the root CA and unlock key were rotated
   await until("the node to finish the CA rotation", () => usesRoot(back[1], root));
   for (const testNode of back) expect((await testNode.request("GET", "/nodes")).body).toHaveLength(3);
   await waitUntilLocked(key, back);
-}, 60_000); // Marking a node as down takes a while.
+}, 60_000); // The test timeout is long, because marking a node as down takes a while.
 
 const ownKey = ({ node }: TestNode): string => hashPublicKey(getPublicKey(node.credentials?.key ?? ""));
 const knownKeys = (via: TestNode, { node }: TestNode): readonly string[] | undefined =>

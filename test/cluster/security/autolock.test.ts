@@ -99,7 +99,7 @@ async function readUnlockedIdentity(testNode: TestNode): Promise<Identity> {
   return identity;
 }
 
-/** Resolves when these managers have locked their on-disk state with the key. */
+/** Resolves when these managers have encrypted their on-disk state with the unlock key. */
 async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Promise<void> {
   for (const testNode of testNodes) {
     await until(`${testNode.name} to be locked with another key`, async () => {
@@ -160,7 +160,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
     Configs: [{ ConfigID: ids.get("config"), ConfigName: "config", File }],
   };
   const Secrets = [{ SecretID: ids.get("secret"), SecretName: "secret", File }];
-  // The secret is assigned to the task, but the task only runs if /run is a tmpfs.
+  // This service ensures that a task is assigned the secret. The task itself runs only if /run is a tmpfs.
   const sealed = { Name: "sealed", TaskTemplate: { ContainerSpec: { ...ContainerSpec, Secrets } } };
   await first.request("POST", "/services/create", sealed);
   await first.request("POST", "/services/create", { Name: "web", TaskTemplate: { ContainerSpec } });
@@ -181,7 +181,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   await update(first, { locks: true });
   const key = await getUnlockKey(first);
   expect(found(first, [...plaintexts, ...always, key])).toEqual([]);
-  // The previous Raft key was stored unencrypted, so no remaining file may still be encrypted with that key.
+  // The previous Raft key was stored in plaintext. Check that no file is still encrypted with that key.
   const previousKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
   await first.request("POST", "/services/create", service("later"));
   await until("the previous Raft key to be unused", async () => found(first, [previousKey]).length === 0);
@@ -208,7 +208,7 @@ test("always accepts the most recent unlock key that was shown to a user", async
   await first.request("POST", "/swarm/init", {});
   const { nodeId } = first.node.state();
   let known = "";
-  /** Reads the disk in the state that a crash would leave it in. */
+  /** Checks the on-disk state that a crash at this moment would leave behind. */
   const opens = async (): Promise<boolean> => {
     const identity = await readStoredIdentity(first);
     return (isLocked(identity) ? unlockIdentity(identity, known) : identity)?.nodeId === nodeId;
@@ -228,7 +228,7 @@ test("does not revert to an older unlock key during log replay", async () => {
     const meta = { version, createdAt: 0, updatedAt: 0 };
     const spec = { ...defaultSwarmSpec, EncryptionConfig };
     const [toldUnlockKey = ""] = unlockKeys;
-    // The remaining fields of the cluster record do not matter here.
+    // The cast is safe, because this test needs no other fields of the cluster record.
     return { meta, spec, unlockKeys, toldUnlockKey } as unknown as Cluster;
   };
   let row = rowAt(7, ["old"]);
@@ -236,7 +236,7 @@ test("does not revert to an older unlock key during log replay", async () => {
   const changed: DiskLock[] = [];
   const identity = { managers: [], lock: { unlockKeys: ["new", "old"], version: 9 } };
   const member = {
-    identity: identity as unknown as Identity, // Autolock reads no other fields.
+    identity: identity as unknown as Identity, // The cast is safe, because autolock reads no other fields of the identity.
     lockWith: async (lock: DiskLock) => void changed.push(lock),
   };
   const log = createLogger({ level: "error", now: () => 0, print: () => undefined });
@@ -281,7 +281,7 @@ test("shows a new unlock key only after all running managers have applied it", a
   for (let round = 0; round < 3; round += 1) {
     await update(first, { locks: true, rotates: true });
     const name = fingerprintUnlockKey(await getUnlockKey(first));
-    // Reads synchronously, to see the state that a power failure would leave.
+    // Read the files synchronously, to see the state that a power failure at this moment would leave behind.
     const others = testNodes.filter(({ stateDir }) => !readIfExists(statePaths(stateDir).identity).includes(name));
     behind.push(...others.map((testNode) => `${testNode.name} in round ${round}`));
   }
@@ -365,7 +365,7 @@ test("enables autolock on state that was written by a version without autolock s
   const first = await testCluster.start("m1");
   const here = { ForceNewCluster: true, AdvertiseAddr: address, ListenAddr: address };
   expect((await first.request("POST", "/swarm/init", here)).status).toBe(200);
-  // The node's record shows autolock support once its upgraded worker has connected.
+  // Wait for the upgraded worker to connect. Only then does the node's record show that the node supports autolock.
   await until("the node to be ready", async () => {
     const { body }: { body: readonly { readonly Status: { readonly State: string } }[] } = await first.request(
       "GET",

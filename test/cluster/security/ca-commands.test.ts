@@ -10,7 +10,7 @@ import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm, usesRoot } from "../harness/rotation.ts";
 
-/* Runs CLI commands against a swarm whose nodes really rotate their certificates. */
+/* Runs CLI commands against a swarm of real nodes that rotate their certificates. */
 
 const docker = "/usr/local/bin/docker";
 const hasDocker = existsSync(docker);

@@ -34,8 +34,8 @@ const getNodeStatus = async (via: TestNode, nodeId: string) =>
   (await via.request("GET", `/nodes/${nodeId}`)).body.Status;
 
 /**
- * Starts three managers. The third manager runs the service `db`, and is locked because it has restarted with autolock
- * enabled.
+ * Starts three managers. The third manager runs the service `db`. It has been restarted with autolock enabled, so it is
+ * locked.
  */
 async function lockThirdManager(): Promise<LockedCluster> {
   const [leader, , third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];

@@ -26,8 +26,8 @@ async function startSwarm(): Promise<TestNode> {
 }
 
 /**
- * Waits until exactly `count` tasks are running and no other task has the desired state "running". Returns the nodes of
- * these tasks.
+ * Waits until exactly `count` tasks are running, and no other task has the desired state "running". Returns the nodes
+ * of the running tasks.
  */
 function waitForRunningTasks(manager: TestNode, count: number): Promise<readonly string[]> {
   return until(`${count} tasks to run`, async () => {

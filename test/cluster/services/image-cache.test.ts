@@ -5,8 +5,8 @@ import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { encodeAuth, TestRegistry } from "../harness/registry.ts";
 
 /*
- * The in-memory engines cannot reach the test registry. They can get an image only from the image cache, unless a test
- * adds it to them directly.
+ * The in-memory engines cannot reach the test registry. An engine can therefore get an image only from the image cache,
+ * unless a test adds the image directly.
  */
 
 const cluster = new TestCluster((hostname, description) => ({ ...description, hostname }));
@@ -109,8 +109,8 @@ test("shows the service's image name in the container list and in container insp
   const Config = { Image: plan?.spec.ContainerSpec.Image, Labels: plan?.labels };
   expect(Config.Image).toMatch(/^skein\.internal\//);
   const [Id, engine] = ["c".repeat(64), new FakeEngine()];
-  // An image that is committed from a task container inherits its labels, so also list a container that runs such an
-  // image.
+  // Also list a container whose image was created with `docker commit` from a task container. Such an image inherits
+  // the task container's labels.
   const list = [Config, { ...Config, Image: "committed" }];
   engine.replyTo = (url) =>
     url.includes("/containers/") ? { status: 200, value: url.includes(Id) ? { Id, Config } : list } : undefined;

@@ -7,7 +7,7 @@ import { type Outcome, skein } from "../../../cli/test/session.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* Runs the skein CLI and a single-node swarm, with an engine that resolves the image tags of one private registry. */
+/* Runs the skein CLI against a single-node swarm. The node's engine resolves image tags for one private registry. */
 
 const host = "registry.example";
 const tag = `${host}/app:1`;

@@ -14,7 +14,7 @@ useTestCluster((fresh) => {
 async function start(workers: number): Promise<TestNode[]> {
   const nodes = await startSwarm(cluster, 1, workers);
   for (const { engine } of nodes) engine.images.add("busybox:latest");
-  // `stack deploy` reads the engine's information and networks.
+  // Start a fake engine, because `stack deploy` requests the engine's system information and network list.
   const fake = new FakeEngine();
   fake.networks = [];
   await fake.listen(nodes[0]?.engineSocket ?? "");

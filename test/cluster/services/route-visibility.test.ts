@@ -35,8 +35,8 @@ test("reports the certificates, access logs and traffic of real proxies on all n
   const flags = labels.map((label) => `--label=skein.http.${label}`);
   await run("service", "create", "-d", "--no-resolve-image", "--replicas=0", "--name=web", ...flags, "busybox");
   await until("the internal certificate", async () => /a\.test .* internal +\d{4}-/.test(await run("route", "ls")));
-  // Wait for the redirect, which shows that the proxy has loaded its final configuration. A later reload would clear
-  // the access log.
+  // Wait for the redirect, which shows that the proxy has loaded its final configuration. Otherwise, the proxy could
+  // reload later and clear its access log.
   for (const address of Object.values(addresses))
     await until("the proxy", async () => (await getStatus(address, "a.test", "/")) === 308);
 

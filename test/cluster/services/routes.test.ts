@@ -115,7 +115,8 @@ test("stops a task only after its proxied requests have finished", async () => {
   await until("the task to be routed", async () => busy.size > 0);
   await manager.request("POST", "/skein/v1/services/web/stop");
   const isSignaled = (): boolean => manager.engine.calls.some((call) => call.startsWith("signal"));
-  // Without connection draining, the stop signal would be sent after half a second, which is the time for two queries.
+  // Wait for eight queries. Without connection draining, the stop signal would be sent after only two queries (half a
+  // second).
   await until("eight drain queries", async () => queries >= 8 || isSignaled());
   expect(isSignaled()).toBe(false);
   driver.apply = idle.apply;

@@ -9,7 +9,10 @@ import { MoveTarget } from "../../../worker/io/volumes/move/target.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
-/* Stops the source, the target and the leader before and after each step of a move, with the real rsync. */
+/*
+ * Tests node failures during a volume move, with the real rsync. The source node, the target node and the leader are
+ * each stopped before and after every step of the move.
+ */
 
 let world: VolumeCluster;
 beforeEach(async () => {
@@ -75,8 +78,8 @@ test.each(cases)(
     await world.start(victim);
 
     const { State, Error: error, StoppedAt } = await world.untilMoveEnds("db");
-    // If the task was never stopped, the move can fail only because the node was marked as down. A restart alone only
-    // interrupts the copy.
+    // If the move never stopped the task, the only possible cause of the failure is that the node was marked as down. A
+    // node restart interrupts the copy, but does not fail the move.
     if (StoppedAt === undefined) expect(error).toBe(`node ${victim} is down`);
     await world.untilRunningOn("db", State === "completed" ? "w2" : "w1");
     expect(violations).toEqual([]);

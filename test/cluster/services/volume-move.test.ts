@@ -29,7 +29,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
   });
   afterAll(() => world.cluster.close());
 
-  /** Calls `work` between the last copy pass that runs alongside the task and the final copy pass. */
+  /** Calls `work` just before the final copy pass, after all the passes that copy while the task is running. */
   function beforeFinalPass(work: () => void): void {
     const { copy } = MoveSource.prototype;
     vi.spyOn(MoveSource.prototype, "copy").mockImplementation(function (this: MoveSource, operation, signal) {
@@ -93,8 +93,8 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     for (const name of ["left", "right"]) fs.mkdirSync(path(name));
     for (const name of ["rewritten", "left/file", "right/file", "linked", "removed"]) write(name, name.slice(0, 4));
     fs.linkSync(path("linked"), path("unlinked"));
-    // Advance the clock so that the files appear to have been unchanged for a long time. Only their recorded versions
-    // can then reveal the changes.
+    // Advance the clock, so that the files appear to have been unchanged for a long time. The move can then detect the
+    // changes only by comparing the files' recorded versions.
     const { now } = realClock;
     const { copy } = MoveSource.prototype;
     vi.spyOn(realClock, "now").mockImplementation(() => now() + 3_000);
@@ -182,7 +182,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     await world.startMove("undo", "w2");
     await stopped.promise;
     expect(await world.runningOn("undo")).toEqual([]);
-    // The status omits the progress if the source is slow to respond.
+    // Poll, because the status omits the progress if the source node is slow to respond.
     await until("the expected downtime", async () =>
       /^Stopping the task.*expected downtime: \d/.test((await cli("service", "move", "--detach", "undo")).stdout),
     );

@@ -3,7 +3,7 @@ import type { VolumeCopy } from "../../../model/api/volume-responses.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* Sends volume reports from real workers over real sessions to a real leader. */
+/* Tests the volume reports that workers send to the leader. The workers, the sessions and the leader are real. */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {

@@ -31,7 +31,9 @@ async function createContext(...hosts: string[]) {
   return { environment, run: (...args: string[]) => run("--context", "shop", ...args) };
 }
 
-/** Serves a manager that responds to pings, and passes all other requests to `handle`. Returns its URL. */
+/**
+ * Starts a fake manager, and returns its URL. The manager responds to pings, and passes all other requests to `handle`.
+ */
 async function serveManager(handle: RequestListener, features = "idempotency-key"): Promise<string> {
   const path = `${mkdtempSync(`${server.directory}/api-`)}/api.sock`;
   const manager = createServer((incoming, response) => {
@@ -40,7 +42,7 @@ async function serveManager(handle: RequestListener, features = "idempotency-key
   });
   await once(manager.listen(path), "listening");
   onTestFinished(() => void manager.close());
-  // A manager that has dropped a connection stays down.
+  // Simulate a crash: once this manager has dropped a connection, it stays down.
   manager.on("request", (incoming) => incoming.socket.once("crash", () => rmSync(path, { force: true })));
   return toUrl(path);
 }
@@ -62,7 +64,7 @@ beforeAll(async () => {
   symlinkSync(docker, `${server.remoteBin}/docker`);
   [m1, m2, w1] = (await startSwarm(cluster, 2, 1)) as [TestNode, TestNode, TestNode];
 });
-// Under load, a slow login must not change which manager is selected.
+// Prevent a slow SSH login on a busy host from changing which manager is selected.
 beforeEach(() => {
   SshTransport.headStartMs = 600_000;
 });

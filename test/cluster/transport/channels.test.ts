@@ -14,7 +14,7 @@ import { channelTopic } from "../../../model/node/channel.ts";
 import { type ChannelHandlers, Channels } from "../../../worker/io/session/channels.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 
-/* Channels over real TLS connections. m1 is the leader, m2 is a follower, and w1 and w2 are workers. */
+/* Tests channels over real TLS connections. m1 is the leader, m2 is a follower, and w1 and w2 are workers. */
 
 const cluster = new TestCluster();
 const { signal } = new AbortController();
@@ -113,7 +113,8 @@ test("blocks the writer while the handler is not reading", async () => {
     for (; sent < 96 * chunk.length; sent += chunk.length) if (!stream.write(chunk)) await once(stream, "drain");
     stream.end();
   })();
-  // The sessions still work while the channel is blocked. These requests also give the writer time to run ahead.
+  // Check that the sessions still work while the channel is blocked. These requests also give the writer time to get
+  // ahead of the reader.
   for (let round = 0; round < 200; round += 1)
     await leader?.node.presumedLeader()?.manager.queryClientOf(idOf(w2))?.sendQuery("clock", null, signal);
   release.resolve();

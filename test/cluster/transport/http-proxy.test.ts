@@ -10,7 +10,10 @@ import { DockerEngine } from "../../../worker/engine/docker/client.ts";
 import { type TestCluster, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* HTTP proxy settings apply to external requests only, never to nodes, engines or local sockets. */
+/*
+ * Tests that HTTP proxy settings apply only to external requests. They must never apply to connections to nodes,
+ * engines or local sockets.
+ */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {

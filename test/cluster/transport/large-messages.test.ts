@@ -25,7 +25,7 @@ import { parseJsonLines } from "../../../worker/engine/docker/json-lines.ts";
 import { replyTo } from "../../../worker/io/session/reply.ts";
 import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
 
-/* Like large-transfers.test.ts, but for the interfaces that can be tested without a cluster. */
+/* Tests large inputs, as large-transfers.test.ts does, but only for the interfaces that do not need a cluster. */
 
 const note = mixedText(500_000);
 const { signal } = new AbortController();
@@ -113,7 +113,7 @@ test("one reply can hold 24 hours of usage history from a fully loaded node", as
   const usage = buildUsage(() => 1);
   const name = (task: number): string => `${task}`.padStart(25, "0");
   let now = 0;
-  // Runs 253 tasks at a time, and replaces enough of them for the history to reach its task limit.
+  // Run 253 tasks at a time. Keep replacing them until the history holds its maximum number of tasks.
   for (let step = 0; step < 96 + 60; step += 1) {
     now += (step < 96 ? 15 : 1) * minuteMs;
     history.record(

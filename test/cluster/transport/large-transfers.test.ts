@@ -18,9 +18,9 @@ import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
 
 /*
- * Tests the real client and the real server of each interface with large inputs that are split at arbitrary points. The
- * tests share one cluster. m1 is the leader, and w1 runs the task of the service "web". Clients call the follower m2
- * through a proxy that splits the stream into new chunks.
+ * Sends large inputs through each interface, using the real client and the real server. The inputs are split into
+ * chunks at arbitrary points. The tests share one cluster, in which m1 is the leader and w1 runs the task of the
+ * service "web". Clients call the follower m2 through a proxy that splits the stream.
  */
 
 const cluster = new TestCluster();
@@ -83,8 +83,8 @@ function open(
 }
 
 /**
- * Returns the peak number of JSON characters serialized in one event loop iteration during `work`. All nodes run in
- * this process.
+ * Runs `work`, and returns the largest number of JSON characters that were serialized in a single event loop iteration.
+ * The count covers all nodes, because they all run in this process.
  */
 async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<number> {
   const { stringify } = JSON;
@@ -205,7 +205,7 @@ async function openDashboard(): Promise<void> {
   );
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
-  const { port } = server.address() as AddressInfo; // The server listens on TCP.
+  const { port } = server.address() as AddressInfo; // The cast is safe, because the server listens on TCP.
   const { fetch } = globalThis;
   vi.stubGlobal("localStorage", { getItem: () => null });
   vi.stubGlobal("fetch", async (path: string, options: RequestInit) => {
@@ -214,7 +214,7 @@ async function openDashboard(): Promise<void> {
   });
 }
 
-/** The dashboard UI is a separate TypeScript project with browser types. */
+/** Import dynamically, because the dashboard UI is a separate TypeScript project that needs browser types. */
 const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../../../dashboard/ui/src/data", name));
 
 test("the dashboard reads a live stream whose objects do not fit into one JSON line", async () => {

@@ -28,9 +28,9 @@ vi.setConfig({ testTimeout: 300_000 });
 
 test("a worker on a slow link starts other tasks while large configs are arriving", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
-  // Transferring each config takes longer than three heartbeat periods. The small service's task is sent together with
-  // the second config. With only two configs, both services would start together, so a third config is needed to delay
-  // the large service.
+  // Create three configs for the large service. Each config takes longer than three heartbeat periods to transfer. The
+  // small service's task is sent together with the second config. The third config therefore makes the large service
+  // start later than the small service.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
   const sessions = countSessions(cluster, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };

@@ -28,13 +28,16 @@ function includesAll(list: string | undefined, part: string | undefined): boolea
   return splitList(part).every((item) => splitList(list).includes(item));
 }
 
-/** Returns the name of the service whose log lines differ, in the API or in the output of `docker service logs`. */
+/**
+ * Returns the name of the service whose log lines differ between the clusters. The difference may be in the API
+ * response or in the output of `docker service logs`.
+ */
 function loggingService({ path }: Difference, { line }: ProbedStep): string {
   const match = path === "command: output" ? /^docker service logs .* (\S+)$/.exec(line) : /^logs (\S+):/.exec(path);
   return match?.[1] ?? "";
 }
 
-/** Returns the networks of the addresses in a DNS response. */
+/** Returns the networks to which the addresses in a DNS response belong. */
 function getNetworks(response = ""): readonly string[] {
   return [...new Set(response.match(/(?<= on )[^)]+/g))];
 }

@@ -7,7 +7,10 @@ export interface Difference {
   readonly swarm: string | undefined;
 }
 
-/** An object that exists in only one cluster counts as one difference, not one per field. */
+/**
+ * Compares the two clusters. If an object exists in only one cluster, it is reported as a single difference instead of
+ * one difference per field.
+ */
 export function findDifferences(skein: ComparableFields, swarm: ComparableFields): readonly Difference[] {
   const paths = [...new Set([...skein.keys(), ...swarm.keys()])].sort();
   return [...Map.groupBy(paths, (path) => path.slice(0, path.indexOf(": ")))].flatMap(([object, fields]) => {

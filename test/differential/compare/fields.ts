@@ -9,10 +9,11 @@ export type ComparableFields = ReadonlyMap<string, string>;
 /** A list value is treated as an unordered set. */
 type RawField = readonly [path: string, value: string | readonly string[]];
 
-/** Fields with arbitrary values, for which only presence is compared. */
+/** These fields have arbitrary values, so the comparison checks only whether they are present. */
 const arbitraryFields = /(Version\.Index|\.PID|\.Pid|MacAddress|vxlanid_list)$/;
 /**
- * These fields are not compared. Docker 28 returns EnableIPv4 in every API version, and older engines do not have it.
+ * These fields are not compared. Docker 28 returns EnableIPv4 for every API version, whereas older engines never return
+ * it.
  */
 const ignoredFields = /^EnableIPv4$/;
 /**
@@ -69,8 +70,8 @@ function withSortedNetworks(snapshot: Snapshot, normalize: (text: string) => str
 }
 
 /**
- * Removes a stopped container's ID and hostname from its aliases. These aliases are unpredictable, because the engine
- * adds them only if the network already exists on that node.
+ * Removes a stopped container's ID and hostname from its aliases. The engine adds these two aliases only if the network
+ * already exists on the container's node, so their presence is unpredictable.
  */
 function withoutIdleAliases(container: Container): Container {
   if (container.State.Running) return container;
@@ -93,7 +94,8 @@ function flattenFields(object: string, value: unknown, field = ""): readonly Raw
   const children = Object.entries(value).flatMap(([key, child]) =>
     flattenFields(object, child, field === "" ? key : `${field}.${key}`),
   );
-  // The mode of a global service is an empty object.
+  // Record the service mode explicitly. The mode of a global service is an empty object, which has no fields to
+  // compare.
   return /\.Mode\.\w+$/.test(field) ? [[path, "selected"], ...children] : children;
 }
 

@@ -40,7 +40,7 @@ function getLabels({ nodes, services, networks, tasks, containers }: Snapshot): 
     const name = nameOf(container);
     labels.set(Id, `id(${name})`).set(Id.slice(0, 12), `short-id(${name})`);
     for (const [network, { IPAddress }] of Object.entries(NetworkSettings.Networks)) {
-      // Addresses on an engine's local networks are not unique in the cluster.
+      // Skip addresses on an engine's local networks, because they are not unique in the cluster.
       if (IPAddress === "" || !networks.some(({ Name }) => Name === network)) continue;
       labels.set(IPAddress, `address(${name}${isFixedAddress(IPAddress) ? `=${IPAddress}` : ""} on ${network})`);
     }

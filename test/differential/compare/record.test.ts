@@ -5,8 +5,8 @@ import { type Observation, type StepRecord, unexpectedDifferences } from "./reco
 import { failureReport } from "./report.ts";
 
 /**
- * Builds a snapshot of a running service with one task. The letter and number give each cluster different IDs and
- * addresses.
+ * Builds a snapshot of a running service with one task. IDs and addresses are derived from `letter` and `number`, so
+ * that they can differ between the clusters.
  */
 function buildSnapshot(letter: string, number: number): Snapshot {
   const [node = "", service = "", task = "", network = ""] = [..."nstw"].map((kind) => kind + letter.repeat(24));
@@ -61,7 +61,7 @@ const record: StepRecord = {
   swarm,
 };
 
-/** Returns the value with one substring replaced in its JSON. */
+/** Returns a copy of the value in which one substring of its JSON form is replaced. */
 function edited<Value>(value: Value, from: string, to: string): Value {
   const json = JSON.stringify(value);
   expect(json).toContain(from);

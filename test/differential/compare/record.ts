@@ -9,7 +9,7 @@ import { toComparableFields } from "./fields.ts";
 export interface Observation {
   readonly output: Output;
   readonly snapshot: Snapshot;
-  /** The changes that the cluster had not finished when it was observed. */
+  /** The changes that were still in progress when the cluster was observed. */
   readonly pending: readonly string[];
 }
 

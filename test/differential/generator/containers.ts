@@ -78,8 +78,9 @@ const restart = onContainer("running", (container, scenario) => {
 });
 
 /**
- * Swarm fails to rename a running container on an overlay (moby/moby#42351). On Swarm, the test therefore stops,
- * renames and starts the container. On Skein, it restarts the container and then renames it while it is running.
+ * Swarm cannot rename a running container on an overlay network (moby/moby#42351). On Swarm, the test therefore stops
+ * the container, renames it and starts it again. On Skein, the test restarts the container and then renames the running
+ * container.
  */
 const rename: Operation = (scenario) => {
   const container = scenario.pick(scenario.containers);

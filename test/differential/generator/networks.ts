@@ -15,7 +15,7 @@ export function createNetwork(scenario: Scenario, isAttachable = scenario.chance
   return { node: "manager", line };
 }
 
-/** Removes a random network. It may pick a network that is in use, and both clusters must then reject the removal. */
+/** Removes a random network. If that network is in use, both clusters must reject the removal. */
 const removeNetwork: Operation = (scenario) => {
   const network = scenario.pick(scenario.networks);
   if (network === undefined) return undefined;

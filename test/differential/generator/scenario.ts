@@ -30,8 +30,8 @@ export interface ServiceModel {
   networks: readonly string[];
   port: number | undefined;
   /**
-   * A start-first service gets no host-mode port, because Swarm's update would wait forever for the old task to release
-   * the port.
+   * Whether the service uses start-first updates. Such a service gets no host-mode port, because Swarm's update would
+   * wait forever for the old task to release the port.
    */
   isStartFirst?: boolean;
   /** The service's state before the latest update. Set only if a rollback to that state is a valid next command. */
@@ -55,7 +55,10 @@ export interface StackModel {
   version: number;
 }
 
-/** The shell variables that the commands use. `$SERVER` serves its hostname on port 8080, and logs to both streams. */
+/**
+ * The shell variables that the commands use. `$SERVER` is a server that responds with its hostname on port 8080, and
+ * logs to stdout and stderr.
+ */
 export const variables = {
   SERVER:
     'trap "exit 0" TERM; hostname >/tmp/index.html; httpd -p 8080 -h /tmp; echo "warning of $0" >&2; echo "ready $VERSION"; sleep 100000 & wait',
@@ -65,8 +68,9 @@ const portsPerSeed = 20;
 const firstFixedHost = 150;
 
 /**
- * The generator's model of the objects that a sequence has created. It only steers the choice of commands: the expected
- * results come from Docker Swarm. Names, ports and subnets depend on the seed, so sequences can share a cluster.
+ * The generator's model of the objects that a command sequence has created. The model is used only to choose commands.
+ * The expected results come from Docker Swarm. Names, ports and subnets depend on the seed, so several sequences can
+ * share a cluster.
  */
 export class Scenario {
   readonly prefix: string;
@@ -101,7 +105,7 @@ export class Scenario {
     return this.pick([first, ...rest]) ?? first;
   }
 
-  /** Returns each item with the given probability. */
+  /** Returns a random subset of the items. Each item is included with the given probability. */
   sample<Item>(items: readonly Item[], probability: number): Item[] {
     return items.filter(() => this.chance(probability));
   }
@@ -134,7 +138,7 @@ export class Scenario {
     return port;
   }
 
-  /** Returns an unused address in the subnet, from a range that automatic allocation does not reach. */
+  /** Returns an unused address in the subnet. The address is outside the range that automatic allocation will use. */
   newAddress(subnet: string): string {
     return `${subnet}.${firstFixedHost + this.unique()}`;
   }
@@ -145,7 +149,7 @@ export class Scenario {
   }
 }
 
-/** Whether the address came from `newAddress`, and so must be the same in both clusters. */
+/** Whether the address came from `newAddress`. Such an address must be the same in both clusters. */
 export function isFixedAddress(address: string): boolean {
   return /^10\.1\d\d\./.test(address) && Number(address.split(".")[3]) > firstFixedHost;
 }

@@ -11,7 +11,10 @@ import { removeStack, stackOperations } from "./stacks.ts";
 export interface ProbedStep extends Step {
   readonly dnsNames: readonly string[];
   readonly ports: readonly number[];
-  /** The services that were scaled. Scaling may have removed a replica slot, together with that slot's task history. */
+  /**
+   * The services that have been scaled. Scaling down removes replica slots, and with them the task history of those
+   * slots.
+   */
   readonly scaledServices: readonly string[];
 }
 
@@ -25,12 +28,15 @@ export interface Sequence {
 const stepsBeforeRemoval = 16;
 const groups = [serviceOperations, containerOperations, stackOperations];
 /**
- * Each seed favors one group of operations by this weight. Several commands then act on the same objects before those
- * objects are removed.
+ * Each seed multiplies the weight of one group of operations by this factor. As a result, objects usually receive
+ * several commands before they are removed.
  */
 const favoredWeight = 5;
 
-/** Generates a sequence that starts with a network and a container on it, and ends with the removal of all objects. */
+/**
+ * Generates a command sequence. The first commands create a network and a container on that network. The last commands
+ * remove all objects.
+ */
 export function generateSequence(seed: number): Sequence {
   const scenario = new Scenario(seed);
   const operations = [networkOperations, ...groups].flatMap((group) =>

@@ -91,7 +91,7 @@ const createJob: Operation = (scenario) => {
   );
 };
 
-/** Creates a service whose tasks exit until the restart attempts are exhausted. */
+/** Creates a service whose tasks keep exiting until the restart limit is reached. */
 const createFailing: Operation = (scenario) => {
   if (scenario.services.length >= servicesMax) return undefined;
   const service = addService(scenario, "failing");
@@ -118,7 +118,7 @@ function pickService(scenario: Scenario, ...kinds: readonly ServiceModel["kind"]
   return scenario.pick(scenario.services.filter(({ kind }) => kinds.includes(kind)));
 }
 
-/** Changes the model of the service, and returns the flags for `service update`. */
+/** Applies a change to the generator's model of the service, and returns the matching flags for `service update`. */
 type Change = (scenario: Scenario, service: ServiceModel) => string | undefined;
 
 const changes: readonly Change[] = [
@@ -161,7 +161,10 @@ function remember(service: ServiceModel): void {
   service.previous = { node, replicas, networks, port };
 }
 
-/** Without --detach, the docker CLI waits for convergence. A service without replicas has no progress to report. */
+/**
+ * Returns the --detach flag where it is needed. Without that flag, the docker CLI waits for the service to converge,
+ * but a service without replicas has no progress to report.
+ */
 function detachFlag(scenario: Scenario, { replicas }: ServiceModel): string {
   return replicas === 0 || scenario.chance(0.5) ? "--detach" : "--quiet";
 }

@@ -44,7 +44,7 @@ function newStack(scenario: Scenario): StackModel {
   };
 }
 
-/** Deploys a new stack, or deploys the stack again with changed, added or removed services. */
+/** Deploys a new stack, or redeploys the existing stack after changing, adding or removing services. */
 const deployStack: Operation = (scenario) => {
   scenario.stack ??= newStack(scenario);
   const { stack } = scenario;
@@ -63,8 +63,8 @@ export const removeStack: Operation = (scenario) => {
   scenario.stack = undefined;
   if (name === undefined) return undefined;
   const line = `docker stack rm ${name}`;
-  // Retry on Swarm. Swarm marks a removed service's tasks for removal asynchronously, and rejects the removal of their
-  // networks until then.
+  // On Swarm, retry the command until it succeeds. Swarm marks the tasks of a removed service for removal
+  // asynchronously. Until it has done so, it rejects the removal of the service's networks.
   return { node: "manager", line, swarmLine: `until ${line}; do :; done` };
 };
 

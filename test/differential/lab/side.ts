@@ -11,12 +11,15 @@ interface Response {
   readonly body: Buffer;
 }
 
-/** The newest API version that both clusters support with every supported engine. */
+/** The newest API version that works in both clusters with every supported Docker Engine version. */
 const apiVersion = "v1.41";
 const commandTimeoutSeconds = 120;
 const requestTimeoutMs = 60_000;
 
-/** The Skein cluster or the Swarm cluster, accessed as a user would: through the docker CLI and the Engine API. */
+/**
+ * One of the two clusters under comparison (Skein or Swarm). This class accesses the cluster as a user would, through
+ * the docker CLI and the Engine API.
+ */
 export class Side {
   readonly name: SideName;
   readonly hosts: Readonly<Record<Role | "client", HostPlan>>;

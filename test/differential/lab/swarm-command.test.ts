@@ -4,7 +4,10 @@ import { runOnSwarm } from "./swarm-command.ts";
 const timeout =
   "attaching to network failed, make sure your network options are correct and check manager logs: context deadline exceeded";
 
-/** Returns the exit code and the commands that ran, when the first attempts fail with the given errors. */
+/**
+ * Runs the command line with a fake that fails the first attempts with the given errors. Returns the exit code and the
+ * commands that ran.
+ */
 async function getCommands(line: string, errors: readonly string[]): Promise<readonly (string | number)[]> {
   const lines: string[] = [];
   const { code } = await runOnSwarm(async (next) => {

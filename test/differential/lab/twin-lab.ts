@@ -8,7 +8,7 @@ import { getLabPaths } from "../../../deploy/lab/plan.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { Side } from "./side.ts";
 
-/** Two clusters of a manager and a worker each, on the same version of Docker Engine. */
+/** Two clusters that use the same Docker Engine version. Each cluster has one manager and one worker. */
 export interface Twins {
   readonly skein: Side;
   readonly swarm: Side;
@@ -43,8 +43,8 @@ export async function startTwinLab(lab: Lab): Promise<() => void> {
 
 async function formCluster(side: Side): Promise<void> {
   const { manager, worker } = side.hosts;
-  // The long heartbeat period keeps CPU load from marking a node as down. The high task history limit keeps the timing
-  // of the task reaper from affecting the results.
+  // Use a long heartbeat period, so that CPU load cannot cause a node to be marked as down. Use a high task history
+  // limit, so that the results do not depend on when old tasks are deleted.
   const settings = "--dispatcher-heartbeat 1m --task-history-limit 20";
   await side.mustRun("manager", `docker swarm init --advertise-addr ${manager.address} ${settings}`);
   const token = await side.mustRun("manager", "docker swarm join-token --quiet worker");

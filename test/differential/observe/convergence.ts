@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import { getTaskId, isRunning, type Objects, type Port, type Service, type Snapshot, type Task } from "./snapshot.ts";
 
 /*
- * Determines from a cluster's observations whether it has converged after a command. Each function returns the work
- * still in progress, so an empty list means convergence.
+ * Decides whether a cluster has converged after a command, based on observations of the cluster. Each function returns
+ * the work that is still in progress. An empty list means that the cluster has converged.
  */
 
 const terminalStates = new Set(["complete", "failed", "shutdown", "rejected"]);
@@ -46,7 +46,8 @@ export function pendingStarts({ containers, logs }: Snapshot): readonly string[]
   return containers.filter(isRunning).flatMap((container) => {
     const { Id, Name, State } = container.inspect;
     const taskId = getTaskId(container);
-    // The lines of a standalone container start with a timestamp, and include the lines of its earlier runs.
+    // The log of a standalone container also has the lines of its earlier runs. Use the timestamp at the start of each
+    // line to select the current run.
     const current =
       taskId === undefined
         ? (logs[Id] ?? []).filter(({ text }) => Date.parse(text.split(" ")[0] ?? "") > Date.parse(State.FinishedAt))
@@ -72,7 +73,7 @@ function pendingOfService(service: Service, { tasks, nodes }: Objects): readonly
 }
 
 /**
- * Whether the task counts toward the service's desired tasks. A task that has exited also counts, if it will not be
+ * Whether the task is one of the service's desired tasks. This includes a task that has exited and will not be
  * restarted.
  */
 function isCurrent({ JobIteration, DesiredState, Status }: Task, { JobStatus, Spec }: Service): boolean {

@@ -40,7 +40,7 @@ export async function readObjects(side: Side, prefix: string): Promise<Objects> 
   const services = async (): Promise<Service[]> => {
     const listed = await list<Service>("manager", `/services?status=true&${filter("name", prefix)}`);
     const paths = listed.map(({ ID }) => `/services/${ID}?insertDefaults=false`);
-    // Only the service list includes the task counts, so copy them from there.
+    // Copy the task counts from the service list, because the inspect response does not include them.
     return (await inspect<Service>("manager", paths)).map((service) => ({
       ...service,
       ServiceStatus: listed.find(({ ID }) => ID === service.ID)?.ServiceStatus,

@@ -42,7 +42,8 @@ function demultiplex(body: Buffer): LogLine[] {
 }
 
 /**
- * Queries every DNS name. For each combination of node and attached overlay networks, one container sends the queries.
+ * Queries every DNS name from inside containers. Uses one container for each combination of a node and a set of overlay
+ * networks.
  */
 async function queryDns(side: Side, dnsNames: readonly string[], objects: Objects): Promise<Probes["dns"]> {
   const overlaysOf = ({ inspect }: NodeContainer) =>
@@ -71,7 +72,10 @@ async function queryDns(side: Side, dnsNames: readonly string[], objects: Object
   return Object.fromEntries(await Promise.all(entries));
 }
 
-/** Returns the output of the script, which is empty if the container has stopped since it was listed. */
+/**
+ * Runs the script in the container, and returns its output. Returns an empty string if the container has stopped in the
+ * meantime.
+ */
 async function exec(side: Side, { node, inspect }: NodeContainer, script: string): Promise<string> {
   const options = { AttachStdout: true, AttachStderr: true, Tty: true, Cmd: ["sh", "-c", script] };
   const created = await side.request(node, `/containers/${inspect.Id}/exec`, options);
@@ -81,7 +85,7 @@ async function exec(side: Side, { node, inspect }: NodeContainer, script: string
   return (await side.request(node, `/exec/${Id}/start`, { Tty: true })).body.toString();
 }
 
-/** Returns the records of each query, or the error of nslookup. NXDOMAIN is an empty list. */
+/** Returns the DNS records for each query, or nslookup's error message. NXDOMAIN becomes an empty list. */
 function parseLookups(output: string): Record<string, string[]> {
   const lookups = output
     .replaceAll("\r", "")

@@ -75,24 +75,27 @@ export interface LogLine {
   readonly text: string;
 }
 
-/** The objects of one sequence, from the API. */
+/** The objects that one command sequence has created, as the API returns them. */
 export interface Objects {
   readonly nodes: readonly { readonly id: string; readonly role: Role; readonly hostname: string }[];
   readonly services: readonly Service[];
   readonly tasks: readonly Task[];
-  /** Swarm's hidden tasks that attach standalone containers to overlays. They keep a network in use. */
+  /**
+   * The hidden tasks that Swarm uses to attach standalone containers to overlay networks. A network remains in use
+   * while such a task exists.
+   */
   readonly attachments: readonly { readonly Spec: { readonly NetworkAttachmentSpec?: { ContainerID: string } } }[];
   readonly networks: readonly Network[];
   readonly containers: readonly NodeContainer[];
 }
 
-/** The results of probes, which are slower to collect than objects. */
+/** The results of the log, DNS and port probes. Collecting them takes longer than reading the API objects. */
 export interface Probes {
   /** Keyed by service ID or standalone container ID. */
   readonly logs: Readonly<Record<string, readonly LogLine[]>>;
   /** Keyed by the querying container's ID, then by the queried name or address. */
   readonly dns: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
-  /** The response body of every reachable port, by a label such as `20000 of worker over IPv6`. */
+  /** The response body from every reachable port. The key is a label such as `20000 of worker over IPv6`. */
   readonly ports: Readonly<Record<string, string>>;
 }
 

@@ -9,9 +9,9 @@ import { buildDatabaseImage, databaseImage } from "../databases/image.ts";
 import { environment, eventually, labName, root, splitLines } from "../harness/cluster.ts";
 
 /*
- * Kills real daemons during backups and restores of a SQLite database under constant writes.
- * manager/control/backup/kill-matrix.test.ts covers a kill at every individual step. The tests in this file build on
- * each other.
+ * Kills real daemons during backups and restores of a SQLite database that is being written to constantly. For a kill
+ * at each individual step, see manager/control/backup/kill-matrix.test.ts. Each test continues from the previous test's
+ * state.
  */
 
 const lab = new Lab(`${labName.slice(0, 5)}bf`);
@@ -68,8 +68,8 @@ function waitForNodes(isReached: (nodes: readonly NodeRow[]) => boolean): Promis
 const areReady = (nodes: readonly NodeRow[]): boolean => nodes.every(({ Status }) => Status.State === "ready");
 
 /**
- * Starts a backup or restore. When its status shows `message`, sends SIGKILL to the victim's skeind and then restarts
- * it.
+ * Starts a backup or a restore. When the status shows `message`, kills skeind on the host `victim` with SIGKILL, and
+ * then restarts that skeind.
  */
 async function killDuring(command: readonly string[], message: string, victim: string): Promise<RunSummary> {
   const leader = (await waitForNodes(areReady)).find(({ ManagerStatus }) => ManagerStatus?.Leader === true);
@@ -84,8 +84,8 @@ async function killDuring(command: readonly string[], message: string, victim: s
 beforeAll(async () => {
   await lab.down();
   await lab.up({ managers: managers.length, workers: 1, agents: true, images: [await buildDatabaseImage()] });
-  // With this heartbeat period, a node is not marked as down while its skeind restarts, so every run is expected to
-  // complete.
+  // Use a long heartbeat period, so that a node is not marked as down while its skeind restarts. Every backup and
+  // restore is then expected to complete.
   await skein("swarm", "update", "--dispatcher-heartbeat", "10s");
   mkdirSync(`${directory}/target`);
   await skein("backup", "target", "add", "nas", `${directory}/target`);

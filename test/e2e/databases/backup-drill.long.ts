@@ -17,7 +17,7 @@ const examples = readCodeBlocks().filter(({ skipReason }) => skipReason?.include
 const unusedExamples = new Set(examples);
 let rclone = "";
 
-/** Returns an rclone that has `serve s3`, which Debian 12's version lacks. */
+/** Returns an rclone binary that supports `serve s3`. The version in Debian 12 lacks that command. */
 async function findRclone(): Promise<string> {
   const onPath = (
     await attempt(["sh", "-c", "rclone serve s3 --help | grep -q auth-key && command -v rclone"])
@@ -32,7 +32,7 @@ async function findRclone(): Promise<string> {
   return `${prefix}/bin/rclone`;
 }
 
-/** The server stops with the lab, but its files stay. */
+/** Starts an S3 or SFTP server. The server stops when the lab stops, but the stored files are kept. */
 async function serve(protocol: "s3" | "sftp", port: number, flags: readonly string[]): Promise<void> {
   const { address } = lab.host("client");
   mkdirSync(`${directory}/${protocol}/backups`, { recursive: true });
@@ -55,7 +55,7 @@ async function recreateLab(): Promise<void> {
   await serve("s3", s3.port, [`--auth-key=${s3.id},${s3.secret}`]);
 }
 
-/** Runs the guide's code block that contains `text` on the manager. */
+/** Finds the guide's code block that contains `text`, and runs that block on the manager. */
 function runExample(text: string): Promise<string> {
   const example = examples.find((block) => block.text.includes(text));
   if (example === undefined) throw new Error(`the guide has no example with "${text}"`);

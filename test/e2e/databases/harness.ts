@@ -5,7 +5,10 @@ import type { Output } from "../../../deploy/tools/command.ts";
 import { eventually, labName } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 
-/** Fails unless both databases are intact, and have every transaction that was acknowledged before the backup. */
+/**
+ * This script checks that both databases are intact. It also checks that they contain every transaction that was
+ * acknowledged before the backup.
+ */
 const checkScript = `set -e
 test "$(cat /run/secrets/token)" = token
 pg_amcheck --install-missing --all --heapallindexed
@@ -24,7 +27,10 @@ const sqliteTransaction = `begin immediate; insert into items(data) values (rand
 update items set data = randomblob(200) where id = abs(random()) % (select total + 1 from totals);
 update totals set total = total + 1; commit;`;
 
-/** A lab of one manager and one worker, with the service shop_db, which has a PostgreSQL and a SQLite database. */
+/**
+ * A lab with one manager and one worker. It runs the service shop_db, which has a PostgreSQL database and a SQLite
+ * database.
+ */
 export class DatabaseLab {
   readonly lab: Lab;
   /** A directory that all hosts share. It is kept when the lab is recreated. */
@@ -63,7 +69,7 @@ export class DatabaseLab {
     return stdout.trim();
   }
 
-  /** Runs docker against the engine of the database's host, so that it also works while skeind is down. */
+  /** Runs docker directly against the Docker Engine on the database's host. This works even while skeind is down. */
   async engine(args: string): Promise<string> {
     return await this.run(this.host, `DOCKER_HOST=unix://${this.lab.host(this.host).engineSocket}; docker ${args}`);
   }

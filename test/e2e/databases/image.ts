@@ -19,8 +19,8 @@ const programs = ["postgres", "initdb", "psql", "pg_dump", "pg_dumpall", "pg_isr
 const modules = ["plpgsql", "amcheck", "dict_snowball"];
 
 /**
- * The script sets the owner and mode only on an empty volume. PostgreSQL therefore fails to start if copying a volume
- * did not preserve them.
+ * The script sets the owner and mode of the data directory only if the volume is empty. If a volume copy does not
+ * preserve the owner and mode, PostgreSQL therefore fails to start.
  */
 const startScript = `#!/bin/sh
 set -e

@@ -42,13 +42,15 @@ export class PostgresWriter {
     await eventually(`${count} more transactions`, async () => this.count >= goal);
   }
 
-  /** Returns the longest time between two transactions, starting at the transaction with this index. */
+  /**
+   * Returns the longest time between two consecutive transactions. Ignores the transactions before the index `since`.
+   */
   longestGapMs(since: number): number {
     const acks = this.#acks.slice(Math.max(0, since - 1));
     return acks.reduce((longest, { atMs }, index) => Math.max(longest, atMs - (acks[index - 1]?.atMs ?? atMs)), 0);
   }
 
-  /** Returns the acknowledged transactions that the database does not have. */
+  /** Returns the acknowledged transactions that are missing from the database. */
   async findLost(host: string, service: string): Promise<readonly number[]> {
     const acknowledged = this.#acks.map(({ id }) => id);
     const stored = new Set(splitLines(await query(host, service, "select id from acks")).map(Number));

@@ -7,7 +7,10 @@ import { docker, engine, eventually, lab, skein, skeinTry, splitLines } from "..
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { findContainer, PostgresWriter, query } from "./postgres-client.ts";
 
-/* Moves PostgreSQL and SQLite under constant writes between real engines, and kills daemons and hosts during the moves. */
+/*
+ * Moves PostgreSQL and SQLite databases between real engines while they are being written to. Kills daemons and hosts
+ * during the moves.
+ */
 
 /** A directory that all hosts share. The SQLite task records its committed transactions there. */
 let shared: string;

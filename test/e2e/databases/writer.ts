@@ -3,9 +3,10 @@ import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 /*
- * Usage: writer.ts HOST PORT [SQL]. Inserts 1, 2, 3, … into PostgreSQL's table `acks`, at up to 200 transactions per
- * second, and reconnects after every error. Each transaction also runs SQL. Prints a line for each acknowledged
- * transaction, with its number and the time in milliseconds. Exits when its input ends.
+ * Usage: writer.ts HOST PORT [SQL]. Inserts 1, 2, 3, … into the PostgreSQL table `acks`, at up to 200 transactions per
+ * second. Reconnects after every error. If the SQL argument is given, each transaction also runs it. For each
+ * acknowledged transaction, prints a line with the transaction's number and the time in milliseconds. Exits when
+ * standard input closes.
  */
 
 const [host = "", port = "", sql = ""] = process.argv.slice(2);

@@ -6,8 +6,8 @@ import { getRedirect } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";
 
 /*
- * Calls a manager from any host with the certificate in a node's identity.json, and prints the result. Usage:
- * call-as.ts IDENTITY ADDRESS
+ * Calls a manager, and prints the result. The call authenticates with the certificate in a node's identity.json, and
+ * can be made from any host. Usage: call-as.ts IDENTITY ADDRESS
  */
 
 const [, , file = "", address = ""] = process.argv;
@@ -18,7 +18,8 @@ const settings = {
   signal: AbortSignal.timeout(10_000),
 };
 console.log(
-  // Only managers may request a read index. A follower's redirect also proves that the caller was authorized.
+  // Request a read index, which only managers may do. If a follower responds with a redirect, that also proves that the
+  // caller was authorized.
   await callOnce(managers.readPoint, {}, settings).then(
     () => "admitted",
     (error: unknown) => (getRedirect(error) === undefined ? getErrorMessage(error) : "admitted"),

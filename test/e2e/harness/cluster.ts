@@ -45,7 +45,7 @@ export async function engine(host: string, ...args: readonly string[]): Promise<
   return (await run([dockerCommand(), ...args], { env: environment(lab.host(host).engineSocket) })).stdout.trim();
 }
 
-/** The trailing service arguments for an idle container that stops quickly. */
+/** The last arguments of `service create` for an idle container that stops quickly. */
 export const sleeper = ["--stop-grace-period", "1s", "busybox", "sleep", "100000"] as const;
 
 export function splitLines(text: string): string[] {
@@ -108,7 +108,7 @@ async function countContainers(service?: string): Promise<number> {
   return lists.flatMap((list) => (Array.isArray(list) ? list : [])).length;
 }
 
-/** Waits until exactly `count` containers of the service run, counted on the engines. */
+/** Waits until the engines report exactly `count` running containers for the service. */
 export async function waitForContainers(service: string, count: number, timeoutMs = 90_000): Promise<Container[]> {
   return eventually(
     `${count} containers of ${service}`,

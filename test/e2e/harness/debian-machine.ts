@@ -17,8 +17,8 @@ const bootMs = 60_000;
 const script = fileURLToPath(new URL("debian-machine.sh", import.meta.url));
 
 /**
- * A simulated host with systemd as PID 1, built from this host's files (see debian-machine.sh). If a test does not stop
- * the host, removing the lab removes it.
+ * A simulated host with systemd as PID 1. Its file system is built from the real host's files (see debian-machine.sh).
+ * If a test does not stop the simulated host, it is removed together with the lab.
  */
 export class DebianMachine {
   readonly #lab: string;
@@ -71,7 +71,8 @@ export class DebianMachine {
   }
 
   /**
-   * Like `sh`, but does not throw on failure. The timeout is two minutes, which no interactive command should exceed.
+   * Like `sh`, but does not throw on failure. The timeout is two minutes, because no interactive command should take
+   * longer.
    */
   async try(line: string): Promise<Output> {
     const init = this.#init();
@@ -94,7 +95,7 @@ export class DebianMachine {
     return findInitProcesses(readProcesses(), this.#lab).find(({ mark }) => mark === this.#mark);
   }
 
-  /** Resolves with the output of PID 1 up to the start of systemd. */
+  /** Resolves with the output that PID 1 prints before it starts systemd. */
   async #switchOn(settings: Readonly<Record<string, string>>): Promise<string> {
     const names = { [labMarkerVariable]: this.#mark, MACHINE_MARK: this.#mark, CONTROL_GROUP: this.#controlGroup };
     const env = { PATH: path, REPOSITORY: repositoryRoot, ...names };

@@ -10,8 +10,8 @@ const packagePathFile = `${cacheDirectory}/e2e-package`;
 let built: Promise<string> | undefined;
 
 /**
- * Returns the path of this work tree's Debian package, relative to the root of the tree. Builds the package first,
- * unless `npm test` has already built it and set SKEIN_E2E_PREPARED. The package is built only once.
+ * Returns the path of this work tree's Debian package, relative to the root of the tree. The first call builds the
+ * package, unless `npm test` has already built it and set SKEIN_E2E_PREPARED.
  */
 export async function debianPackage(): Promise<string> {
   if (process.env["SKEIN_E2E_PREPARED"] === "1") return readFileSync(packagePathFile, "utf8");

@@ -5,7 +5,10 @@ import { type Container, docker, dockerTry, engine } from "./cluster.ts";
 
 type ContainerRef = Pick<Container, "host" | "id">;
 
-/** Runs docker with the space-separated arguments in `line`, followed by `more`, which may contain spaces. */
+/**
+ * Runs docker. `line` is split into arguments at spaces. The arguments in `more` are appended unchanged, so they may
+ * contain spaces.
+ */
 export function dockerLine(host: string, line: string, ...more: readonly string[]): Promise<string> {
   return docker(host, ...line.split(" "), ...more);
 }
@@ -22,7 +25,10 @@ export function shell({ host, id }: ContainerRef, script: string): Promise<strin
   return engine(host, "exec", id, "timeout", "5", "sh", "-c", script);
 }
 
-/** Waits until the script prints the expected output. Changes reach other nodes shortly after the API responds. */
+/**
+ * Waits until the script prints the expected output. Waiting is needed because a change reaches other nodes only
+ * shortly after the API responds.
+ */
 export async function waitForOutput(place: ContainerRef, script: string, printed: string): Promise<void> {
   await expect.poll(() => shell(place, script), { timeout: 30_000, interval: 200, message: script }).toBe(printed);
 }

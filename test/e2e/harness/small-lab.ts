@@ -10,7 +10,7 @@ export async function startSmallLab(lab: Lab, managers: number): Promise<void> {
   await lab.up({ managers, workers: 1, agents: true, images });
 }
 
-/** Restarts the host's skeind with libfaketime, which shifts the clock of that process alone. */
+/** Restarts the host's skeind with libfaketime, which shifts the clock for skeind only. */
 export async function restartWithClock(lab: Lab, host: string, secondsAhead: number): Promise<void> {
   const [library] = globSync("/usr/lib{,64,/*}/faketime/libfaketimeMT.so.1");
   if (library === undefined) throw new Error("libfaketime is not installed");

@@ -32,8 +32,8 @@ afterAll(async () => {
 });
 
 /**
- * Deploys from m2. The skeind socket also serves as the local Docker, as it does for a user who is logged in to a
- * manager.
+ * Deploys from m2. The CLI also uses the skeind socket as its local Docker Engine, as it does for a user who is logged
+ * in to a manager.
  */
 const deploy = (): Promise<string> =>
   skein("m2", "stack", "deploy", "--timeout=90s", "-c", join(directory, "compose.yml"), "built");

@@ -18,9 +18,9 @@ import {
 } from "./project.ts";
 
 /*
- * Tests building from source and deploying to five nodes without a registry. The client host has its own engine, and a
- * certificate that is limited to the stack. The nodes start without any images. SKEIN_E2E_STORE=containerd selects the
- * containerd image store.
+ * Tests building from source and deploying to five nodes without a registry. The client host has its own Docker Engine.
+ * Its certificate gives access to only one stack. The nodes start without any images. SKEIN_E2E_STORE=containerd
+ * selects the containerd image store.
  */
 
 let directory: string;
@@ -39,7 +39,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-/** DOCKER_HOST points at the cluster, so the CLI must find the client's own engine. */
+/** DOCKER_HOST points at the cluster, so the CLI has to find the client host's Docker Engine without that variable. */
 function remoteCommand(...args: readonly string[]): readonly string[] {
   const cluster = [`DOCKER_HOST=tcp://${lab.host("m2").address}:2376`, "DOCKER_TLS_VERIFY=1"];
   return onClient(
@@ -54,7 +54,7 @@ async function deploy(...flags: readonly string[]): Promise<string> {
   return (await run(remoteCommand(...args))).stdout;
 }
 
-/** Returns the bytes that the client sends, and that each node receives, during `work`. */
+/** Runs `work`, and returns how many bytes the client sent and how many bytes each node received. */
 async function measureTraffic(work: () => Promise<unknown>): Promise<Readonly<Record<string, number>>> {
   const hosts = ["client", ...nodeNames];
   const read = () => Promise.all(hosts.map((host) => readTraffic(lab, host, host === "client" ? "tx" : "rx")));
@@ -108,7 +108,7 @@ test("keeps the previous image when a push is interrupted, and completes the nex
   const previous = await findImage("shop_web:latest");
   writeVersion(directory, "4", 8 * megabyte);
   await run(onClient(lab, ["docker", "build", "--tag=shop_web", directory]));
-  // At 1 MB/s, the upload is certain to be in progress when the client is killed.
+  // Limit the upload to 1 MB/s, so that it is certain to be in progress when the client is killed.
   const shape = (...args: readonly string[]) => run(lab.wrapCommand("client", ["tc", "qdisc", ...args]));
   await shape("add", "dev", "eth0", "root", "tbf", "rate", "8mbit", "burst", "64k", "latency", "1s");
   const sentBefore = await readTraffic(lab, "client", "tx");
@@ -132,7 +132,7 @@ test("denies a push to another stack", async () => {
 });
 
 test("runs the image on a node that joins after the client and the first node that stored the image are gone", async () => {
-  // No task uses this image, so only the nodes that store it for the cluster have the new layer.
+  // No task uses this image. The new layer therefore exists only on the nodes that hold the image store's copies.
   writeVersion(directory, "5");
   await run(onClient(lab, ["docker", "build", "--tag=late:v5", directory]));
   await run(remoteCommand("image", "push", "late:v5"));

@@ -17,7 +17,7 @@ export const busyboxLayer: Layer = () => [
   createTar([{ kind: "file", path: "busybox", content: readFileSync("/bin/busybox"), mode: 0o755 }]),
 ];
 
-/** Returns a layer with one file for each megabyte. Its content cannot be compressed. */
+/** Returns a layer that consists of one file per megabyte. The files contain incompressible data. */
 export function randomLayer(megabytes: number): Layer {
   const [prefix, content] = [randomBytes(4).toString("hex"), randomBytes(1e6)];
   const endOfArchive = createTar([]);

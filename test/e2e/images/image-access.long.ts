@@ -6,7 +6,10 @@ import { attempt } from "../../../deploy/tools/command.ts";
 import { docker, engine, eventually, lab, skein, splitLines } from "../harness/cluster.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
 
-/* The stock docker CLI deploys pushed images, as an admin and as a deployer of the stack "shop". Tasks run on w1. */
+/*
+ * Tests deploying pushed images with the stock docker CLI. The user is either an admin, or has the deploy role for the
+ * stack "shop". Tasks run on w1.
+ */
 
 const directory = mkdtempSync(`${tmpdir()}/skein-image-access-`);
 const onWorker = "--constraint=node.role==worker";

@@ -7,7 +7,10 @@ import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts"
 import { docker, engine, eventually, lab, splitLines } from "../harness/cluster.ts";
 import { busyboxLayer, type Layer, pushImage, randomLayer } from "./generated-image.ts";
 
-/* Tests the node side of the image store with real engines. Each image is stored on m1 and on one worker. */
+/*
+ * Tests how nodes store and load the images of the cluster's image store, with real engines. Each image is stored on m1
+ * and on one worker.
+ */
 
 const hosts = ["m1", "w1", "w2"] as const;
 
@@ -22,7 +25,10 @@ function create(name: string, image: string, host: string, ...options: readonly 
   return docker("m1", "service", "create", "--detach", "--name", name, ...placement, ...options, image);
 }
 
-/** Waits until `count` tasks that should be running have started or failed, and returns their states and errors. */
+/**
+ * Waits until `count` tasks with the desired state "running" have either started or failed. Returns their states and
+ * errors.
+ */
 function awaitTasks(service: string, count = 1, image = ""): Promise<readonly string[]> {
   const format = ["--no-trunc", "--format", "{{.CurrentState}} {{.Error}} {{.Image}}"];
   return eventually(
@@ -217,10 +223,10 @@ test("adds less than 50 MB to the memory of each skeind while a 2 GB image is pu
   await lab.down();
   await lab.up({ managers: 2, workers: 1, agents: true, images: [] });
   const nodes = ["m1", "m2", "w1"];
-  // A follower relays the upload, so that every kind of transfer is measured.
+  // Upload through a follower, so that the measurement also covers forwarding the upload.
   const { skeinSocket } = lab.host("m2");
-  // Push a small image first to load the code, so that the measurement excludes memory that does not depend on the
-  // image size.
+  // Push a small image first, so that skeind loads the code for pushes. The measurement then includes only memory that
+  // depends on the image size.
   await pushImage(skeinSocket, "small:v1", [busyboxLayer]);
   await docker("m1", "service", "create", "--detach", "--name", "small", "--mode", "global", "small:v1");
   expect(await awaitTasks("small", 3)).toEqual(running(3));

@@ -27,8 +27,9 @@ import {
 } from "../harness/cluster.ts";
 
 /*
- * Follows a tag in a private registry on five nodes. Checks the registry's requests, a rollback without the registry,
- * and a secret in an environment variable. The tests depend on each other.
+ * Tests a service on five nodes that tracks an image tag in a private registry. Checks the requests that the registry
+ * receives, a rollback while the registry is unavailable, and a secret in an environment variable. The tests depend on
+ * each other.
  */
 
 const directory = mkdtempSync(join(tmpdir(), "skein-outside-"));
@@ -54,14 +55,14 @@ async function startRegistry(): Promise<void> {
   writeFileSync(join(directory, "config.json"), JSON.stringify({ auths: { [address]: { auth: btoa("joe:opal") } } }));
 }
 
-/** Creates an image on m1 that has busybox and one more layer. */
+/** On m1, creates an image that consists of busybox and one more layer. */
 async function commitVersion(name: string, version: number): Promise<void> {
   await engine("m1", "run", "--name", "base", "--network", "none", "busybox", "sh", "-c", `echo ${version} >/version`);
   await engine("m1", "commit", "base", name);
   await engine("m1", "rm", "base");
 }
 
-/** Pushes a version to the registry, and leaves no copy in the engine. Returns the digest. */
+/** Pushes a version of the image to the registry, and removes the engine's local copy. Returns the image digest. */
 async function push(version: number, name = image): Promise<string> {
   await commitVersion(name, version);
   const output = await engine("m1", ...login, "push", name);

@@ -5,7 +5,7 @@ import { ensureImage, type ImageFile } from "../../../deploy/lab/engine-images.t
 import type { Lab } from "../../../deploy/lab/lab.ts";
 import { run } from "../../../deploy/tools/command.ts";
 
-/* A compose project with a Dockerfile, and a simulated developer machine that builds it. */
+/* Provides a compose project with a Dockerfile, and a simulated developer machine that builds the project. */
 
 export const megabyte = 1_000_000;
 const appPort = 8_134;
@@ -35,7 +35,7 @@ export function writeVersion(directory: string, version: string, bytes = megabyt
   writeFileSync(`${directory}/app/bundle`, randomBytes(bytes));
 }
 
-/** Returns the version with which each node responds, or "" for a node that does not respond. */
+/** Returns the application version that each node serves, or "" for a node that does not respond. */
 export function fetchVersions(lab: Lab, nodes: readonly string[], from = "client"): Promise<readonly string[]> {
   return Promise.all(
     nodes.map(async (node) => {
@@ -45,7 +45,10 @@ export function fetchVersions(lab: Lab, nodes: readonly string[], from = "client
   );
 }
 
-/** Returns the command line that runs a command on the client host, with that host's engine as the user's Docker. */
+/**
+ * Returns a command line that runs `argv` on the client host. The command uses the client host's engine as its local
+ * Docker.
+ */
 export function onClient(lab: Lab, argv: readonly string[], variables: readonly string[] = []): readonly string[] {
   return lab.wrapCommand("client", [
     "env",
@@ -56,8 +59,8 @@ export function onClient(lab: Lab, argv: readonly string[], variables: readonly 
 }
 
 /**
- * Starts an engine on the client host, and builds the image `base` with 129 MB. The data is the Node.js binary, which
- * compresses like the layers of a real image.
+ * Starts an engine on the client host, and builds the 129 MB image `base`. The image contains the Node.js binary,
+ * because that file compresses about as well as the layers of a real image.
  */
 export async function prepareClient(lab: Lab, images: readonly ImageFile[]): Promise<void> {
   const client = lab.host("client");

@@ -12,13 +12,13 @@ import { findProxyProcesses, startOnClient } from "./processes.ts";
  */
 
 export interface Pebble {
-  /** The root certificate of the certificates that Pebble issues. */
+  /** The root CA certificate to which Pebble's certificates chain. */
   readonly ca: string;
   countOrders(): number;
   stop(): Promise<void>;
 }
 
-/** Starts Pebble and a DNS server that resolves every name to `target`, and makes the cluster use both. */
+/** Starts Pebble, and a DNS server that resolves every name to `target`. Configures the cluster to use both servers. */
 export async function startPebble(target: string, validitySeconds = 86_400): Promise<Pebble> {
   const { address, stateDirectory } = lab.host("client");
   const [certificate, privateKey, config] = ["pebble.crt", "pebble.key", "pebble.json"].map(
@@ -46,7 +46,10 @@ export async function startPebble(target: string, validitySeconds = 86_400): Pro
   return { ca, countOrders: () => servers.getOutput().split("Added order").length - 1, stop: servers.stop };
 }
 
-/** Responds after the number of seconds in the query string. On SIGTERM, it aborts all requests that are in progress. */
+/**
+ * A web server that delays each response by the number of seconds in the query string. On SIGTERM, the server aborts
+ * all requests in progress.
+ */
 const serverScript = `mkdir -p /www/cgi-bin && cd /www
 printf '%s\\n' '#!/bin/sh' 'sleep $QUERY_STRING' 'printf "Content-Type: text/plain\\r\\n\\r\\n%s %s %s\\n" $VERSION $NODE $HTTP_X_FORWARDED_FOR' >cgi-bin/wait
 chmod +x cgi-bin/wait
@@ -137,7 +140,7 @@ export async function expectNoFailedRequest(
   return results;
 }
 
-/** Waits until none of the nodes runs a proxy or listens on port 80 or 443. */
+/** Waits until every node has stopped its proxy and no longer listens on ports 80 and 443. */
 export async function waitForNoProxy(nodes: readonly string[] = nodeNames): Promise<void> {
   for (const node of nodes) {
     await eventually(`no proxy on ${node}`, async () => findProxyProcesses(node).length === 0);

@@ -112,7 +112,7 @@ test.each(["a worker", "the leader"])("drops no GET requests on other nodes when
       await eventually(`${victim} to be down`, async () => {
         return (await docker(survivor, "node", "inspect", "--format", "{{.Status.State}}", victim)) === "down";
       });
-      // Keep the node powered off for a while, because after a restart it would reset the hanging connections.
+      // Keep the node powered off for a while. If it restarted now, it would reset the hanging connections.
       const done = getResults().length;
       await eventually("500 more responses", async () => getResults().length > done + 500);
       await lab.start(victim);

@@ -2,8 +2,9 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 
 /*
- * Forwards port 80 of the client host to a node, but holds Pebble's validation requests until standard input receives
- * data. An order therefore cannot finish before the test allows it. Usage: node validation-gate.ts NODE_ADDRESS
+ * Forwards port 80 of the client host to a node. Pebble's validation requests are delayed until data arrives on
+ * standard input. The test can therefore control when a certificate order finishes. Usage: node validation-gate.ts
+ * NODE_ADDRESS
  */
 
 const released = once(process.stdin, "data");

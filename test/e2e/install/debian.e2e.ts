@@ -14,7 +14,7 @@ import { debianPackage } from "../harness/debian-package.ts";
  */
 
 const machine = new DebianMachine(labName);
-/** The simulated host has no SysV runlevel links. */
+/** Skip the SysV compatibility step, because the simulated host has no SysV runlevel links. */
 const enableHaproxy = "SYSTEMCTL_SKIP_SYSV=1 systemctl enable --quiet haproxy";
 let file: string;
 let fresh: string;
@@ -32,7 +32,7 @@ afterAll(() => machine.stop());
 test("passes the `lintian` package checks", async () => {
   const directory = mkdtempSync(join(tmpdir(), "skein-lintian-"));
   try {
-    // lintian leaves a file in the temporary directory.
+    // Give lintian its own temporary directory, because it leaves a file behind.
     const found = await run(["lintian", `${root}/${await debianPackage()}`], { env: { TMPDIR: directory } });
     expect(found.stdout).toBe("");
   } finally {
@@ -177,7 +177,10 @@ test("does not touch an HAProxy that the administrator has configured", async ()
   expect(await readState()).toBe(before);
 });
 
-/** The task has no index page, so its web server responds with its own error page. */
+/**
+ * Waits until the route reaches the task. The task has no index page, so the expected response is its web server's 404
+ * page.
+ */
 async function waitForRoute(): Promise<void> {
   await eventually("the route", async () => (await machine.try("curl localhost")).stdout.includes("<H1>404 Not Found"));
 }
@@ -190,7 +193,7 @@ async function install(): Promise<void> {
   await machine.sh(`apt-get install --yes --reinstall ${file}`);
 }
 
-/** Returns the engine's log lines about waiting for a plugin. Each such wait takes up to 15 seconds. */
+/** Returns the engine's log lines that report waiting for a plugin. Each wait delays the engine by up to 15 seconds. */
 async function driverSearches(): Promise<string[]> {
   return splitLines((await machine.try("journalctl --unit docker --output cat --grep 'retrying in'")).stdout.trim());
 }
@@ -201,7 +204,7 @@ async function unitStates(): Promise<string[]> {
   return splitLines((await machine.try(`systemctl is-enabled ${units}; systemctl is-active ${units}`)).stdout.trim());
 }
 
-/** Returns the containers and networks in the engine and the kernel. */
+/** Returns the containers and networks that exist in the engine and in the kernel. */
 function engineState(): Promise<string> {
   const engine = "docker ps --all --quiet; docker network ls --format '{{.Name}} {{.Driver}}'";
   const kernel = "ls /sys/class/net; ip rule; ip route; nft list tables; iptables --list-rules";

@@ -5,7 +5,7 @@ import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
 import { docker, dockerTry, engine, eventually, lab, skein, skeinTry } from "../harness/cluster.ts";
 
-/* Tests Docker Engine settings that the other labs leave at their defaults. */
+/* Tests non-default Docker Engine settings, which the other labs do not use. */
 
 const tempDirectory = mkdtempSync(`${tmpdir()}/skein-plugin-`);
 const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
@@ -95,8 +95,8 @@ describe("an engine with userns-remap and without the memory controller", () => 
     const pid = (): number | undefined => findHostProcesses(readProcesses(), host).engine?.pid;
     process.kill(pid() ?? Number.NaN);
     await eventually("the engine to stop", async () => pid() === undefined);
-    // These changes affect only the lab host, which has its own /etc and mounts. Docker's data directory is on a tmpfs,
-    // because remapped users have no access to the lab's directories.
+    // These changes affect only the lab host, which has its own /etc and its own mounts. Put Docker's data directory on
+    // a tmpfs, because the users of a remapped user namespace cannot access the lab's directories.
     const script = `echo daemon:500000:65536 | tee -a /etc/subuid >>/etc/subgid
       if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
         tr ' ' '\\n' </sys/fs/cgroup/cgroup.controllers | grep -vx memory | xargs >/run/controllers

@@ -29,7 +29,8 @@ function runAsUser(line: string): Promise<{ code: number; stdout: string; stderr
 
 /** Runs a `skein dashboard` command line, and returns the HTML of the link that it prints. */
 async function fetchDashboard(line: string): Promise<string> {
-  // npm does not forward signals through its shell, so the command gets its own process group.
+  // Run the command in its own process group, so that it can be stopped. npm does not forward signals through its
+  // shell.
   const child = spawn("sh", ["-c", line], { cwd: root, detached: true, stdio: ["ignore", "pipe", "inherit"] });
   for await (const output of createInterface(child.stdout)) {
     const link = /^The dashboard is at (\S+)/.exec(output)?.[1];
@@ -58,7 +59,8 @@ describe("the quick start", () => {
     for (const host of nodeNames) expect(again.stdout).toContain(`http://${lab.host(host).address}:8080`);
     expect(again.stdout).toContain(`export DOCKER_HOST=unix://${lab.host("m1").skeinSocket}`);
     expect((await runningContainers()).map(({ id }) => id).sort()).toEqual(before);
-    // Temporary files are in the lab's directory, so that files left by killed engines are removed with the lab.
+    // Temporary files must be in the lab's directory. Any files that a killed engine leaves behind are then removed
+    // with the lab.
     const temporary = await lab.exec("m1", ["mktemp", "--dry-run"]);
     expect(temporary.stdout).toContain(lab.host("m1").stateDirectory);
   });
@@ -66,7 +68,7 @@ describe("the quick start", () => {
   test("`npm start` prints a command that builds and serves the dashboard", async () => {
     const { stdout } = await runAsUser("npm start --silent");
     const command = assertPresent(/^Open the dashboard:\n +(.+)$/m.exec(stdout)?.[1], "the dashboard command");
-    // Other suites use the build at the same time, so the test marks the build as outdated instead of removing it.
+    // Mark the build as outdated instead of removing it, because other suites are using the build at the same time.
     const builtPage = `${root}/dist/skein/web/index.html`;
     if (existsSync(builtPage)) utimesSync(builtPage, 0, 0);
     expect(await fetchDashboard(command)).toMatch(/<script type="module"[^>]* src="\/assets\//);

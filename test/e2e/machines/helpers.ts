@@ -41,7 +41,7 @@ export class BackgroundCommand {
   }
 }
 
-/** Waits until dpkg is working on the host. */
+/** Waits until dpkg is running on the host. */
 export async function waitForInstallation(lab: SshLab, host: string): Promise<void> {
   await lab.sh(
     host,

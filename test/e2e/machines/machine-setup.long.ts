@@ -21,8 +21,8 @@ beforeAll(async () => {
   const downloads = `${cacheDirectory}/docker-package`;
   mkdirSync(downloads, { recursive: true });
   if (readdirSync(downloads).length === 0) await run(["apt-get", "download", "docker.io"], { directory: downloads });
-  // The lab has no package mirror, so put the Docker Engine package in apt's cache on the host from which it is
-  // removed.
+  // Remove Docker Engine from one host. Put its package into that host's apt cache, because the lab has no package
+  // mirror.
   const removeEngine = "dpkg --remove docker.io; cp /mnt/.cache/docker-package/*.deb /var/cache/apt/archives/";
   await lab.start((host) => (host === "w1" ? removeEngine : "rm -rf /var/lib/apt/lists/*"));
   await lab.loadImages(/./, ["m1", "m2", "m3"]);

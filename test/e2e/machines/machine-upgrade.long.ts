@@ -59,7 +59,7 @@ async function upgrade(options: string): Promise<{ readonly code: number; readon
   return { code, output };
 }
 
-/** Returns the upgraded hosts, which are detected by a CLI command that build 6b3cf54 lacks. */
+/** Returns the hosts that have been upgraded. A host is upgraded if its CLI has a command that build 6b3cf54 lacks. */
 async function listUpgradedHosts(): Promise<readonly string[]> {
   const helps = await Promise.all(lab.hosts.map((host) => lab.sh(host, "skein swarm --help")));
   return lab.hosts.filter((_, index) => helps[index]?.includes("backup"));
@@ -125,7 +125,7 @@ test("stops at the first node that does not start, and rolls that node back", as
   expect(code).toBe(1);
   expect(output).toMatch(/Saved the cluster state to \S+\.age[\s\S]*The upgrade has stopped/);
   expect(output.match(/: installing/g)).toHaveLength(1);
-  // Pass all addresses, because the failed node may be m1, which is the only manager in --host.
+  // Pass the addresses of all nodes. --host names only the manager m1, and m1 may be the failed node.
   const rollback = await upgrade(`--rollback --skip w1 ${addresses}`);
   expect([rollback.code, rollback.output.match(/: installing/g)?.length]).toEqual([0, 1]);
   expect(await lab.sh("m1", "skein node ls")).not.toMatch(/Down|Unreachable/);

@@ -3,7 +3,10 @@ import { cacheDirectory } from "../../../deploy/images/cache.ts";
 import { repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { run } from "../../../deploy/tools/command.ts";
 
-/** Returns the path of an older commit's Debian package, which is built once with this tree's npm packages. */
+/**
+ * Returns the path of the Debian package for an older commit. The package is built once, using the npm dependencies of
+ * this work tree.
+ */
 export async function buildOlderPackage(commit: string): Promise<string> {
   const directory = `${cacheDirectory}/package-${commit}`;
   if (!existsSync(directory)) {

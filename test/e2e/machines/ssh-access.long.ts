@@ -10,7 +10,10 @@ import { attempt, run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
 
-/* The docker and skein CLIs share one context, which connects through a real sshd to a real manager. */
+/*
+ * Tests the docker CLI and the skein CLI with a shared Docker context. The context connects to a real manager through a
+ * real sshd.
+ */
 
 const lab = new Lab(process.env["SKEIN_LAB"] ?? "sshacc");
 const server = new TestSshServer();

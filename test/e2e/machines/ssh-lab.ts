@@ -18,9 +18,10 @@ const bootScript = fileURLToPath(new URL("../harness/debian-machine.sh", import.
 const path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /**
- * Hosts with systemd, sshd, sudo and Docker Engine, but without Skein, and a client that can log in to them. The hosts
- * have the names and addresses of lab hosts: m1 is 10.99.0.11, and w1 is 10.99.0.101. Each host has the users `root`,
- * `alice` (sudo with a password) and `bob` (sudo without a password). The repository is mounted at /mnt.
+ * A lab of servers, plus a client that can log in to them. The servers have systemd, sshd, sudo and Docker Engine, but
+ * not Skein. They use the same names and addresses as other lab hosts: m1 is 10.99.0.11, and w1 is 10.99.0.101. Each
+ * server has the users `root`, `alice` (sudo with a password) and `bob` (sudo without a password). The repository is
+ * mounted at /mnt.
  */
 export class SshLab {
   readonly hosts: readonly string[];
@@ -58,7 +59,7 @@ export class SshLab {
     const aliases = this.hosts.map((host) => `Host ${host}\nHostName ${this.plan(host).address}\n`).join("");
     const settings = `IdentityFile ${this.home}/key\nUserKnownHostsFile ${this.home}/known_hosts\nIdentityAgent none\n`;
     writeFileSync(`${this.home}/ssh_config`, settings + aliases);
-    // ssh ignores $HOME, so a wrapper selects the configuration.
+    // ssh ignores $HOME, so install a wrapper script that passes the config file explicitly.
     writeFileSync(`${this.home}/bin/ssh`, `#!/bin/sh\nexec /usr/bin/ssh -F ${this.home}/ssh_config "$@"\n`, {
       mode: 0o755,
     });
@@ -70,12 +71,12 @@ export class SshLab {
       await this.powerOff(host);
       await attempt(["umount", "--lazy", this.plan(host).runDirectory]);
     }
-    // Shared SSH connections outlive the command that opened them.
+    // Kill the client's processes, because a shared SSH connection outlives the command that opened it.
     for (const { pid, mark } of readProcesses()) if (mark === `${this.#lab}/client`) await attempt(["kill", `${pid}`]);
     await new Lab(this.#lab).down();
   }
 
-  /** Loads the demo images whose names match into the engines of the hosts. */
+  /** Loads demo images into the hosts' engines. `names` selects the images. */
   async loadImages(names = /./, hosts = this.hosts): Promise<void> {
     const images = (await buildDemoImages(() => undefined)).filter(({ name }) => names.test(name));
     const load = images.map((image) => `docker load --quiet --input /mnt/${relative(repositoryRoot, image.path)}`);
@@ -134,7 +135,7 @@ export class SshLab {
         output += chunk.toString();
       });
     }
-    // In a PID namespace, a reboot ends PID 1 with SIGHUP.
+    // In a PID namespace, a reboot terminates PID 1 with SIGHUP.
     child.on("exit", (_code, signal) => {
       if (signal === "SIGHUP") this.powerOn(host).catch(console.error);
     });

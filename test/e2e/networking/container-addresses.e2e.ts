@@ -8,7 +8,10 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests the addresses that a container sees for itself, and applications that advertise them. */
+/*
+ * Tests which IP addresses a container sees as its own. Also tests applications that advertise those addresses to their
+ * peers.
+ */
 
 beforeAll(async () => {
   await waitUntilHealthy();
@@ -45,7 +48,7 @@ test.each([
     "9999",
   );
   const containers = await waitForContainers(service, 5);
-  // Wait for the managers, because the engines report a running container before the managers do.
+  // Wait until the managers report the tasks as running. The engines report that state earlier than the managers.
   await eventually("five running tasks", async () => {
     return (await docker("m1", "service", "ls", "--filter", `name=${service}`, "--format", "{{.Replicas}}")).startsWith(
       "5/5",

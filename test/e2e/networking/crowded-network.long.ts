@@ -5,8 +5,8 @@ import { run } from "../../../deploy/tools/command.ts";
 import { eventually, labName, splitLines } from "../harness/cluster.ts";
 
 /*
- * One overlay network with 100 services. Their tasks and eight clients run on w1, and the service being updated runs on
- * w2.
+ * Tests one overlay network with 100 services. The tasks of these services run on w1, together with eight clients. The
+ * test updates a service that runs on w2.
  */
 
 const lab = new Lab(`${labName.slice(0, 5)}big`);

@@ -8,7 +8,10 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* With such a long name, only 15 records fit in 512 bytes, so 16 tasks are enough to get a truncated response. */
+/*
+ * The name is so long that only 15 records fit in 512 bytes. Sixteen tasks are therefore enough to get a truncated DNS
+ * response.
+ */
 
 const alias = [63, 63, 63, 52].map((length) => "a".repeat(length)).join(".");
 

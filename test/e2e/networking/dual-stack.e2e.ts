@@ -14,8 +14,8 @@ import {
 } from "../harness/cluster.ts";
 
 /*
- * Tests dual-stack networks and published ports over IPv6. The tests share their services, and the last test removes
- * them.
+ * Tests dual-stack networks and published ports over IPv6. The tests share the same services, and the last test removes
+ * those services.
  */
 
 const page = `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n%s %s' "$(hostname)" "$REMOTE_ADDR"`;
@@ -53,8 +53,8 @@ function inWeb(host: string, line: string): Promise<string> {
 }
 
 /**
- * Waits until requests to the node are served by tasks on exactly these hosts, and those tasks see the client's real
- * address.
+ * Waits until requests to the node are served by tasks on exactly these hosts. The tasks must also see the client's
+ * real address.
  */
 async function served(node: string, hosts: readonly string[]): Promise<void> {
   const responses = async (): Promise<string[]> => distinct(await on("client", times(12, `${get(at(node))} || exit`)));
@@ -156,7 +156,8 @@ test("masquerades outbound task traffic with the node's address, and forwards no
 
 test("assigns a standalone container the address given with `--ip6`", async () => {
   const flags = args("run --rm --network dual --ip6");
-  // Allow some time, because other nodes may learn about the container only shortly after it starts.
+  // Use a generous timeout, because other nodes may receive the container's address only shortly after the container
+  // starts.
   const fetch = ["busybox", "timeout", "20", "wget", "-qO-", "http://[fd60::3]/"];
   expect(await docker("m1", ...flags, "fd60::99", ...fetch)).toMatch(/^w[12] \[fd60::99\]$/);
   expect((await dockerTry("m1", ...flags, "fd60::1:0", ...fetch)).stderr).toContain(

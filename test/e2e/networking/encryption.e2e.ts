@@ -137,8 +137,8 @@ test("rotates all keys without packet loss", async () => {
     return await eventually("more pings", async () => (await answered()).length > count + 10);
   };
   await sh("w1", ": >/run/pings");
-  // Keep the ping rate low. WireGuard queues up to 128 packets, and that queue must not overflow while the new key
-  // reaches the peer and the handshake is retried after 5 seconds.
+  // Keep the ping rate low, because WireGuard queues at most 128 packets. Packets are queued until the new key has
+  // reached the peer and the handshake has been retried, which happens after 5 seconds.
   const ping = await inTask("w1", `busybox ping -i 0.1 ${getTask("m2").closed} >>/run/pings 2>&1 & echo $!`);
   await more();
   await skein("m1", "swarm", "update", "--rotate-encryption-keys");
@@ -170,7 +170,10 @@ test("never falls back to plaintext while skeind is down", async () => {
   expect((await readWireguardConfig("w1")).privateKey).toBe(privateKey);
 });
 
-/** Whether the task on w1 receives a ping that the client sends over unencrypted VXLAN with the network's VNI. */
+/**
+ * Sends a ping from the client over unencrypted VXLAN, using the network's VNI. Returns whether the task on w1 receives
+ * the ping.
+ */
 async function acceptsPlaintext(network: Network): Promise<boolean> {
   const format = '{{index .Options "com.docker.network.driver.overlay.vxlanid_list"}}';
   const vni = await docker("m1", "network", "inspect", "-f", format, `safe_${network}`);
@@ -220,7 +223,7 @@ test("moves a task off a node that cannot encrypt traffic", async () => {
 test("`swarm update --encrypt` turns routing mesh encryption on and off without restarting containers", async () => {
   expect(await pageOverMesh()).toContain(secret);
   await encryptMesh(true);
-  await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock docker CLI preserves the setting.
+  await docker("m1", "swarm", "update", "--task-history-limit", "5"); // Check that an update with the stock docker CLI preserves the setting.
   const capture = await pageOverMesh();
   expect(capture).not.toContain(secret);
   expect(capture).not.toContain("vni 4095");
@@ -232,8 +235,8 @@ test("`swarm update --encrypt` turns routing mesh encryption on and off without 
 });
 
 /**
- * Captures w1's traffic while packets to tasks match only the default route. A policy routing rule forces this, and
- * skeind does not remove that rule.
+ * Captures w1's traffic while packets to tasks can match only the default route. This is forced with a policy routing
+ * rule, which skeind does not remove.
  */
 async function requestWithoutMeshRoutes(): Promise<string> {
   const rule = `from ${lab.host("w1").address} to 10.200.0.0/16 lookup 99 priority 1`;

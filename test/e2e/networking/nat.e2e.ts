@@ -5,8 +5,8 @@ import { run } from "../../../deploy/tools/command.ts";
 import { eventually, labName, root } from "../harness/cluster.ts";
 
 /*
- * A separate swarm that is encrypted from the start. w1 is behind a NAT router that assigns each UDP flow a random
- * port, and m1's firewall allows one UDP port. The client host acts as the router.
+ * Tests a separate swarm that is created with encryption enabled. w1 is behind a NAT router that assigns a random port
+ * to each UDP flow. The firewall on m1 allows only one UDP port. The client host acts as the router.
  */
 
 const lab = new Lab(`${labName}nat`);
@@ -55,7 +55,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-/** Returns the public key and endpoint that m1 has for w1. */
+/** Returns w1's WireGuard public key and endpoint, as configured on m1. */
 async function peer(): Promise<string[]> {
   const tunnel = `${lab.host("m1").stateDirectory}/skein/network/wireguard/tunnel`;
   return (await sh("m1", `nsenter --net=${tunnel} wg show skein-wg endpoints`)).split(/\s/);
@@ -72,7 +72,7 @@ async function bothWaysWork(): Promise<void> {
 }
 
 test("rejects `swarm init --encrypt` and creates no swarm when the `wg` command is missing", async () => {
-  // Only this lab host's mounts are affected.
+  // Hide the `wg` binary. The bind mount affects only this lab host.
   await sh("m1", 'command -v wg >/run/hidden; mount --bind /dev/null "$(cat /run/hidden)"');
   await expect(sh("m1", `${skein} swarm init --encrypt`)).rejects.toThrow("install wireguard-tools");
   await sh("m1", 'umount "$(cat /run/hidden)"');

@@ -5,8 +5,8 @@ import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts"
 import { docker, engine, eventually, fetchFromClient, lab, splitLines } from "../harness/cluster.ts";
 
 /*
- * Each fault has its own service. A test injects all its faults at once, because most of the test time is spent waiting
- * for skeind's next periodic check.
+ * Each fault is injected into a separate service. A test injects all its faults at once, because it spends most of its
+ * time waiting for skeind's next periodic check.
  */
 
 interface Inspected {
@@ -46,14 +46,20 @@ async function onHost(script: string): Promise<void> {
   expect(await lab.exec("m1", ["sh", "-ec", script])).toMatchObject({ code: 0, stderr: "" });
 }
 
-/** Waits until the container responds on its published port, and checks that it can reach a virtual IP by name. */
+/**
+ * Waits until the container responds on its published port. Then checks that the container can reach another service's
+ * virtual IP by name.
+ */
 async function expectServing(name: Name, container: string): Promise<void> {
   await eventually(`the page of ${name}`, async () => (await fetchPage(name)) === container, 45_000);
   if (services[name].length === 0) return;
   expect(await engine("m1", "exec", container, "timeout", "10", "wget", "-qO-", `http://${name}/`)).toBe(container);
 }
 
-/** Creates the network on the engine as older versions did: attachable, and kept in use by a container. */
+/**
+ * Creates the network on the engine in the same way as older Skein versions. The network is attachable, and a container
+ * keeps it in use.
+ */
 async function createOlderNetwork(): Promise<void> {
   const id = await docker("m1", "network", "create", "--driver", "overlay", "--subnet", "10.77.0.0/24", "older");
   const vni = await docker("m1", "network", "inspect", "--format", "{{range .Options}}{{.}}{{end}}", "older");

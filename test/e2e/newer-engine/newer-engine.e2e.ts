@@ -8,7 +8,7 @@ import { docker, engine, eventually, fetchFromClient, lab, root, splitLines } fr
 
 const hosts = ["m1", "w1"] as const;
 
-/** The second engine uses the default configuration of Docker Engine 29. */
+/** The second test case configures its engine with the defaults of Docker Engine 29. */
 describe.each([
   { kind: "Debian 13's engine", directory: downloadNewerEngine, oldestApi: undefined, shown: "1.24 overlay2" },
   {

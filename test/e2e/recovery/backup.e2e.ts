@@ -5,7 +5,9 @@ import { Lab } from "../../../deploy/lab/lab.ts";
 import { eventually, labName, root } from "../harness/cluster.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
 
-/* Tests the loss of a cluster's only manager. It uses a separate lab, because the restore replaces the managers. */
+/*
+ * Tests the loss of a cluster's only manager. This file uses a separate lab, because the restore replaces the managers.
+ */
 
 const lab = new Lab(`${labName}backup`);
 const directory = mkdtempSync(`${tmpdir()}/skein-backup-`);
@@ -68,7 +70,7 @@ test("restores a backup on another host without restarting containers", async ()
   await eventually("the database to wait for its volume", async () => (await errors()).includes("volume"));
   for (const host of ["m2", "w1"]) expect(await docker(host, "volume", "ls", "--quiet")).toBe("");
 
-  // The previous manager is reinstalled. Only the engine's data has survived.
+  // Simulate reinstalling the previous manager. Only its Docker Engine data is kept.
   rmSync(`${lab.host("m1").stateDirectory}/skein`, { recursive: true });
   await lab.start("m1");
   const token = await docker("m2", "swarm", "join-token", "--quiet", "worker");

@@ -6,8 +6,8 @@ import { eventually, labName, sleeper } from "../harness/cluster.ts";
 import { restartWithClock, startSmallLab } from "../harness/small-lab.ts";
 
 /*
- * Runs real daemons with clocks shifted by libfaketime. It uses a separate lab, because its certificates end up dated
- * in the future.
+ * Runs real daemons whose clocks are shifted by libfaketime. This file uses a separate lab, because the tests leave
+ * behind certificates that are dated in the future.
  */
 
 const lab = new Lab(`${labName}clock`);

@@ -183,8 +183,8 @@ async function countShown(url: string): Promise<number> {
 }
 
 /**
- * Waits until no orphaned task container is running. Returns the resulting empty list of orphans for the caller to
- * assert on.
+ * Waits until no orphaned task container is running. Returns the list of orphans, which is then empty, so that the
+ * caller can use it in an assertion.
  */
 async function orphanContainers(): Promise<string[]> {
   const wanted = new Set(

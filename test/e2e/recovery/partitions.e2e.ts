@@ -26,7 +26,8 @@ afterAll(async () => {
 });
 
 /**
- * Returns the hosts that have a task of the "witness" service whose desired state and current state are both running.
+ * Returns the hosts that run a task of the "witness" service. Both the desired state and the current state of the task
+ * must be "running".
  */
 async function witnesses(managerHost: string): Promise<string[]> {
   const args = ["--filter", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}"];
@@ -35,8 +36,8 @@ async function witnesses(managerHost: string): Promise<string[]> {
 }
 
 /**
- * Waits until the "witness" service has converged: it has five desired tasks, containers run on exactly the hosts of
- * those tasks, and no replaced container is left.
+ * Waits until the "witness" service has converged. The service must have five desired tasks. Its containers must run on
+ * exactly the hosts of those tasks, and all replaced containers must be gone.
  */
 async function waitUntilConverged(): Promise<void> {
   await waitUntilHealthy();

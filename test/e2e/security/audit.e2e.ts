@@ -9,7 +9,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests that events, a service's history and the audit log record the user who made a change. */
+/* Tests that the user who made a change is recorded in the events, in the service's history and in the audit log. */
 
 beforeAll(async () => {
   await waitUntilHealthy();

@@ -78,8 +78,8 @@ test("removes task data from a manager's disk when autolock is enabled", async (
 });
 
 test("keeps serving requests while managers restart and are unlocked", async () => {
-  // Redis must run on a worker. On a killed manager it would be rescheduled, which takes longer than the request
-  // timeout.
+  // Redis must run on a worker. If it ran on a manager that the test kills, it would be rescheduled, and requests would
+  // time out in the meantime.
   const [first, second] = managerNames;
   const agent = (await runningContainers("counter_agent")).find(({ host }) => host === first)?.id ?? "";
   const key = await docker(first, "swarm", "unlock-key", "-q");

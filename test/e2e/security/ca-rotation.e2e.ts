@@ -25,7 +25,8 @@ beforeAll(async () => {
   await waitUntilHealthy();
   await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
   const [redis] = await waitForContainers("counter_redis", 1);
-  // The demo page needs redis, which is pinned to the node that has its data.
+  // Power off a node that does not run Redis. The demo page needs Redis, and Redis is pinned to the node that has its
+  // data.
   offlineNode = redis?.host === "w2" ? "w1" : "w2";
   onlineNodes = nodeNames.filter((host) => host !== offlineNode);
   await docker("m1", "node", "update", "--availability", "drain", offlineNode);

@@ -184,7 +184,7 @@ describe("an invalid spec is rejected with an error that names the field", () =>
   });
 });
 
-/** Starts a task on w2 that uses every kind of resource that the swarm creates on a node. */
+/** Starts a task on w2. The task uses every kind of resource that the swarm can create on a node. */
 async function runEverything(): Promise<void> {
   const socket = lab.host("m1").skeinSocket;
   const secret = { Name: "left", Data: Buffer.from("opensesame").toString("base64") };

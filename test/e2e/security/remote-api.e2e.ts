@@ -14,7 +14,10 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests the stock docker CLI on a host without Skein, over TLS with the files of an access grant. */
+/*
+ * Tests the stock docker CLI on a host that does not run Skein. The CLI connects over TLS, using the certificate files
+ * from an access grant.
+ */
 
 let directory: string;
 beforeAll(async () => {

@@ -14,7 +14,10 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests each role from another host with each client: docker environment variables, a docker context, and docker-py. */
+/*
+ * Tests each role from a remote host with three clients: the docker CLI with environment variables, the docker CLI with
+ * a context, and docker-py.
+ */
 
 let directory: string;
 const address = `tcp://${lab.host("m2").address}:2376`;

@@ -16,7 +16,7 @@ import {
 
 beforeAll(async () => {
   await waitUntilHealthy();
-  await docker("m1", "stack", "rm", "counter"); // When this file runs alone, the demo stack still exists.
+  await docker("m1", "stack", "rm", "counter"); // Remove the demo stack, which still exists if this file runs alone.
 });
 afterAll(removeAllServices);
 
@@ -219,7 +219,7 @@ describe("the stock docker CLI", () => {
     );
     const container = await waitForContainers("gated", 1);
     const state = async (): Promise<string> => docker("m1", "service", "ps", "gated", "--format", "{{.CurrentState}}");
-    // The managers learn about the container shortly after the engine starts it.
+    // Poll, because the managers receive the container's state only shortly after the engine starts the container.
     await eventually("starting while unhealthy", async () => (await state()).startsWith("Starting"));
     await engine("w1", "exec", container[0]?.id ?? "", "touch", "/tmp/go");
     await eventually("running after healthy", async () => (await state()).startsWith("Running"));

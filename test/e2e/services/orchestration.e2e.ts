@@ -33,7 +33,7 @@ afterAll(async () => {
   await removeAllServices();
 });
 
-/** A task's container as its engine reports it, running or not. */
+/** The engine's inspect response for a task's container. The container may be running or stopped. */
 interface Inspected {
   readonly host: string;
   readonly Id: string;
@@ -102,7 +102,9 @@ interface InspectedTask {
   };
 }
 
-/** Returns the stopped task and its replacement for each replica slot that has had two tasks. */
+/**
+ * Finds the replica slots that have had two tasks. For each such slot, returns the stopped task and its replacement.
+ */
 async function computeMoves(
   service: string,
 ): Promise<{ readonly old: InspectedTask; readonly successor: InspectedTask }[]> {
@@ -386,7 +388,7 @@ test("counts only the restart attempts within the restart window", async () => {
     taskRows(service, "{{.CurrentState}}").then((rows) => rows.filter((row) => !/^Failed/.test(row)));
   await eventually("the second failure", async () => (await taskRows("given-up", "{{.ID}}")).length === 2);
   await eventually("both services to have failed", async () => (await living("given-up")).length === 0);
-  const seen = new Set<string>(); // Collect the tasks over time, because this service keeps fewer than four tasks in its history.
+  const seen = new Set<string>(); // Collect the tasks by polling, because this service's history holds fewer than four tasks at any time.
   await eventually("a fourth attempt of the other service", async () => {
     for (const id of await taskRows("forgiven", "{{.ID}}")) seen.add(id);
     return seen.size >= 4;

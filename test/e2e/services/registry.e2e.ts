@@ -99,7 +99,7 @@ test("rolls out an update only if the tag points to a new image", async () => {
   await docker("m1", ...update, "--image", image, "app");
   expect((await waitForContainers("app", 5)).map(({ id }) => id).sort()).toEqual(before);
 
-  // With a disk usage limit of 1%, this node's disk is considered full, so unused images are removed.
+  // With a disk usage limit of 1%, the node treats its disk as full, and removes unused images.
   await docker("m1", "service", "rm", "app");
   await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", "w1");
   const images = async (host: string): Promise<string> => await engine(host, "images", "--format", "{{.Repository}}");
@@ -194,7 +194,7 @@ test.each([
     await push(image, 1, "--config", config);
     const create = ["service", "create", "--with-registry-auth", "--name", name, ...onWorker, image, "sleep", "100000"];
     expect(await skeinInProcess(create, options)).toMatchObject({ exitCode: 0, stderr: "" });
-    // Each manager has the stored credentials, whether or not it is the leader.
+    // Every manager can use the stored credentials, even if it is not the leader.
     for (const [version, cli, host] of [
       [2, dockerTry, "m2"],
       [3, skeinTry, "m3"],

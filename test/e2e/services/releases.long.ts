@@ -155,7 +155,8 @@ test("runs the release command and the canary task on a worker of the previous v
   await lab.stopAgent("w1");
   process.env["SKEIN_LAB_SKEIND"] = await previousSkeind();
   await lab.start("w1").finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
-  // The release command succeeds only if the empty `skein.release.entrypoint` label clears the service's entrypoint.
+  // The empty `skein.release.entrypoint` label must clear the service's entrypoint. Otherwise the release command
+  // fails.
   const labels = [
     "--label",
     "skein.release.command=true",

@@ -335,7 +335,7 @@ test("starts a stack in `depends_on` order", async () => {
   }
 });
 
-/** Returns the stack's service specs by name, without network IDs, which differ between deployments. */
+/** Returns the stack's service specs by name. Omits network IDs, because they differ between deployments. */
 async function getSpecs(stack: string): Promise<Record<string, unknown>> {
   const names = splitLines(await docker("m1", "stack", "services", stack, "--format", "{{.Name}}")).sort();
   const entries = await Promise.all(

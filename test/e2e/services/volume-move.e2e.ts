@@ -11,7 +11,8 @@ import {
 } from "../harness/cluster.ts";
 
 /*
- * Moves a volume between real engines while its task writes to it. volume-move.long.ts covers databases and failures.
+ * Moves a volume between real engines while a task is writing to the volume. For databases and failures, see
+ * volume-move.long.ts.
  */
 
 beforeAll(async () => {

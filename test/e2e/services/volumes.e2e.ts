@@ -17,7 +17,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests, on real engines, that tasks are placed on the node that has their volume. */
+/* Tests that each task is placed on the node that has its volume. Uses real engines. */
 
 const directory = mkdtempSync(`${tmpdir()}/skein-volumes-`);
 

@@ -7,13 +7,16 @@ import { SshLab } from "../machines/ssh-lab.ts";
 export const password = "takeover-secret 'x' $(id)";
 
 /**
- * Repeatedly appends the container's ID to a file in the volume, and continues for two seconds after SIGTERM. If two
- * containers write at the same time, their IDs are interleaved in the file.
+ * This script repeatedly appends the container's ID to a file in the volume. It keeps writing for two seconds after
+ * SIGTERM. If two containers write at the same time, their IDs are interleaved in the file.
  */
 const heartbeat = `trap 'left=4' TERM; left=-1; id=$$(hostname); while [ $$left != 0 ]; do echo $$id >>/data/writers; sleep 0.5; [ $$left -lt 0 ] || left=$$((left-1)); done`;
 const client = `trap exit TERM; n=0; id=$$(hostname); while :; do n=$$((n+1)); v=$$id-$$n; timeout 2 redis-cli -h db rpush log $$v | grep -qE '^[0-9]+$$' && echo $$v >>/data/acknowledged; sleep 0.5; done`;
 
-/** The kernel may lack IPVS, which Swarm needs for virtual IPs and its routing mesh. */
+/**
+ * Returns a compose service that uses DNS round robin. Swarm's virtual IPs and routing mesh need IPVS, which the kernel
+ * may lack.
+ */
 function createService(image: string, script: string, rest: object, deploy: object = {}): object {
   return { image, command: ["sh", "-c", script], ...rest, deploy: { endpoint_mode: "dnsrr", ...deploy } };
 }
@@ -75,7 +78,7 @@ export class SwarmLab extends SshLab {
 
   async startSwarm(): Promise<void> {
     this.#package = `${repositoryRoot}/${await debianPackage()}`;
-    // Indexing manual pages and package lists would take most of the installation time.
+    // Disable the indexing of manual pages and package lists, which would take most of the installation time.
     await this.start(() => "rm -rf /var/lib/man-db/auto-update /var/lib/apt/lists/*");
     await this.loadImages(/busybox|redis/);
     const { address } = this.plan("m1");
@@ -115,7 +118,8 @@ export class SwarmLab extends SshLab {
       { what: "the tasks to run", timeoutMs: 120_000, everyMs: 1_000 },
       async () => (await this.listTasks()).length === 6,
     );
-    // Remove the constraint, so that the database stays on its node only if the takeover keeps it there.
+    // Remove the placement constraint. The test can then verify that the takeover itself keeps the database on its
+    // node.
     await this.sh("m1", "docker service update --detach --no-resolve-image --constraint-rm node.hostname==w1 data_db");
   }
 

@@ -25,8 +25,9 @@ import { freePort } from "../../cluster/harness/cluster.ts";
 import { debianPackage } from "../harness/debian-package.ts";
 
 /*
- * Swarm's routing mesh needs IPVS, which the lab's kernel may lack. This test switches a published port in a virtual
- * machine with Debian's kernel. It calls the steps directly, because takeover.long.ts covers SSH and the installation.
+ * Tests moving a published port from Swarm to Skein. Swarm's routing mesh needs IPVS, which the lab's kernel may lack,
+ * so this test uses a virtual machine with Debian's kernel. The test calls the takeover steps directly, because
+ * takeover.long.ts already covers SSH and the installation.
  */
 
 const timeoutMs = 600_000;
@@ -51,7 +52,7 @@ function createApi(port: number): NodeApi {
   };
 }
 
-/** Waits until the published port returns the ID of a task of this cluster. */
+/** Waits until the published port responds with the ID of a task that belongs to this cluster. */
 async function expectServedBy(api: NodeApi): Promise<void> {
   const isServed = async (): Promise<boolean> => {
     const response = await fetch(`http://127.0.0.1:${forwarded.site}/hostname`, { signal: AbortSignal.timeout(5_000) });

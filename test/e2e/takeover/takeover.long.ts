@@ -5,7 +5,7 @@ import { password, SwarmLab } from "./swarm-lab.ts";
 /* The tests share one Docker Swarm. Its services move to Skein, back to Swarm, and then to Skein again. */
 
 const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeov");
-/** "SERVICE[.SLOT] HOST" of every task, as Swarm first placed them. */
+/** The initial placement of every task on Swarm, in the form "SERVICE[.SLOT] HOST". */
 let placement: readonly string[] = [];
 let originalSpecs = "";
 
@@ -33,7 +33,10 @@ function findHost(task: string): string {
   return placement.find((entry) => entry.startsWith(`${task} `))?.split(" ")[1] ?? "";
 }
 
-/** Checks the tasks' nodes, the published port, and that every acknowledged write is in the database. */
+/**
+ * Checks the placement of the tasks and the published port. Also checks that the database contains every acknowledged
+ * write.
+ */
 async function expectServedBy(orchestrator: string): Promise<void> {
   const tasks = await lab.listTasks();
   expect(tasks.map((task) => task.replace(/ \S+$/, ""))).toEqual(placement.map((entry) => `${orchestrator} ${entry}`));
@@ -51,7 +54,7 @@ async function expectServedBy(orchestrator: string): Promise<void> {
   console.log(`${orchestrator}: ${acknowledged.length} acknowledged writes`);
 }
 
-/** If two containers had written to a volume at the same time, their lines would alternate. */
+/** Checks that no two containers wrote to a volume at the same time. If they had, their lines would be interleaved. */
 async function expectOneWriterAtATime(): Promise<void> {
   for (const [task, volume] of [
     ["data_db.1", "data_db"],

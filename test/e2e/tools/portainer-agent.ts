@@ -24,8 +24,8 @@ for (const { NetworkID, IPAddress } of Object.values(NetworkSettings.Networks)) 
 // The real agent advertises an arbitrary address from this list, so the list must contain only the overlay address.
 assert.equal(advertised.length, 1);
 
-// The real agent resolves this name once, after three seconds, and exits if it gets no address. Resolving the name
-// immediately is a stricter test.
+// The real agent waits three seconds, resolves this name once, and exits if it gets no address. This script resolves
+// the name without waiting, which is a stricter test.
 const findPeers = (): Promise<string[]> => resolve4(`tasks.${Config.Labels[serviceNameLabel]}`);
 assert((await findPeers()).includes(advertised[0] ?? ""));
 const peers = await until({ what: "the other agent", timeoutMs: 60_000 }, async () => {

@@ -3,9 +3,10 @@ import { until } from "../../../deploy/tools/until.ts";
 import type { Info } from "./socket-client.ts";
 
 /*
- * Replays the first snapshot of a Portainer server with `-H tcp://tasks.agent:9001` (api/docker/snapshot.go in
- * portainer/portainer). The real agents route each request to a manager or to all nodes, but this script does the
- * routing itself. The real server connects only after its administrator is created, so the script waits for the agents.
+ * Replays the requests that a Portainer server with `-H tcp://tasks.agent:9001` sends for its first snapshot
+ * (api/docker/snapshot.go in portainer/portainer). The real agents route each request to a manager or to all nodes, but
+ * this script does the routing itself. The script first waits for the agents, because the real server does not connect
+ * until its administrator account has been created.
  */
 
 async function get<Body>(agent: string, path: string): Promise<Body> {

@@ -7,7 +7,10 @@ import { call } from "../../../deploy/tools/unix-http.ts";
 
 export const socket = "/var/run/docker.sock";
 
-/** Sends a request to the mounted Docker socket. Throws unless the status is 200, so that the task fails as the tool would. */
+/**
+ * Sends a request to the mounted Docker socket. Throws unless the status is 200, so that the task fails whenever the
+ * real tool would fail.
+ */
 export async function request<Body>(path: string, json?: unknown): Promise<Body> {
   const method = json === undefined ? "GET" : "POST";
   const { status, body } = await call({ socket, method, path, json, timeoutMs: 20_000 });

@@ -8,9 +8,9 @@ import { environment, eventually, labName, root, splitLines } from "../harness/c
 import { startSmallLab } from "../harness/small-lab.ts";
 
 /*
- * Installs each tool according to its own documentation, on one manager and one worker. The labs have no registry, so
- * every image is busybox with a program mounted from this host. Traefik and Prometheus are the real binaries. The other
- * tools are replaced by replay scripts from this directory.
+ * Installs each third-party tool as its documentation describes, on a cluster of one manager and one worker. The labs
+ * have no registry, so every image is busybox, and the tool's program is mounted from this host. Traefik and Prometheus
+ * use their real binaries. The other tools are simulated by scripts in this directory that replay their requests.
  */
 
 const lab = new Lab(`${labName.slice(0, 5)}tool`);

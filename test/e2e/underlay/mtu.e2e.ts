@@ -69,7 +69,7 @@ test("detects a path that silently drops large packets, and resumes a stalled do
   await touchRoutes("w1");
   await expectEverywhere(1_330);
   expect(await download).toBe("200000");
-  // The paths from this node have a large MTU, but the node must not use a larger MTU than the other nodes.
+  // The network paths from w2 support a large MTU, but w2 must still use the same small MTU as the other nodes.
   await serve("third", "w2", "--network", "app");
   await expectMtus("third", "w2", 1_330);
 });

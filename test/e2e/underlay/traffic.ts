@@ -6,7 +6,10 @@ import { run } from "../../../deploy/tools/command.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
 import { docker, engine, eventually, lab, splitLines } from "../harness/cluster.ts";
 
-/* Helpers for services that send multi-packet responses, and for an underlay that drops large packets. */
+/*
+ * Helpers for MTU tests. They create services that send multi-packet responses, and make the underlay network drop
+ * large packets.
+ */
 
 const fileBytes = 200_000;
 export const polling = { timeout: 90_000, interval: 250 } as const;
@@ -17,7 +20,7 @@ export async function freshLab(size: Pick<UpOptions, "managers" | "workers" | "i
   );
   await lab.down();
   await lab.up({ ...size, agents: true, images });
-  // Disable segmentation offload, which would send many TCP segments across the lab's links as one packet.
+  // Disable segmentation offload. With offload, many TCP segments would cross the lab's links as a single packet.
   for (const { name } of lab.hosts) await onHost(name, "ip link set eth0 gso_max_segs 1");
 }
 
@@ -39,7 +42,10 @@ export async function narrowPath(item: string, other: string, mtu: number): Prom
   );
 }
 
-/** Adds and deletes a route. A route change makes a node probe its path MTUs immediately instead of within a minute. */
+/**
+ * Adds and deletes a route, which makes the node probe its path MTUs immediately. Otherwise the next probe could take
+ * up to a minute.
+ */
 export async function touchRoutes(host: string): Promise<void> {
   await onHost(host, "ip route add blackhole 192.0.2.1; ip route delete 192.0.2.1");
 }
@@ -72,7 +78,9 @@ export async function expectMtus(service: string, host: string, ...mtus: readonl
     .toBe(mtus.join("\n"));
 }
 
-/** Waits until a task can download the whole file from another service, and gets a reply to a fragmented ping. */
+/**
+ * Waits until a task can download the whole file from another service. Also checks that a fragmented ping gets a reply.
+ */
 export async function expectReach(service: string, host: string, target: string): Promise<void> {
   const line = `ping -c 1 -W 2 -s 20000 tasks.${target} >/dev/null && timeout 5 wget -qO- http://${target}/file | wc -c`;
   await expect.poll(() => inTask(service, host, line), polling).toBe(`${fileBytes}`);

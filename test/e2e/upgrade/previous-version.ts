@@ -3,7 +3,7 @@ import { cacheDirectory } from "../../../deploy/images/cache.ts";
 import { repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 
-/** The oldest version that clusters can be upgraded from. SKEIN_FORMER selects another commit. */
+/** The oldest version from which a cluster can be upgraded. Set SKEIN_FORMER to test another commit. */
 export const previousCommit = process.env["SKEIN_FORMER"] ?? "984c749";
 
 const git = ["git", "-C", repositoryRoot];
@@ -15,8 +15,8 @@ export async function hasPreviousCommit(): Promise<boolean> {
 }
 
 /**
- * Returns the path of the older version's `skeind`. Its sources are extracted from the git history once, and installed
- * with their own lock file.
+ * Returns the path of the older version's `skeind`. The first call extracts that version's sources from the git
+ * history, and installs the dependencies from that version's lock file.
  */
 export async function previousSkeind(name = previousCommit): Promise<string> {
   const commit = (await run(findCommit(name))).stdout.trim();
@@ -28,7 +28,7 @@ export async function previousSkeind(name = previousCommit): Promise<string> {
     await run([...git, "archive", `--output=${work}/sources.tar`, commit]);
     await run(["tar", "--extract", "--file=sources.tar"], { directory: work });
     await run(["npm", "ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund"], { directory: work });
-    renameSync(work, directory); // Rename only when complete, because the next run uses the directory without checking it.
+    renameSync(work, directory); // Rename the directory to its final name only when it is complete. The next run uses the directory without validating it.
   }
   return `${directory}/bin/skeind`;
 }

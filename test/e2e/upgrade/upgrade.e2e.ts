@@ -36,7 +36,10 @@ beforeAll(async () => {
 
 afterAll(() => lab.down());
 
-/** Waits until the given number of web tasks respond on every node, each with a count from redis. */
+/**
+ * Waits until the given number of web tasks respond through every node. Each response must include a visit count from
+ * Redis.
+ */
 async function serving(replicas: number): Promise<void> {
   await waitForContainers("counter_agent", nodeNames.length);
   for (const url of pages()) {

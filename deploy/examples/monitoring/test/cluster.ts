@@ -3,8 +3,9 @@ import { type FakeManager, sample } from "../../../../manager/api/test/fake-mana
 import type { Labels } from "../../../../model/cluster/meta.ts";
 
 /**
- * Adds a manager and one service per label set. Each service has a running task and a stopped task, attached to
- * `monitoring` and to a second network. Every object that can have a failure state is put into that state.
+ * Adds a manager, and one service for each set of labels. Each service has a running task and a stopped task. The tasks
+ * are attached to the `monitoring` network and to a second network. If an object has a failure state, the object is put
+ * into that state.
  */
 export function fillCluster(manager: FakeManager, services: Readonly<Record<string, Labels>>): void {
   const nodeId = asId<"node">("n1");
