@@ -25,8 +25,9 @@ export const endpointOption = {
   prefix: "skein.interface",
 } as const;
 /**
- * The first network's interface must be eth0, because applications advertise the address of eth0. The engine numbers
- * interfaces that share a prefix in an unpredictable order, so all other networks use a different prefix.
+ * The first network's interface must be eth0, because applications advertise the address of eth0. All other networks
+ * use a different name prefix, because the Docker Engine numbers interfaces with the same prefix in an unpredictable
+ * order.
  */
 const interfacePrefix = { first: "eth", other: "eth1" } as const;
 
@@ -49,10 +50,10 @@ const reservedNames: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns the network configuration for a task's container: its networks in the user's order, and the DNS server. The
- * default route uses the first non-internal network, or the gateway network if there is none. As in Docker, a task with
- * no networks and no published ports uses the engine's default bridge. As in Swarm, networks with built-in engine
- * drivers come first and provide the default route.
+ * Returns the network configuration for a task's container. It consists of the networks, in the user's order, and the
+ * DNS server. The default route uses the first non-internal network, or the gateway network if all networks are
+ * internal. As in Docker, a task with no networks and no published ports uses the engine's default bridge. As in Swarm,
+ * networks with built-in engine drivers come first and provide the default route.
  */
 export function getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {
   const self = assignments.get("self");
@@ -125,7 +126,7 @@ function getOverlayNetworking(
 }
 
 /**
- * Returns the Docker network whose subnet contains the address of a local container, or undefined if no such network is
+ * Returns the Docker network whose subnet contains a local container's address. Returns undefined if no such network is
  * assigned to this node.
  */
 export function findEngineNetwork(address: string, assignments: Assignments): EngineNetwork | undefined {

@@ -11,8 +11,8 @@ import { buildHostRules } from "./nft/host-rules.ts";
 import { buildVipRules, getVirtualServices } from "./nft/vip-rules.ts";
 
 /*
- * A three-node cluster as seen by node 1. Shared by the tests of the pure functions that turn assignments into kernel
- * state.
+ * A three-node cluster as seen by node 1. It is the fixture for testing the pure functions that turn assignments into
+ * kernel state.
  */
 
 const app = asId<"network">("n-app");

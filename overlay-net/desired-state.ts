@@ -27,9 +27,12 @@ export interface DesiredDataPlane {
   readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
   readonly ports: readonly PortItem[];
   readonly tasks: readonly LocalTask[];
-  /** The mesh addresses of the tasks to which this node's HTTP proxy sends requests. Absent if there are none. */
+  /**
+   * The mesh addresses of the tasks that receive requests from this node's HTTP proxy. Absent if there are no such
+   * tasks.
+   */
   readonly proxyBackends?: readonly string[];
-  /** The port on which the resolver listens on the host. The data plane adds it once the socket is bound. */
+  /** The DNS resolver's port on the host. The data plane sets this field after the resolver's socket is bound. */
   readonly resolverPort?: number;
 }
 
@@ -41,11 +44,11 @@ export interface DesiredNetwork {
   readonly mtu: number;
   readonly remotes: readonly RemoteEndpoint[];
   readonly services: readonly ServiceItem[];
-  /** Set for a dual-stack network. The host routes its traffic unless the network is internal. */
+  /** Set for a dual-stack network. The host routes the network's IPv6 traffic unless the network is internal. */
   readonly ipv6?: { readonly addressing: Addressing; readonly isRouted: boolean };
 }
 
-/** A task on another node, and the underlay address to which its frames are sent. */
+/** A task on another node, and the underlay address that receives the frames for that task. */
 export interface RemoteEndpoint {
   readonly address: string;
   readonly ipv6Address?: string;
@@ -58,13 +61,13 @@ interface LocalTask {
   readonly gatewayAddress: string;
   readonly networks: readonly NetworkId[];
   /**
-   * All of the task's networks are internal. The task may serve published ports and resolve names, but cannot open
-   * outbound connections.
+   * True if all of the task's networks are internal. The task may serve published ports and resolve names, but cannot
+   * open outbound connections.
    */
   readonly confined: boolean;
-  /** The task is also on a network with a built-in engine driver, which adds its own routes. */
+  /** Set if the task is also on a network with a built-in engine driver. Such a network adds its own routes. */
   readonly hasOtherRoutes?: true;
-  /** The service configures custom DNS servers for external names. */
+  /** True if the service configures custom DNS servers for external names. */
   readonly hasNameservers: boolean;
   readonly ownRecord?: SelfRecord | undefined;
 }
@@ -104,7 +107,10 @@ export function computeDesiredState(
   };
 }
 
-/** Returns the MTU inside the VXLAN. It applies to the mesh and to overlay networks without an MTU option. */
+/**
+ * Returns the MTU inside the VXLAN tunnel. The routing mesh uses this MTU, and so does every overlay network that has
+ * no MTU option.
+ */
 export function getVxlanInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
   return underlayMtu - vxlanOverhead[getFamily(self.dataPathAddress)];
 }

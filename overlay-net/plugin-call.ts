@@ -5,8 +5,8 @@ export interface PluginCall {
 }
 
 /**
- * Parses a packet that contains exactly one simple HTTP request, which is how the Docker Engine normally sends plugin
- * calls. Returns undefined for anything else, such as a request that is split across packets.
+ * Parses a packet that contains exactly one simple HTTP request. The Docker Engine normally sends plugin calls in this
+ * form. Returns undefined for anything else, such as a request that is split across packets.
  */
 export function parsePluginCall(packet: Uint8Array): PluginCall | undefined {
   const text = new TextDecoder().decode(packet);
@@ -16,7 +16,7 @@ export function parsePluginCall(packet: Uint8Array): PluginCall | undefined {
   const [length, ...duplicates] = head.matchAll(/\r\ncontent-length: *(\d+)(?=\r\n)/gi);
   if (end < 0 || path === undefined || length === undefined || duplicates.length > 0) return undefined;
   if (/\r\n(transfer-encoding|expect|upgrade|content-encoding)\s*:/i.test(head)) return undefined;
-  // The character count equals the byte count only for ASCII, which is all that the engine sends.
+  // The character count equals the byte count only for ASCII text. The Docker Engine sends only ASCII.
   const isComplete = text.length === packet.length && text.length === end + 4 + Number(length[1]);
   return isComplete ? { path, body: text.slice(end + 4) } : undefined;
 }

@@ -155,7 +155,8 @@ function toAssignments(list: readonly AssignmentItem[]): Assignments {
 }
 
 /**
- * Returns all nftables rules of a fresh host for these assignments, and checks that the link changes can be encoded.
+ * Returns all nftables rules that a fresh host would get for these assignments. Also checks that the link changes can
+ * be encoded.
  */
 function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: ReportInvalid): string {
   const desired = computeDesiredState(toAssignments(list), 1_500, reportInvalid);

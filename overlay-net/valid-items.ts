@@ -8,13 +8,14 @@ import { createIpv6Mapper } from "./ipam/dual-stack.ts";
 import { validateNodeIndex } from "./ipam/node-index.ts";
 import { familyKeywords, token } from "./nft/script.ts";
 
-/** Called with a message that names the skipped part and the reason. */
+/** Called when part of the assignments is skipped. The message names that part and gives the reason. */
 export type ReportInvalid = (message: string) => void;
 
 /**
- * Returns the assignments without their invalid parts, so that one bad value (such as a value stored by an older
- * manager) does not block the other assignments. Items without an address are dropped without a warning, because that
- * is normal for a node whose data path address is not known yet and for a task on the host network.
+ * Returns the assignments without their invalid parts, so that one bad value does not block the other assignments. An
+ * older manager may have stored such a value, for example. Items without an address are dropped without a warning,
+ * because they are normal in two cases: a node whose data path address is not known yet, and a task on the host
+ * network.
  */
 export function filterValidItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
   const self = assignments.get("self");
@@ -25,7 +26,7 @@ export function filterValidItems(assignments: Assignments, reportInvalid: Report
         check();
         return true;
       } catch (error) {
-        // The part is described as, for example, "peer 1a2b" or "an address of port tcp 8080".
+        // Examples of the part's description are "peer 1a2b" and "an address of port tcp 8080".
         reportInvalid(
           `ignoring ${part}${getItemKey(item).replaceAll("/", " ")} in the data plane: ${getErrorMessage(error)}`,
         );
@@ -68,7 +69,7 @@ function checkItem(item: AssignmentItem): void {
       token.machine(item.dataPathAddress);
       return;
     case "network":
-      if (item.vni === 0) return; // A network without a VXLAN identifier is provided by the Docker Engine, such as "host".
+      if (item.vni === 0) return; // A network without a VXLAN identifier, such as "host", is provided by the Docker Engine.
       token.id(item.id);
       token.vni(getVni(item));
       createIpv6Mapper(item);

@@ -4,8 +4,8 @@ import type { skein } from "./gen/skein.js";
 type Fragment = skein.v1.Fragment.$Properties;
 
 /**
- * Sending a fragment takes 250 ms at 1 Mbit/s, so several fragments arrive in each heartbeat period even on a slow
- * link.
+ * At 1 Mbit/s, sending a fragment of this size takes 250 ms. Even on a slow link, several fragments therefore arrive in
+ * each heartbeat period.
  */
 export const fragmentBytes = 32 * 1024;
 
@@ -24,9 +24,9 @@ export interface FragmentSink {
 }
 
 /**
- * Sends encoded session messages in fragments, one fragment at a time. gRPC delivers only whole messages, so the
- * connection would appear dead to the receiver while a large message is in transit. Heartbeats bypass this class, and
- * wait behind at most one fragment.
+ * Sends encoded session messages in fragments, one fragment at a time. gRPC delivers only whole messages. Without
+ * fragments, the receiver would see no activity while a large message is in transit, and would consider the connection
+ * dead. Heartbeats bypass this class, so at most one fragment is queued ahead of a heartbeat.
  */
 export class FragmentSender {
   readonly #sink: FragmentSink;
@@ -67,7 +67,8 @@ export class FragmentSender {
     if (fragment === undefined) this.#sink.onIdle?.();
     else {
       this.#sink.write(fragment, (error) => {
-        // Stop after an error, which terminates the gRPC call. The next session sends the current state again.
+        // Stop after an error, because the error terminates the gRPC call. The next session sends the current state
+        // again.
         if (error == null) this.#writeNext();
       });
     }

@@ -4,7 +4,7 @@ import { limits } from "../base/limit.ts";
 
 const codeKey = "skein-code";
 const leaderKey = "leader-address";
-/** Older nodes recognize OUTCOME_UNKNOWN only by this exact text, so this text is still sent over gRPC. */
+/** Older nodes recognize OUTCOME_UNKNOWN only by this exact text, so gRPC responses must keep using it. */
 const outcomeUnknownWireText =
   "outcome unknown: leadership was lost while the change was being agreed; look, then retry";
 
@@ -23,9 +23,9 @@ export function toStatus(error: unknown): grpc.StatusObject {
 }
 
 /**
- * Truncates an error message and makes it well-formed for use in a gRPC status. The status is sent in HTTP/2 headers,
- * where a character takes up to nine bytes, and headers above 64 KiB are not delivered. The encoder also throws on a
- * lone surrogate.
+ * Truncates an error message and makes it well-formed, so that it can be used in a gRPC status. The status is sent in
+ * HTTP/2 headers. A character can take up to nine bytes there, and headers above 64 KiB are not delivered. The message
+ * must be well-formed because the encoder throws on a lone surrogate.
  */
 function truncateMessage(message: string): string {
   const { reportedTextMax: max } = limits;
@@ -40,7 +40,7 @@ export function toServiceError(error: unknown): grpc.ServerErrorResponse {
   return Object.assign(new Error(getErrorMessage(error), { cause: error }), toStatus(error));
 }
 
-/** Returns the status for a not-leader error, with the leader's address if it is known. */
+/** Returns the status for a not-leader error. The status includes the leader's address if that address is known. */
 function createNotLeaderStatus(leaderAddress: string | undefined): grpc.StatusObject {
   const metadata = new grpc.Metadata();
   metadata.set(codeKey, "NO_LEADER");

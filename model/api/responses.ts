@@ -45,7 +45,7 @@ export interface Service extends Meta {
   readonly FollowStatus?: {
     /** The time of the last automatic update. */
     readonly UpdatedAt?: string;
-    /** Image digests that were rolled back, and are therefore not deployed automatically again. */
+    /** The image digests that were rolled back. Skein does not deploy these digests automatically again. */
     readonly RolledBack: readonly string[];
     /** The reason why automatic updates are currently not being applied. */
     readonly Message?: string;
@@ -63,8 +63,8 @@ export interface UpdateStatus {
   /** Set while the update waits for its release command or for the promotion of its canary tasks. Skein extension. */
   readonly Phase?: HoldPhase;
   /**
-   * The ID of the release command's task, if the update is waiting for that command or was rolled back because of it.
-   * Skein extension.
+   * The ID of the task that runs the release command. Set if the update is waiting for that command, or was rolled back
+   * because the command failed. Skein extension.
    */
   readonly ReleaseTaskID?: string;
 }
@@ -117,7 +117,7 @@ export interface TaskStatus {
   readonly PortStatus: { readonly Ports?: readonly PortConfig[] };
 }
 
-/** A network as embedded in a task response. Docker uses a different format here than in network lists. */
+/** A network as it appears inside a task response. Docker formats it differently from a network in a network list. */
 export interface AttachedNetwork extends Meta {
   readonly Spec: {
     readonly Name: string;
@@ -181,8 +181,8 @@ export interface Network {
   readonly Id: string;
   readonly Created: string;
   /**
-   * Usually "swarm". Network lists also include the local Docker networks of the node that serves the request, and
-   * those networks have other scopes.
+   * Usually "swarm". A network list also includes the local Docker networks of the responding node, which have other
+   * scopes.
    */
   readonly Scope: string;
   readonly Driver: string;
@@ -223,7 +223,7 @@ export interface Swarm extends Cluster {
   readonly JoinTokens: { readonly Worker: string; readonly Manager: string };
 }
 
-/** Docker Engine information and swarm membership of the node that serves the request. */
+/** Information about the responding node: its Docker Engine and its swarm membership. */
 export interface Info {
   readonly ID?: string;
   readonly Name?: string;
@@ -285,8 +285,8 @@ export interface Warnings {
 
 export interface ServiceUpdateResponse extends Warnings {
   /**
-   * Skein extension. Set if the requested image tag could not be resolved. Contains the digest-pinned image that the
-   * service continues to use.
+   * Skein extension. Set if the requested image tag could not be resolved. The service then keeps its current image,
+   * and this field contains that image with its digest.
    */
   readonly KeptImage?: string;
 }
@@ -329,7 +329,8 @@ export interface AuditedChange {
   /** The reason the request was rejected. Absent if it succeeded. */
   readonly Error?: string;
   /**
-   * How many times the request was rejected since the time in `First`. `Time` is the time of the most recent rejection.
+   * The number of times that the request was rejected. `First` is the time of the first rejection, and `Time` is the
+   * time of the latest.
    */
   readonly Count?: number;
   readonly First?: string;
@@ -340,7 +341,7 @@ export interface Alert {
   readonly ID: string;
   readonly URL: string;
   readonly Format: string;
-  /** The unresolved problems already sent to the webhook. */
+  /** The unresolved problems that have already been reported to the webhook. */
   readonly Open: readonly string[];
   readonly Arrives: boolean;
   /** The error from the last failed delivery. */
@@ -351,7 +352,7 @@ export interface Alert {
 export interface Explanation {
   readonly ServiceID: string;
   readonly ServiceName: string;
-  /** The status of an update that has not progressed past its release command or canary stage. */
+  /** The status of an update that is still at its release command or canary stage. */
   readonly Update?: UpdateStatus;
   readonly Nodes: readonly NodeEligibility[];
   /** Absent if the service has no HTTP routes. */
@@ -375,8 +376,8 @@ export interface Outage {
   /** The other managers that currently do not count towards quorum, each with the reason. */
   readonly UnhealthyManagers?: readonly string[];
   /**
-   * Set if a drain was simulated. A leader that runs an older version simulates a node failure even if a drain was
-   * requested.
+   * Set if the leader simulated a drain. Older leaders always simulate a node failure, even if the request asks for a
+   * drain.
    */
   readonly Drain?: true;
   readonly Services: readonly ServiceOutage[];
@@ -431,7 +432,7 @@ export type CredentialKind = "certificate" | "token";
 export type Whoami = Pick<Grant, "Name" | "Role" | "Stacks" | "Privileged" | "ExpiresAt"> &
   Partial<Pick<Grant, "Credential">>;
 
-/** A join token with node labels or an expiry. Skein extension. */
+/** A join token that assigns node labels or has an expiry time. Skein extension. */
 export interface JoinTokenResponse {
   readonly Token: string;
   readonly ExpiresAt?: string;

@@ -26,7 +26,7 @@ export interface RouteSummary {
 }
 
 export interface RouteCertificate {
-  /** The host or wildcard that the certificate is issued for, or the name of the secret that contains it. */
+  /** The hostname or wildcard name of the certificate, or the name of the secret that contains the certificate. */
   readonly Name: string;
   /** In RFC 3339 format. Absent until the certificate is issued. */
   readonly NotAfter?: string;

@@ -13,7 +13,7 @@ export interface VolumeCopy {
   readonly Superseded?: boolean;
   /** True while the volume is being moved to this node, or while a failed move to this node is being cleaned up. */
   readonly Reserved?: boolean;
-  /** After a volume move, the time at which the old copy on the source node will be deleted. */
+  /** After a volume move, the time when the old copy will be deleted from the source node. */
   readonly ExpiresAt?: string;
   /** True if a user has selected this copy of the volume for future tasks, and no task has mounted it yet. */
   readonly Chosen: boolean;
@@ -54,14 +54,11 @@ export interface ServiceMove {
   readonly To?: string;
   readonly State: "copying" | "switching" | "completed" | "failed";
   readonly StartedAt: string;
-  /** When the task was asked to stop. */
+  /** The time when the task was asked to stop. */
   readonly StoppedAt?: string;
   readonly EndedAt?: string;
   readonly Error?: string;
-  /**
-   * Absent until the source node has measured the volumes, and absent again once the move has ended. Sizes are in
-   * bytes.
-   */
+  /** Present from the time the source node has measured the volumes until the move ends. Sizes are in bytes. */
   readonly Progress?: {
     readonly Size: number;
     /** The number of the current copy pass. It is 0 while the target node is being prepared. */

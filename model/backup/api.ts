@@ -8,13 +8,17 @@ export type BackupCondition = "misconfigured" | "backup-failed" | "overdue" | "v
 export type RunState = "queued" | "running" | "complete" | "failed";
 
 /**
- * The body of `POST /skein/v1/backups/targets`, and of `POST /skein/v1/backups/targets/{name}/update`, which changes only
- * the fields that are present and accepts neither `Name` nor `Key`. Both respond with `{ Warnings }`.
+ * The request body for creating a target (`POST /skein/v1/backups/targets`) or updating one (`POST
+ * /skein/v1/backups/targets/{name}/update`). An update changes only the fields that are present, and does not accept
+ * `Name` or `Key`. Both routes respond with `{ Warnings }`.
  */
 export interface TargetRequest {
   readonly Name?: string;
   readonly URL?: string;
-  /** An age secret key. The client generates it, so that no response ever contains it. */
+  /**
+   * A secret key for the age encryption tool. The client generates the key, so the server never has to send it in a
+   * response.
+   */
   readonly Key?: string;
   readonly Credentials?: { readonly [Field in keyof TargetCredentials as Capitalize<Field>]?: string };
   /** The schedule and retention policy of cluster state backups. An empty string removes the setting. */
@@ -46,12 +50,15 @@ export interface BackupStatus {
   /** The mount sources that are backed up. A source may be a template. */
   readonly Volumes?: readonly string[];
   readonly NextRunAt?: string;
-  /** The time of the last good backup. For a service with several replicas, this is the oldest of their times. */
+  /**
+   * The time of the last successful backup. If the service has several replicas, the replica with the oldest backup
+   * determines this time.
+   */
   readonly LastGoodAt?: string;
   readonly LastVerifiedAt?: string;
   /** True between `skein swarm restore` and `skein swarm resume`. */
   readonly Suspended: boolean;
-  /** Present if there are `Problems`, and names the most serious kind. */
+  /** The most serious kind of problem in `Problems`. Absent if there are no problems. */
   readonly Condition?: BackupCondition;
   readonly Problems: readonly string[];
 }
@@ -80,7 +87,10 @@ export interface BackupSummary {
  * `Slot`. `POST /skein/v1/backups/targets/{name}/backup` backs up the cluster state, and has no body.
  */
 export interface RunRequest {
-  /** The default is every replica for a backup or verification. A restore needs it if the service has several replicas. */
+  /**
+   * By default, a backup or verification covers every replica. A restore requires this field if the service has several
+   * replicas.
+   */
   readonly Slot?: number;
   /** A backup ID or a unique prefix. The default is the newest backup. */
   readonly Backup?: string;
@@ -103,7 +113,7 @@ export interface RunResponse {
     readonly NodeID: string;
     readonly Hostname: string;
     readonly Volumes: readonly string[];
-    /** The hosts whose copies of the volumes are abandoned. */
+    /** The hosts whose copies of the volumes will be marked as abandoned. */
     readonly Abandons: readonly string[];
   };
   readonly Warnings: readonly string[];
@@ -117,7 +127,7 @@ export interface RunSummary {
   readonly ID: string;
   readonly Kind: RunKind;
   readonly State: RunState;
-  /** What an unfinished run is doing or waiting for. */
+  /** Describes the current activity of an unfinished run, or the reason why the run is waiting. */
   readonly Message?: string;
   readonly Error?: string;
   /** Absent for the cluster state. */

@@ -5,7 +5,7 @@ import type { BackupTarget } from "./target.ts";
 
 export type BackupCommand =
   | { readonly kind: "addBackupTarget"; readonly id: string; readonly target: TargetSettings }
-  /** Fails if the backup target has been modified since `version` was read. */
+  /** Fails if the backup target has changed since the client read `version`. */
   | {
       readonly kind: "updateBackupTarget";
       readonly id: string;

@@ -21,8 +21,8 @@ export interface BackupJobItem {
   /** Unique for each job. Consists of lowercase letters, digits and hyphens. */
   readonly id: string;
   /**
-   * The backup run that this job belongs to. The node removes the run's staging volumes once none of the run's jobs is
-   * assigned to it.
+   * The backup run that this job belongs to. The node removes the run's staging volumes when it no longer has any job
+   * from that run.
    */
   readonly runId: string;
   readonly job: BackupJob;
@@ -52,8 +52,8 @@ export interface VolumesJob {
    */
   readonly isExclusive?: true;
   /**
-   * Set if the job only uploads data in advance to speed up a later job. Its snapshots are never committed, so
-   * unreadable files are ignored.
+   * Set if the job only uploads data in advance to speed up a later job. The job ignores unreadable files, because its
+   * snapshots are never committed.
    */
   readonly isWarmUp?: true;
 }
@@ -79,8 +79,9 @@ export interface StateJob {
 }
 
 /**
- * Adds `completeTag` to the snapshots. A snapshot without that tag is never listed or restored. Tagging gives a
- * snapshot a new ID, so a retried job must also look for the old ID in each snapshot's `original` field.
+ * Adds `completeTag` to the snapshots. Skein never lists or restores a snapshot without that tag. Restic gives a
+ * snapshot a new ID when it adds a tag, so a retried job must also look for the old ID in each snapshot's `original`
+ * field.
  */
 interface CommitJob {
   readonly kind: "commit";
@@ -118,8 +119,8 @@ export interface StagedVolume {
 /**
  * Replaces the data of each volume with the restored data. The current data, if any, is moved to a new volume called
  * `previousName`. The staged data is then moved to the volume `name`, which is created if necessary. The leader keeps
- * the service stopped until the job has ended. The node reports a failure only when all volumes contain their original
- * data.
+ * the service stopped until the job has ended. If the job fails, the node reports the failure only after all volumes
+ * contain their original data again.
  */
 export interface InstallJob {
   readonly kind: "install";
@@ -157,9 +158,9 @@ export interface JobPoll {
 export interface JobReport {
   readonly state: "running" | "complete" | "failed";
   readonly error?: string;
-  /** What a running job is waiting for, such as a repository lock. */
+  /** The reason why a running job is waiting, such as a repository lock. */
   readonly message?: string;
-  /** The number of bytes that the job has processed so far, or in total if the job has completed. */
+  /** The number of bytes that the job has processed so far. For a completed job, this is the total. */
   readonly bytes?: number;
   readonly totalBytes?: number;
   /** The bytes that were added to the repository. */

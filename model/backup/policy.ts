@@ -48,7 +48,10 @@ const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 export const defaultRunTimeoutMs = 12 * hourMs;
 export const defaultMaxDowntimeMs = 5 * minuteMs;
-/** The upper limit for backup durations. Nodes use the durations in timers, which overflow above 24 days. */
+/**
+ * The upper limit for durations in backup labels. Nodes use these durations in timers, and a timer overflows above 24
+ * days.
+ */
 const durationMsMax = 7 * 24 * hourMs;
 /**
  * The replica count is limited because each replica has its own backup runs, which take up space in the cluster state.
@@ -56,7 +59,7 @@ const durationMsMax = 7 * 24 * hourMs;
 const replicasMax = 100;
 const modes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
 
-/** Whether the name is safe to use as a directory in a repository path, and unquoted in a shell command. */
+/** Whether the name is safe to use both as a directory name in a repository path and as an unquoted shell argument. */
 export function isSafeRepositoryName(name: string): boolean {
   return /^[a-zA-Z0-9][\w.-]{0,62}$/.test(name);
 }
@@ -117,8 +120,8 @@ export function requireBackupPolicy(spec: ServiceSpec): BackupPolicy {
 }
 
 /**
- * Returns the time at which the last successful backup (made at `lastGoodAt`) becomes too old. The default is one hour
- * after the second scheduled run that follows it, so that a single slow or failed run is tolerated.
+ * Returns the time when the last successful backup (made at `lastGoodAt`) becomes too old. By default, this is one hour
+ * after the second scheduled run following that backup. A single slow or failed run is therefore tolerated.
  */
 export function getStaleTime(
   { schedule, maxAgeMs }: Pick<BackupPolicy, "schedule" | "maxAgeMs">,

@@ -4,8 +4,8 @@ import { invalid } from "../../base/error.ts";
 const dayMs = 86_400_000;
 
 /**
- * For each retention unit, a function that returns the period (in UTC) that a backup falls into. For `l` (last), each
- * backup has its own period.
+ * Maps each retention unit to a function that returns the period (in UTC) of a backup. With the unit `l` (last), each
+ * backup is in a separate period.
  */
 const periods = {
   l: (_time: Instant, position: number) => position,

@@ -30,7 +30,9 @@ export interface BackupRun extends Pick<JobReport, "bytes" | "totalBytes" | "add
   /** The node that runs the jobs. While the run is queued, this is set only if the node was chosen in advance. */
   readonly nodeId?: NodeId;
   readonly hostname?: string;
-  /** Why the run cannot start yet or, if it has started, what its current job is waiting for. */
+  /**
+   * For a queued run, the reason why it cannot start yet. For a started run, the reason why its current job is waiting.
+   */
   readonly waitingFor?: string;
   /** Set while the run's node or task is unavailable. */
   readonly blockedSince?: Instant;
@@ -43,11 +45,11 @@ export interface BackupRun extends Pick<JobReport, "bytes" | "totalBytes" | "add
   readonly job?: { readonly id: string; readonly spec: BackupJob };
   /** The ID of the backup to restore or verify. */
   readonly backupId?: string;
-  /** The backup that `backupId` refers to, with its snapshots. Removed when the run ends. */
+  /** The backup with the ID `backupId`, including its snapshots. This field is cleared when the run ends. */
   readonly backup?: StoredBackup;
   /** For a recovery: the nodes whose copies of the volumes are marked as abandoned. */
   readonly abandoned?: readonly NodeId[];
-  /** When the run stopped the task. */
+  /** The time when the backup run stopped the task. */
   readonly heldAt?: Instant;
   readonly downtimeMs?: number;
   readonly endedAt?: Instant;
@@ -72,8 +74,8 @@ export function replacesData({ kind }: Pick<BackupRun, "kind">): boolean {
 }
 
 /**
- * The backup schedule of one service, or of the cluster state on one target: when the next runs are due, and the latest
- * results.
+ * The due times and latest results of scheduled backups. There is one schedule for each service, and one for each
+ * target that receives cluster state backups.
  */
 export interface BackupSchedule {
   /** See `getScheduleId`. */
@@ -81,20 +83,20 @@ export interface BackupSchedule {
   readonly meta: Meta;
   readonly target: string;
   readonly stack?: string;
-  /** The next runs, each with the cron expression and time zone from which it was computed. */
+  /** The next due times. Each entry includes the cron expression and time zone that were used to compute it. */
   readonly due: Readonly<Partial<Record<"backup" | "verify", { readonly cron: string; readonly at: Instant }>>>;
   readonly slots: Readonly<Record<string, SlotStatus>>;
 }
 
 export interface SlotStatus {
   /**
-   * When backups were first required for the replica. Until a backup succeeds, the alert for outdated backups measures
-   * the age from this time.
+   * The time when backups were first required for the replica. Until a backup succeeds, the alert for outdated backups
+   * measures the age from this time.
    */
   readonly since: Instant;
   readonly lastGoodAt?: Instant;
   readonly lastVerifiedAt?: Instant;
-  /** The latest failure of each kind of run. A successful run of the same kind removes it. */
+  /** The latest failure of each kind of run. A failure is cleared when a later run of the same kind succeeds. */
   readonly failures?: Readonly<Partial<Record<RunKind, { readonly at: Instant; readonly error: string }>>>;
 }
 

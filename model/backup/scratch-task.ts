@@ -6,8 +6,7 @@ import type { Task } from "../task/task.ts";
 import type { BackupRun } from "./run.ts";
 
 /**
- * Returns a temporary task, which is never stored. The node uses it to create the container that loads or checks a
- * backup.
+ * Returns a temporary task that is never stored. The node creates a container from this task to load or check a backup.
  */
 export function getScratchTask(view: View, { id, job, service: subject, slot, meta }: BackupRun): Task | undefined {
   const row = subject && view.service(subject.id);

@@ -16,7 +16,7 @@ export interface BackupDescription {
   /** The service that was backed up. Absent in backups of the cluster state. */
   readonly service?: string;
   readonly slot: number;
-  /** When the backup started, by the leader's clock. */
+  /** The start time of the backup, according to the leader's clock. */
   readonly time: Instant;
   readonly mode?: BackupMode;
   readonly image?: string;
@@ -54,8 +54,8 @@ export function getFilterTags(service: string | undefined): readonly string[] {
 }
 
 /**
- * Replaces special characters, because restic splits tags at commas. This is safe because the values are only compared
- * and displayed.
+ * Replaces special characters, because restic splits tags at commas. The replacement is harmless, because tag values
+ * are only compared and displayed.
  */
 function formatTag(key: string, value: string): string {
   return `${key}=${toTagValue(value)}`;

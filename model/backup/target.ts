@@ -13,8 +13,8 @@ export interface BackupTarget {
   readonly credentials: TargetCredentials;
   /**
    * A secret key for the age encryption tool. It decrypts the cluster state backups. Each repository's password is
-   * derived from it as HMAC-SHA256(key, repository path) in hexadecimal. A single key therefore covers all stacks,
-   * including future stacks, but a node receives only the password for the stack that it backs up.
+   * derived from this key as HMAC-SHA256(key, repository path) in hexadecimal. One key therefore covers all current and
+   * future stacks. A node receives only the password of the stack that it backs up.
    */
   readonly key: string;
   /** Set if the cluster state is backed up to this target. */
@@ -50,8 +50,8 @@ export function getTargetKind(url: string): TargetKind {
 /** Everything that restic needs to open one repository. A node keeps it in memory only. */
 export interface RepositoryAccess {
   /**
-   * See `BackupTarget.url`. A local directory must already exist, because its absence may mean that a disk is not
-   * mounted.
+   * See `BackupTarget.url`. If the URL is a local directory, the directory must already exist. A missing directory may
+   * mean that a disk is not mounted.
    */
   readonly targetUrl: string;
   /** The repository is `${targetUrl}/${path}`. */

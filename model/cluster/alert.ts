@@ -11,7 +11,10 @@ export interface Alert {
   /** Visible only to admins, because anyone who has the URL can post to the webhook. */
   readonly url: string;
   readonly format: AlertFormat;
-  /** The unresolved problems already sent to the webhook. Stored so that a new leader does not send duplicates. */
+  /**
+   * The unresolved problems that have already been reported to the webhook. They are stored so that a new leader does
+   * not report them again.
+   */
   readonly told: readonly NotifiedProblem[];
   /** The IDs of the recent notices, such as automatic updates, that were already sent to the webhook. */
   readonly notices?: readonly string[];

@@ -1,8 +1,8 @@
 import type { Meta } from "./meta.ts";
 
 /**
- * The audit log records that the leader produces in one planning cycle. They are written in the same Raft entry as the
- * changes that they describe. Rejected changes are recorded in the same way.
+ * The audit log records that the leader produces in one planning cycle. The records are written in the same Raft entry
+ * as the changes that they describe. Rejected changes are recorded too.
  */
 export interface AuditBatch {
   readonly id: string;

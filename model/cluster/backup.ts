@@ -28,8 +28,8 @@ export interface RestoreResult {
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
   /**
-   * Whether the restored manager's address belonged to a manager of the backed-up cluster. If so, the other nodes
-   * reconnect automatically.
+   * Whether a manager in the backup had the same address as the restored manager. If so, the other nodes reconnect
+   * automatically.
    */
   readonly IsKnownAddress: boolean;
   readonly OtherNodes: readonly RestoredNode[];
@@ -40,8 +40,8 @@ export interface RestoredNode {
   readonly Hostname: string;
   readonly WasManager: boolean;
   /**
-   * Whether the restored manager replaces a node from the backup. If so, it has the same hostname as that node and has
-   * inherited its labels.
+   * Whether the restored manager replaces a node from the backup. In that case, the manager has that node's hostname
+   * and inherits its labels.
    */
   readonly IsReplaced: boolean;
 }

@@ -14,7 +14,7 @@ export interface Cluster {
   /** Previous root CAs that nodes or clients may still trust, oldest first. */
   readonly formerRoots?: readonly PreviousRoot[];
   /**
-   * The time window over which nodes spread their certificate renewals during a CA rotation. Set by the first CA
+   * During a CA rotation, nodes spread their certificate renewals over this time window. Absent until the first CA
    * rotation.
    */
   readonly rootMoveMs?: number;
@@ -40,22 +40,24 @@ export interface Cluster {
    */
   readonly unlockKeys?: readonly string[];
   /**
-   * The newest unlock key that was shown to a user. Managers encrypt their state only with a key that a user has seen.
-   * Otherwise nobody could unlock the managers after a power failure. Empty after autolock is disabled.
+   * The newest unlock key that was shown to a user. Managers encrypt their state only with a key that a user has seen,
+   * because otherwise nobody could unlock the managers after a power failure. The value is empty after autolock is
+   * disabled.
    */
   readonly toldUnlockKey?: string;
   /**
-   * Set when a backup is restored, and cleared when a user resumes the schedules. Scheduled jobs are suspended in
-   * between so that a test restore has no side effects.
+   * Set when a backup is restored, and cleared when a user resumes the schedules. While this field is set, scheduled
+   * jobs are suspended, so that a test restore has no side effects.
    */
   readonly schedulesSuspendedAt?: Instant;
-  /** Removed nodes. Their certificates are rejected until they expire. */
+  /** The nodes that were removed from the cluster. Managers reject their certificates until the certificates expire. */
   readonly removedNodes: readonly { readonly id: NodeId; readonly until: Instant }[];
 }
 
 /**
- * The settings of a join token with node labels or an expiry. The token itself is not stored: it is derived from `id`
- * and the cluster's token for the role, so rotating that token also revokes the derived token.
+ * The settings of a join token that assigns node labels or has an expiry time. The token itself is not stored. It is
+ * derived from `id` and the cluster's join token for the role, so rotating the cluster's token also revokes the derived
+ * token.
  */
 export interface DerivedToken {
   readonly id: string;
@@ -72,15 +74,15 @@ export interface RootCa {
 
 export interface NextRoot extends RootCa {
   /**
-   * The new root CA's certificate, cross-signed by the current root CA. It is used by nodes and clients that trust only
-   * the current root CA.
+   * The new root CA's certificate, cross-signed by the current root CA. Nodes and clients that trust only the current
+   * root CA need this certificate.
    */
   readonly crossSigned: string;
 }
 
 interface PreviousRoot {
   readonly certificate: string;
-  /** The certificate of the root CA that replaced this one, cross-signed by this root CA. */
+  /** The certificate of the next root CA, cross-signed by this root CA. */
   readonly successor: string;
 }
 

@@ -31,8 +31,8 @@ import type { VolumeInventory } from "./volume.ts";
 
 /*
  * A request to the leader. It comes either from a user through the API, or from a node that is joining or renewing its
- * certificate. Specs in a command are already parsed. As in Docker, network and secret names are resolved to ids later,
- * on the server.
+ * certificate. The specs in a command are already parsed, but still refer to networks and secrets by name. As in
+ * Docker, the server resolves these names to IDs later.
  */
 
 export type Command = CommandKind & {
@@ -50,8 +50,8 @@ type CommandKind =
       readonly registryAuth?: string;
       readonly overwrite?: boolean;
       /**
-       * The digest of the spec's image, if the image is in the cluster's image store and the caller is allowed to use
-       * it.
+       * The digest of the spec's image. Set if the image is in the cluster's image store and the caller is allowed to
+       * use it.
        */
       readonly storedImage?: string;
     }
@@ -63,10 +63,7 @@ type CommandKind =
       readonly registryAuth?: string;
       readonly registryAuthFrom: "spec" | "previous-spec";
       readonly rollback: boolean;
-      /**
-       * If false, the update fails when a concurrent deploy has changed the service, unless both deploys request the
-       * same spec.
-       */
+      /** If false, the update fails if a concurrent deploy has changed the service to a different spec. */
       readonly overwrite?: boolean;
       /** Runs a job again even if its spec is unchanged. */
       readonly rerunsJob?: boolean;
@@ -116,8 +113,8 @@ type CommandKind =
   | {
       readonly kind: "attach";
       /**
-       * The id of an existing attachment on the node. The command replaces that attachment's networks and keeps its
-       * ports.
+       * The ID of an existing network attachment on the node. The command replaces the networks of that attachment, but
+       * keeps its ports.
        */
       readonly id?: ServiceId;
       /** Set when attaching an existing container. */
@@ -125,7 +122,7 @@ type CommandKind =
       readonly nodeId: NodeId;
       /** The container's networks in order, each with the container's DNS aliases on that network. */
       readonly networks: readonly NetworkAttachmentConfig[];
-      /** Sent by nodes that run an older version, where a stopped container keeps its ports reserved. */
+      /** Only older nodes send this field. On those nodes, a stopped container keeps its ports reserved. */
       readonly ports: readonly PortConfig[];
       /** Newer nodes send this field instead of `ports`. */
       readonly bindings?: readonly PortBinding[];
@@ -194,7 +191,7 @@ type CommandKind =
   | MoveCommand
   | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
   | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
-  /** Creates the grant, or replaces the existing grant with the same name. */
+  /** Creates an access grant, or replaces the existing grant with the same name. */
   | { readonly kind: "putGrant"; readonly grant: Omit<Grant, "id" | "meta"> }
   | { readonly kind: "removeGrant"; readonly id: GrantId }
   | { readonly kind: "addAlert"; readonly alert: Pick<Alert, "url" | "format"> }
@@ -208,18 +205,18 @@ type CommandKind =
   /** Sent by the leader to store the ingress keys. Existing keys are never overwritten. */
   | { readonly kind: "createIngressKeys"; readonly keys: Pick<Ingress, "acmeAccount" | "internalCa"> }
   | {
-      /** Sent by the leader, which is the only writer of certificates. */
+      /** Stores certificates. Only the leader sends this command. */
       readonly kind: "saveCertificates";
       readonly saved: readonly Omit<SiteCertificate, "meta">[];
       readonly removed: readonly string[];
     }
-  /** Records a rejected command and the reason in the audit log, and changes nothing else. */
+  /** Adds a rejected command and the reason for the rejection to the audit log. Changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }
   | { readonly kind: "createJoinToken"; readonly role: Role; readonly labels: Labels; readonly lifetimeMs?: number }
-  /** Authorizes a forwarded connection and records it in the audit log, and changes nothing else. */
+  /** Authorizes a forwarded connection and adds it to the audit log. Changes nothing else. */
   | { readonly kind: "forwardPort"; readonly id: ServiceId; readonly taskId: TaskId; readonly port: number }
-  /** Records a backup in the audit log, and changes nothing else. */
+  /** Adds a backup to the audit log. Changes nothing else. */
   | { readonly kind: "noteBackup"; readonly recipients: readonly string[] }
   /** Applied to the cluster state from a backup before the restored manager starts. */
   | {
@@ -239,7 +236,10 @@ type CommandKind =
       readonly manager?: { readonly raftId: number; readonly address: string };
     }
   | {
-      /** Forces a new single-manager cluster after loss of quorum. The managers listed in `lost` rejoin as workers. */
+      /**
+       * After loss of quorum, turns the cluster into a cluster with a single manager. The managers listed in `lost`
+       * rejoin as workers.
+       */
       readonly kind: "takeOver";
       readonly nodeId: NodeId;
       readonly manager: { readonly raftId: number; readonly address: string };
@@ -262,7 +262,7 @@ export interface JoinCommand {
   readonly issued?: IssuedCertificate;
 }
 
-/** The certificate issued to the node by this command. */
+/** The certificate that this command issues to the node. */
 export interface IssuedCertificate {
   readonly record: CertificateRecord;
   readonly tls: TlsDescription;

@@ -9,8 +9,8 @@ export interface Meta {
   readonly createdAt: Instant;
   readonly updatedAt: Instant;
   /**
-   * The Raft index of the entry that set the current spec, or 0 until that entry is committed. If this field is absent,
-   * use `version` instead.
+   * The Raft index of the entry that set the current spec. It is 0 until that entry is committed. If this field is
+   * absent, use `version` instead.
    */
   readonly specIndex?: number;
 }

@@ -1,4 +1,7 @@
-/** The swarm label with the cluster's display name. Docker requires the name in the swarm spec to be "default". */
+/**
+ * The swarm label that holds the cluster's display name. A label is needed because Docker requires the name in the
+ * swarm spec to be "default".
+ */
 export const clusterNameLabel = "skein.name";
 
 const maxNameLength = 63;

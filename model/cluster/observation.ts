@@ -9,7 +9,8 @@ import type { TaskReport } from "../task/assignment.ts";
 export type Observation =
   | { readonly kind: "reports"; readonly nodeId: NodeId; readonly reports: readonly TaskReport[] }
   /**
-   * Reports that the disk with a manager's Raft log is full, or has free space again if `fullDirectory` is undefined.
+   * Reports that the disk that holds a manager's Raft log is full. If `fullDirectory` is undefined, the disk has free
+   * space again.
    */
   | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
   | {

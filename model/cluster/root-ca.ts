@@ -21,8 +21,8 @@ export type RootChange =
 
 export interface PreparedCa {
   /**
-   * The CA settings to store. The user's signing key and certificate are removed, and each external CA has its root
-   * certificate filled in.
+   * The CA settings to store. They exclude the user's signing key and certificate, and include the root certificate of
+   * each external CA.
    */
   readonly config: CaConfig;
   readonly root?: RootChange;

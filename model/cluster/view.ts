@@ -49,11 +49,11 @@ export type Change = {
 }[TableName];
 
 /**
- * Read access to the cluster state, either as committed or with uncommitted changes applied on top. Stored objects are
- * immutable, so callers may keep references to them.
+ * Read access to the cluster state. A view shows either the committed state, or that state plus uncommitted changes.
+ * Stored objects are immutable, so callers may keep references to them.
  */
 export interface View {
-  /** Returns undefined only until the first Raft entry of a new cluster is applied. */
+  /** Returns undefined only in a new cluster that has not applied its first Raft entry yet. */
   cluster(): Cluster | undefined;
   node(id: NodeId): Node | undefined;
   nodes(): Iterable<Node>;

@@ -18,8 +18,8 @@ export interface Volume extends ReportedVolume {
   readonly nodeId: NodeId;
   readonly hostname: string;
   /**
-   * Identifies the Docker data directory that contained the volume when it was last reported. Absent if the node has
-   * never reported volumes.
+   * Identifies the Docker data directory that contained the volume when the node last reported it. Absent if the node
+   * has never reported volumes.
    */
   readonly storeId?: string;
   /** The node ids that the same host had before it left the swarm and rejoined, newest first. */
@@ -32,8 +32,8 @@ export interface Volume extends ReportedVolume {
    */
   readonly isChosen?: boolean;
   /**
-   * Set, together with `isStale`, if a volume move or a restore has replaced this copy, or if a move is still writing
-   * it. Tasks that mount the volume are not placed on this node.
+   * Set if a volume move or a restore has replaced this copy of the volume, or if a move is still writing the copy.
+   * `isStale` is then set too. Tasks that mount the volume are not placed on this node.
    */
   readonly supersededAt?: Instant;
   /**
@@ -41,7 +41,7 @@ export interface Volume extends ReportedVolume {
    * the node.
    */
   readonly reservedBy?: string;
-  /** After a volume move, the time at which the old copy on the source node will be deleted. */
+  /** After a volume move, the time when the old copy will be deleted from the source node. */
   readonly expiresAt?: Instant;
   /**
    * A fingerprint of the old copy's files at the time of a volume move. If the files have changed since then, the copy
@@ -53,7 +53,7 @@ export interface Volume extends ReportedVolume {
 const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "fingerprint"] as const;
 
 /**
- * Clears the fields that mark a volume copy as abandoned, so that tasks can mount it and it is not deleted
+ * Clears the fields that mark a volume copy as abandoned. Tasks can then mount the copy, and it is not deleted
  * automatically.
  */
 export function clearAbandonmentFields(copy: Volume): Volume {
@@ -107,8 +107,8 @@ export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
 export const maxVolumesPerNode = 5_000;
 
 /**
- * The engine label that contains the `storeId`. Each node that reports volumes includes this label in the details that
- * it sends to the managers.
+ * The engine label that contains the `storeId`. A node that reports volumes sends this label to the managers with its
+ * node description.
  */
 export const volumeStoreLabel = "skein.volume-store";
 

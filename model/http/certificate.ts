@@ -3,8 +3,8 @@ import type { Meta } from "../cluster/meta.ts";
 export type CertificateIssuer = "acme" | "internal";
 
 /**
- * The certificate for one hostname or wildcard, and the state of its order. It is kept after its routes are removed, so
- * that redeploying a stack does not order a new certificate.
+ * The certificate for one hostname or wildcard, and the state of its ACME order. The record is kept after the routes
+ * for that name are removed, so that redeploying a stack does not order a new certificate.
  */
 export interface SiteCertificate {
   /** See `getCertificateId`. */
@@ -16,7 +16,7 @@ export interface SiteCertificate {
   readonly issued?: IssuedCertificate;
   /** Present if the most recent attempt failed. */
   readonly failure?: CertificateFailure;
-  /** The order in progress. A new leader continues it. */
+  /** The ACME order that is in progress. After a leader change, the new leader continues this order. */
   readonly order?: PendingOrder;
   /**
    * The requests from the last week that count against the CA's rate limits. Each request is recorded in the cluster
@@ -26,7 +26,10 @@ export interface SiteCertificate {
   readonly backoff?: OrderBackoff;
   /** The CA's renewal information (RFC 9773) for `issued`. */
   readonly renewal?: RenewalSchedule;
-  /** A TXT record that may have been created at the DNS provider. It must be removed after the domain is validated. */
+  /**
+   * A TXT record that may have been created at the DNS provider. The record must be removed after the domain is
+   * validated.
+   */
   readonly challengeRecord?: ChallengeRecord;
 }
 
@@ -35,8 +38,8 @@ export interface PendingOrder {
   /** The private key of the future certificate, in PEM format. It is never returned by the API. */
   readonly key: string;
   /**
-   * The URL of the ACME order. Absent until the CA's response has been stored, although the CA may already have created
-   * the order.
+   * The URL of the ACME order. It is absent until the CA's response has been stored, so the order may exist at the CA
+   * even if this field is absent.
    */
   readonly url?: string;
   /** The kinds of attempts that are already recorded for this order. */
@@ -44,8 +47,8 @@ export interface PendingOrder {
 }
 
 /**
- * The kinds of rate-limited requests. A "validation" attempt is removed from the list when it succeeds. "renewal" means
- * issuing a certificate for a name that the CA has already issued one for.
+ * The kinds of rate-limited requests. A "validation" attempt is removed from the list when it succeeds. A "renewal" is
+ * a request for a name that already received a certificate from this CA.
  */
 export type AttemptKind = "order" | "validation" | "issuance" | "renewal";
 
@@ -87,7 +90,7 @@ interface ChallengeRecord {
   readonly name: string;
   readonly value: string;
   readonly createdAt: number;
-  /** When to retry removing the TXT record. Set after a failed removal. */
+  /** The time of the next attempt to remove the TXT record. Set after a removal has failed. */
   readonly retryAt?: number;
 }
 
@@ -99,7 +102,10 @@ export interface IssuedCertificate {
   /** Milliseconds since the Unix epoch. */
   readonly notBefore: number;
   readonly notAfter: number;
-  /** The ACME directory that issued the certificate. `obtainedAt` is when the leader downloaded the certificate. */
+  /**
+   * The ACME directory that issued the certificate. `obtainedAt` is the time when the leader downloaded the
+   * certificate.
+   */
   readonly directory?: string;
   readonly obtainedAt?: number;
 }
@@ -116,7 +122,10 @@ export interface CertificateFailure {
   /** A user-facing message that describes the cause and how to fix it. */
   readonly message: string;
   readonly at: number;
-  /** The time of the next retry. Equal to `at` if no retry is scheduled because the user has to fix the cause first. */
+  /**
+   * The time of the next retry. If the user has to fix the cause first, no retry is scheduled and this value equals
+   * `at`.
+   */
   readonly retryAt: number;
 }
 

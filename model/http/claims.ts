@@ -27,8 +27,8 @@ export function listHostClaims(routes: readonly HttpRoute[]): readonly HostClaim
 }
 
 /**
- * Returns the reason why two routes cannot both serve their host and path, or undefined if there is no conflict.
- * `holder` is the name of the owner of `other`.
+ * Returns the reason why two routes conflict over a host and path, or undefined if they do not conflict. `holder` names
+ * the owner of the `other` route.
  */
 export function findClaimConflict(
   claim: HostClaim,

@@ -1,9 +1,12 @@
 import type { Node } from "../node/node.ts";
 
-/** Node label: if it is `true` on any node, only the nodes with that value run the proxy. `false` excludes a node. */
+/**
+ * Node label that selects the nodes that run the proxy. If any node has the value `true`, only nodes with `true` run
+ * the proxy. The value `false` excludes a node.
+ */
 export const ingressLabel = "skein.ingress";
 
-/** Returns the nodes that are selected to run the proxy when routes exist, including nodes that are down. */
+/** Returns the nodes that must run the proxy if the cluster has routes. The list includes nodes that are down. */
 export function listIngressNodes(view: { nodes(): Iterable<Node> }): readonly Node[] {
   const nodes = [...view.nodes()];
   const hasSelection = nodes.some(isSelectedForIngress);

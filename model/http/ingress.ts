@@ -9,25 +9,30 @@ export interface Ingress {
   readonly meta: Meta;
   readonly settings: IngressSettings;
   /**
-   * When the settings last changed. A change shortens the backoff of failed certificate orders, because it may have
-   * fixed their cause.
+   * The time of the last change to the settings. A change shortens the backoff of failed certificate orders, because it
+   * may have fixed the cause of the failure.
    */
   readonly settingsChangedAt?: number;
-  /** Created before the first order. One key is used for every ACME directory. */
+  /**
+   * The ACME account, which is created before the first certificate order. The same account key is used for every ACME
+   * directory.
+   */
   readonly acmeAccount?: AcmeAccount;
-  /** Issues the certificates of routes with `tls: internal`. It is separate from the CA of the nodes. */
+  /**
+   * The CA that issues certificates for routes with `tls: internal`. It is separate from the CA that issues node
+   * certificates.
+   */
   readonly internalCa?: { readonly certificate: string; readonly key: string };
 }
 
 export interface IngressSettings {
-  /** CIDR blocks of proxies whose X-Forwarded-* headers are accepted. */
+  /** The CIDR blocks of trusted proxies. X-Forwarded-* headers are accepted only from these addresses. */
   readonly trustedProxies?: readonly string[];
   /** The URL of the ACME directory. Defaults to `defaultAcmeDirectory`. */
   readonly acmeDirectory?: string;
   readonly acmeEmail?: string;
   /**
-   * Additional CA certificates (PEM) to trust when connecting to the ACME directory, besides the host's CA
-   * certificates.
+   * CA certificates (PEM) to trust when connecting to the ACME directory, in addition to the host's CA certificates.
    */
   readonly acmeCa?: string;
   /** External account binding: the key ID, and the name of a secret with the base64url-encoded HMAC key. */
@@ -92,8 +97,8 @@ export interface AcmeAccount {
   /** The private key in PEM format. */
   readonly key: string;
   /**
-   * The JWK thumbprint (RFC 7638) of the account key. It is not secret, and nodes need nothing else to respond to
-   * HTTP-01 challenges.
+   * The JWK thumbprint (RFC 7638) of the account key. The thumbprint is not secret. It is all that a node needs to
+   * respond to HTTP-01 challenges.
    */
   readonly thumbprint: string;
 }

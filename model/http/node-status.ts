@@ -1,4 +1,4 @@
-/** The query topic with which the leader requests a node's `ProxyStatus`. The request has no body. */
+/** The query topic that the leader uses to request a node's `ProxyStatus`. The request has no body. */
 export const proxyStatusTopic = "proxyStatus";
 /** The topic of an `AccessLogRequest`. The node replies with a list of `AccessLogEntry` objects, oldest first. */
 export const accessLogTopic = "accessLog";

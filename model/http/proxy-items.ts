@@ -13,8 +13,8 @@ export interface RoutesItem {
   readonly kind: "routes";
   readonly serviceId: ServiceId;
   /**
-   * When the service was created. If two services have the same hostname during a deploy, the older service receives
-   * the traffic.
+   * The creation time of the service. If two services have the same hostname during a deploy, the older service
+   * receives the traffic.
    */
   readonly createdAt: number;
   /** The desired number of tasks. */

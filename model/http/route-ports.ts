@@ -20,9 +20,9 @@ export function getTaskPort(service: Service, route: HttpRoute, task: Task): num
 }
 
 /**
- * Adds the target ports of the service's HTTP routes to the port list, as ingress ports without a published port. This
- * makes the scheduler and workers (including older versions) connect the task to the routing mesh and wait until these
- * ports are open.
+ * Adds the target ports of the service's HTTP routes to the port list. They are added as ingress ports without a
+ * published port. As a result, the scheduler and the workers (including older versions) connect the task to the routing
+ * mesh, and wait until these ports are open.
  */
 export function withRoutePorts(
   ports: readonly PortConfig[],

@@ -3,8 +3,8 @@ import { isIpAddress, isIpv4Block, isIpv6Block } from "../../base/ip/address.ts"
 import type { Labels } from "../cluster/meta.ts";
 
 /**
- * Labels of a service's first route are "skein.http.KEY". Further routes have a name: "skein.http.NAME.KEY". Routes do
- * not inherit settings from each other.
+ * The labels of a service's first route have the form "skein.http.KEY". Each additional route has a name, and uses
+ * "skein.http.NAME.KEY". Routes do not inherit settings from each other.
  */
 export const httpLabelPrefix = "skein.http.";
 
@@ -48,7 +48,9 @@ export interface HttpRoute {
   readonly allow?: readonly string[];
   /** The name of a secret with "user:hash" lines. */
   readonly authSecretName?: string;
-  /** Present while the route is in maintenance. `configName` names a config with a custom page. */
+  /**
+   * Present while the route is in maintenance mode. `configName` is the name of a config that contains a custom page.
+   */
   readonly maintenance?: { readonly configName?: string };
 }
 
@@ -57,7 +59,10 @@ const maxListLength = 100;
 const hostPattern = /^(?=.{1,253}$)(\*\.)?(?!-)[a-z0-9-]{1,63}(?<!-)(\.(?!-)[a-z0-9-]{1,63}(?<!-))*$/;
 const objectNamePattern = /^[a-zA-Z0-9][\w.-]{0,63}$/;
 
-/** Returns the service's routes, sorted by name. Throws INVALID, naming the label and the fix. */
+/**
+ * Returns the service's routes, sorted by name. Throws INVALID with a message that names the invalid label and explains
+ * the fix.
+ */
 export function parseRoutes(labels: Labels): readonly HttpRoute[] {
   const names = new Set(Object.keys(labels).filter(isHttpLabel).map(parseRouteName));
   if (names.size > maxRoutes) throw invalid(`a service can have at most ${maxRoutes} routes (skein.http.* labels)`);
@@ -89,7 +94,7 @@ export function getRouteId(serviceId: string, { name }: Pick<HttpRoute, "name">)
   return `${serviceId}/${name}`;
 }
 
-/** Returns every host that the route responds to, including those that it redirects. */
+/** Returns all hosts of the route, including the hosts that only redirect. */
 export function getAllHosts({ hosts, redirectFrom }: HttpRoute): readonly string[] {
   return [...hosts, ...redirectFrom];
 }

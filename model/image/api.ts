@@ -30,7 +30,7 @@ export interface LayerUploadResponse {
 export interface PushImageRequest {
   /** Such as "app:v2". The default tag is "latest". */
   readonly Name: string;
-  /** The image's config file for each platform, byte for byte, in standard base64. */
+  /** The exact bytes of the image's config file for each platform, in standard base64. */
   readonly Configs: readonly string[];
 }
 
@@ -53,13 +53,15 @@ export interface Platform {
 /** An entry in the response to `GET /skein/v1/images`. An image has one entry for each stack that has tagged it. */
 export interface ImageSummary {
   readonly Digest: string;
-  /** The digests of the config files, one for each platform. Docker shows such a digest as the image ID. */
+  /**
+   * The digests of the image's config files, one for each platform. Docker displays a config digest as the image ID.
+   */
   readonly ImageIDs: readonly string[];
   /** Empty if no tag points to the image. */
   readonly Tags: readonly string[];
   /** Empty if the image belongs to no stack. */
   readonly Stack: string;
-  /** If the image is cached from an external registry, the repository that it came from. */
+  /** The source repository, if the image is cached from an external registry. */
   readonly Source?: string;
   /** The total size of the compressed blobs, in bytes. */
   readonly Size: number;
@@ -78,6 +80,9 @@ export interface ImageSummary {
  */
 export interface RemoveImageResponse {
   readonly Untagged: readonly string[];
-  /** The image's digest. Absent if another tag or the history of a service still refers to the image. */
+  /**
+   * The digest of the deleted image. Absent if the image was kept because another tag or a service's history still
+   * refers to it.
+   */
   readonly Deleted?: string;
 }

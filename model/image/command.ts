@@ -10,8 +10,8 @@ export type ImageCommand =
   | { readonly kind: "discardLayers"; readonly stack: string; readonly diffIds: readonly string[] }
   | {
       /**
-       * Adds an untagged image. The leader then copies its blobs from the nodes that have them (`seeds`) to the nodes
-       * that must store the image.
+       * Adds an untagged image. The leader then has the image's blobs copied from the `seeds` nodes to the nodes that
+       * must store the image.
        */
       readonly kind: "stageImage";
       readonly stack: string;

@@ -2,8 +2,8 @@ import { getRepository } from "../service/registry-auth.ts";
 
 /*
  * On a Docker Engine, an image from the cluster's image store has an internal name, such as "skein.internal/app:3f5a…".
- * This name does not depend on the port of the loopback registry. The name from the service spec is not used, because
- * any service on the node could then use the image, and because it could overwrite a tag that a user has created.
+ * This name does not depend on the port of the loopback registry. Using the name from the service spec would cause two
+ * problems: any service on the node could use the image, and the name could overwrite a tag that a user has created.
  */
 
 /**
@@ -33,7 +33,7 @@ export function getEngineRepository(image: string): string {
 }
 
 /**
- * Whether this is an internal image name. Also matches the temporary name that an image has while it is pulled from the
+ * Whether this is an internal image name. This includes the temporary name that an image has during a pull from the
  * loopback registry.
  */
 export function isEngineImageName(name: string): boolean {

@@ -24,7 +24,10 @@ export interface StoredImage extends ImageContent {
    * image.
    */
   readonly seeds?: readonly NodeId[];
-  /** The nodes in `targets` that have failed to fetch the image. They keep retrying until other nodes replace them. */
+  /**
+   * The nodes in `targets` that have failed to fetch the image. Each of these nodes keeps retrying until another node
+   * replaces it as a target.
+   */
   readonly failures?: readonly CopyFailure[];
   /** Set if none of the users who pushed the image is allowed to deploy privileged services. */
   readonly isUnprivileged?: true;
@@ -68,21 +71,24 @@ export interface ImageOwner {
   readonly stack: string;
   /** Normalized names, such as "app:v2". */
   readonly tags: readonly string[];
-  /** When the stack last pushed the image, started using it, or reassigned one of its tags to another image. */
+  /**
+   * The last time that the stack pushed the image, started using the image, or moved one of the image's tags to another
+   * image.
+   */
   readonly at: Instant;
   /**
-   * The shared tags (tags that belong to no stack) that this stack's services used to deploy the image. The services
-   * are allowed to track these tags with `skein.follow`.
+   * The shared tags that this stack's services used to deploy the image. A shared tag is a tag that belongs to no
+   * stack. The services are allowed to track these tags with `skein.follow`.
    */
   readonly sharedTags?: readonly string[];
   /**
-   * If the image is cached from an external registry, the repository that it came from. The Docker Engine can also pull
-   * such an image directly.
+   * The source repository, if the image is cached from an external registry. The Docker Engine can also pull a cached
+   * image directly from that repository.
    */
   readonly source?: string;
 }
 
-/** A layer that a client has uploaded for a push that is not complete yet. */
+/** A layer that a client has uploaded as part of an unfinished push. */
 export interface LayerUpload {
   /** See `getUploadId`. */
   readonly id: string;

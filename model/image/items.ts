@@ -14,11 +14,14 @@ export interface ImageItem {
   readonly blobs: readonly BlobDescriptor[];
   /** The other nodes to fetch blobs from, in order of preference. A source may lack some of the blobs. */
   readonly sources: readonly NodeId[];
-  /** If set, the node must fetch all blobs and report the result. Otherwise it fetches a blob when the engine requests it. */
+  /**
+   * If set, the node must fetch all blobs and report the result. Otherwise the node fetches each blob only when the
+   * Docker Engine requests it.
+   */
   readonly isTarget?: true;
 }
 
-/** A layer that was uploaded to this node for a push that is not complete yet. Key "blob/<digest>". */
+/** A layer that was uploaded to this node as part of an unfinished push. Key "blob/<digest>". */
 export interface BlobItem {
   readonly kind: "blob";
   readonly digest: string;

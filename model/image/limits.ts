@@ -11,13 +11,13 @@ export const imageLimits = {
 } as const;
 
 /**
- * How long an untagged, unused image is kept. The delay protects a push that is still in progress, and a deploy that
- * resolved a tag just before the tag was reassigned.
+ * How long an untagged, unused image is kept. This delay protects a push that is still in progress. It also protects a
+ * deploy that resolved a tag just before the tag moved to another image.
  */
 export const unusedImageGraceMs = 3_600_000;
 
 /**
- * How long the layers of an incomplete push are kept. It must be long enough that the first layer is still there when a
- * push over a slow link finishes.
+ * How long the layers of an incomplete push are kept. The first layer must still exist when a push over a slow link
+ * finishes.
  */
 export const uploadGraceMs = 6 * 3_600_000;

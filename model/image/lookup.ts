@@ -28,7 +28,7 @@ export function needsImageStore(view: Pick<View, "image">, task: ImageLookupFiel
   return image !== undefined && getImageOwner(image, getStackName(task.serviceLabels))?.source === undefined;
 }
 
-/** Returns the image that has this tag in the given stack, without falling back to tags that belong to no stack. */
+/** Returns the image that has this tag in the given stack. Tags that belong to no stack are not used as a fallback. */
 export function resolveStoredTag(view: Pick<View, "images">, stack: string, name: string): StoredImage | undefined {
   const tag = normalizeTag(name);
   for (const image of view.images()) if (getImageOwner(image, stack)?.tags.includes(tag) === true) return image;

@@ -3,17 +3,19 @@
  * transfer blobs.
  */
 
-/** The query topic with which the leader requests a node's `ImageStoreReport`. */
+/** The query topic that the leader uses to request a node's `ImageStoreReport`. */
 export const imageStoreTopic = "image-store";
 
-/** The node replies when its report's version differs from `knownVersion`, or after `waitMs` at the latest. */
+/**
+ * The node replies as soon as the version of its report differs from `knownVersion`, or after `waitMs` at the latest.
+ */
 export interface ImageStoreQuery {
   readonly knownVersion?: string;
   readonly waitMs: number;
 }
 
 export interface ImageStoreReport {
-  /** A value that changes whenever `images` changes, including across restarts of the node. */
+  /** A value that changes whenever `images` changes, even if the node restarts in between. */
   readonly version: string;
   /** One entry for each assigned image with `isTarget`. An image is left out until the node has checked its files. */
   readonly images: readonly ImageCopy[];
@@ -24,8 +26,8 @@ export interface ImageCopy {
   /** `complete`: every blob is verified and flushed to disk. `failed`: the last attempt failed, and the node retries. */
   readonly state: "complete" | "fetching" | "failed";
   /**
-   * The number of blobs that the node has, if the state is `complete`. A platform may later be added to a cached image,
-   * so a report with too few blobs is outdated.
+   * The number of blobs that the node has. Set if the state is `complete`. The count reveals an outdated report,
+   * because a cached image gains blobs when a platform is added to it.
    */
   readonly blobCount?: number;
   /** The error message, if the state is `failed`. */

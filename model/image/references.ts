@@ -7,15 +7,18 @@ export interface ImageReference {
   readonly stack: string;
   readonly service: string;
   /**
-   * True if the service's current spec uses the image. False if only a previous revision or a task that is still
-   * running uses it.
+   * True if the service's current spec uses the image. False if the image is used only by a previous revision or by a
+   * task that is still running.
    */
   readonly isCurrent: boolean;
-  /** Set if the current spec does not use the image, but a task that has not stopped yet does. */
+  /** Set if the image is not in the current spec, but is used by a task that has not stopped yet. */
   readonly hasTask?: true;
 }
 
-/** Returns the references by digest. Scans all services and tasks, so the planner must not call this function. */
+/**
+ * Returns the image references, grouped by digest. The planner must not call this function, because it scans all
+ * services and tasks.
+ */
 export function listImageReferences(view: View): ReadonlyMap<string, readonly ImageReference[]> {
   const references = new Map<string, Map<string, ImageReference>>();
   const add = (digest: string | undefined, reference: ImageReference): void => {

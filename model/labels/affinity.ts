@@ -9,7 +9,7 @@ export interface Affinity {
   readonly needs: readonly AffinityTerm[];
   /** Soft preferences, used to rank the eligible nodes. */
   readonly prefers: readonly AffinityTerm[];
-  /** Rank nodes by the fraction of reserved resources first, then by task count. */
+  /** If true, nodes are ranked first by the fraction of their resources that is reserved, and then by task count. */
   readonly byReserved: boolean;
 }
 

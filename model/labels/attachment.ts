@@ -8,24 +8,24 @@ export const managedLabel = "skein.managed";
  */
 export const attachmentLabel = "skein.attachment";
 /**
- * Driver option for a container's endpoint on a network that provides outbound access. With "false", another network
- * provides the default route, and this network is used only to reach Skein's DNS server. With "override", this network
- * replaces the default route of another network.
+ * Driver option for a container's endpoint on a network with outbound access. The value "false" means that another
+ * network provides the default route, and this network is used only to reach Skein's DNS server. The value "override"
+ * means that this network replaces another network's default route.
  */
 export const defaultRouteOption = "skein.default-route";
 /**
- * Driver option on endpoints created by `docker network connect`. Such a container may have been created without
- * Skein's DNS server, and its namespace may already have nftables rules.
+ * Driver option that marks an endpoint created by `docker network connect`. The endpoint's container may have been
+ * created without Skein's DNS server, and its network namespace may already have nftables rules.
  */
 export const connectedOption = "skein.connected";
 /**
- * Driver option on an endpoint that is created when a running task has lost its original endpoint. The task's network
+ * Driver option that marks a replacement for an endpoint that a running task has lost. In that case, the task's network
  * namespace already has nftables rules.
  */
 export const reconnectedOption = "skein.reconnected";
 /**
- * Label in the spec of the task that represents a standalone container. The value is the container id. It is needed for
- * a container that was connected after creation, because such a container has no Skein labels.
+ * Label that holds the ID of a standalone container. It is set in the spec of the task that represents the container.
+ * The label is needed because a container has no Skein labels if it was connected to a network after it was created.
  */
 export const containerLabel = "skein.container";
 

@@ -75,7 +75,7 @@ export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pi
   if (range === undefined) return { spec: withReplicas(spec, mode.replicas) };
   const before = service === undefined ? undefined : getMode(service.spec.Mode);
   const current = before?.kind === "replicated" ? before.replicas : undefined;
-  // If autoscaling is off, ignore `scale`, which may be left over from when the service was last autoscaled.
+  // Ignore `scale` if autoscaling is off, because the value may be left over from an earlier period of autoscaling.
   const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
   const requested = spec.Mode.Replicated?.Replicas;
   const keepsCurrentReplicas =
@@ -103,8 +103,8 @@ export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
 }
 
 /**
- * A replica count of 0 is allowed even though it is outside the autoscaling range, so that a user can scale a service
- * to zero for a migration.
+ * A replica count of 0 is allowed even though it is outside the autoscaling range. This lets a user scale a service to
+ * zero for a migration.
  */
 function clampUnlessZero(replicas: number, range: Autoscale): number {
   return replicas === 0 ? 0 : clamp(replicas, range);

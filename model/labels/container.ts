@@ -4,8 +4,8 @@ import type { Labels } from "../cluster/meta.ts";
 import { isServiceLabel, skeinLabelPrefix, validateLabelLength } from "./service.ts";
 
 /*
- * Container labels for settings that Docker's API supports for containers but not for services. They are part of the
- * task spec, so changing a container label replaces the tasks, whereas changing a service label does not.
+ * Container labels for settings that Docker's API supports for containers but not for services. Unlike service labels,
+ * container labels are part of the task spec, so changing one replaces the tasks.
  */
 
 /** `true` runs the container in privileged mode, like `docker run --privileged`. */

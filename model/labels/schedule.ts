@@ -12,9 +12,9 @@ export interface Cron {
 
 /** A job's schedule, parsed from its service labels. */
 export interface Schedule extends Cron {
-  /** The policy for a run that is due while the previous run is still in progress. */
+  /** The action to take if a run is due while the previous run is still in progress. */
   readonly overlap: "skip" | "queue" | "replace";
-  /** The policy for a run that was due while there was no leader. */
+  /** The action to take if a run was due while the cluster had no leader. */
   readonly misfire: "run" | "skip";
   /** If true, no new runs are started. */
   readonly suspend: boolean;
@@ -101,7 +101,7 @@ function createCron({ expression, timezone }: Cron): Croner {
   return new Croner(withExplicitRanges(expression), { paused: true, mode: "5-part", timezone });
 }
 
-/** The highest minute, hour, day of the month, month and day of the week. */
+/** The highest value of each cron field: minute, hour, day of the month, month and day of the week. */
 const maxCronFieldValues: readonly number[] = [59, 23, 31, 12, 6];
 
 /**

@@ -18,8 +18,8 @@ import { stoppedLabel } from "./stopped.ts";
 import { volumeAffinityLabel } from "./volume-affinity.ts";
 
 /*
- * Service labels for settings that Docker's API lacks. They are always read from the current service, so a label change
- * also applies to running tasks.
+ * Service labels for settings that Docker's API lacks. The labels are always read from the current service spec, so a
+ * change also applies to running tasks.
  */
 
 /** Restart backoff settings for tasks that fail repeatedly. */
@@ -28,8 +28,8 @@ export interface BackOff {
   /** The upper bound of the restart delay. */
   readonly maxDelayMs: number;
   /**
-   * A task that has run for this long is not considered to be in a crash loop. Defaults to the restart policy's window,
-   * or to a built-in value.
+   * A task that has run for this long is not considered to be in a crash loop. The default is the restart policy's
+   * window, or a built-in value if the policy has no window.
    */
   readonly stableAfterMs?: number;
 }
@@ -52,9 +52,7 @@ export type NodeLossPolicy =
   | { readonly kind: "replace"; readonly afterMs: number }
   /** Do not replace the task until the node returns or is removed. */
   | { readonly kind: "keep" }
-  /**
-   * Like `keep`. In addition, a replica's new task never starts until its previous task is confirmed to have stopped.
-   */
+  /** Like `keep`, but a replica's new task also never starts until its previous task is confirmed to have stopped. */
   | { readonly kind: "fence" };
 
 export function parseNodeLossPolicy(labels: Labels): NodeLossPolicy {
@@ -102,7 +100,7 @@ export function validateServiceLabels(labels: Labels): void {
   }
 }
 
-/** Throws INVALID if a label value is too long. Called before the value is parsed. */
+/** Throws INVALID if a label value is too long. Call this function before parsing the value. */
 export function validateLabelLength(subject: string, value: string, lengthMax: number = limits.labelLengthMax): void {
   if (value.length > lengthMax) {
     throw invalid(`${subject} is too long: ${value.length} characters (maximum: ${lengthMax})`);

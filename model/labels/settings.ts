@@ -86,7 +86,7 @@ class ServiceSettings {
     return this.#memoize("schedule", parseSchedule(this.#spec.Labels));
   }
 
-  /** Caches the value by replacing the getter. */
+  /** Caches a value by replacing its getter with a plain property. */
   #memoize<Value>(name: keyof ServiceSettings, value: Value): Value {
     Object.defineProperty(this, name, { value });
     return value;

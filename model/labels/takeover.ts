@@ -1,6 +1,6 @@
 /**
- * Network label that `skein takeover` sets to the ID of the Docker Swarm network with the same name. Both networks
- * exist until the takeover is finished, so Skein's network is created under a different name on each Docker Engine.
+ * Network label that `skein takeover` sets. The value is the ID of the Docker Swarm network with the same name. Both
+ * networks exist until the takeover is finished, so each Docker Engine creates Skein's network under a different name.
  */
 export const takeoverLabel = "skein.takeover";
 

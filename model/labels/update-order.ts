@@ -20,8 +20,8 @@ export function getUpdateOrder(
 }
 
 /**
- * Returns whether a task that is being moved off its node keeps running until its replacement is running. This is false
- * for tasks with local volume data, which cannot be replaced on another node.
+ * Returns whether a task that moves to another node keeps running until its replacement is running. This is false for a
+ * task with local volume data, because such a task cannot be replaced on another node.
  */
 export function startsReplacementFirst(spec: ServiceSpec): boolean {
   const isReplicated = getMode(spec.Mode).kind === "replicated";

@@ -9,7 +9,7 @@ export interface Pool {
 
 export interface Ipv6Pool extends Pool {
   /**
-   * The IPv6 address that corresponds to the lowest address of the network's first IPv4 subnet. See
+   * The IPv6 address that maps to the lowest address of the network's first IPv4 subnet. See
    * overlay-net/ipam/dual-stack.ts.
    */
   readonly first: string;

@@ -11,7 +11,7 @@ export interface EngineNetwork extends ExtraSubnets {
   readonly subnet: string;
   readonly gateway: string;
   readonly internal: boolean;
-  /** The config-only network on this engine that provides the subnets and options. */
+  /** The name of the config-only network on this Docker Engine. That network provides the subnets and options. */
   readonly configFrom?: string;
 }
 
@@ -40,8 +40,9 @@ export interface ContainerNetworking {
   /** Options for HostConfig.DnsOptions. They precede the user's options. */
   readonly dnsOptions?: readonly string[];
   /**
-   * The attachment to the node's gateway network. It is used only for a container whose networks are all provided by
-   * the Docker Engine, and only if the container publishes a port or the engine has no bridge network.
+   * The attachment to the node's gateway network. It is used only if two conditions hold. First, the Docker Engine
+   * provides all of the container's networks. Second, the container publishes a port or the engine has no bridge
+   * network.
    */
   readonly gateway?: EngineAttachment;
 }

@@ -27,7 +27,7 @@ export type DoctorStep = { readonly step: "prepare" } | ProbeStep | { readonly s
 
 export interface ProbeStep {
   readonly step: "probe";
-  /** The ids of the nodes in this probe group that completed the prepare step. */
+  /** The IDs of the nodes in this probe group that have completed the "prepare" step. */
   readonly nodes: readonly string[];
   readonly managers: readonly (Destination & { readonly id: string })[];
   /** The destination for the egress check. Defaults to the node's nameservers. */
@@ -43,7 +43,7 @@ export interface Destination {
   readonly port: number;
 }
 
-/** Maps each probe that nodes run to the doctor check that it belongs to. */
+/** Maps each kind of probe to its doctor check. */
 export const probeKinds = {
   manager: "control-port",
   sendData: "data-port",
@@ -78,8 +78,8 @@ export interface ProbeResult {
 }
 
 /**
- * Failure values that the leader's diagnosis depends on. Nodes send them verbatim, so they must not change. "filtered"
- * means that the packet reached the host but was not delivered to a socket.
+ * The failure values that the leader uses for its diagnosis. Nodes send these exact strings, so the strings must not
+ * change. "filtered" means that the packet reached the host but was not delivered to a socket.
  */
 export const probeFailures = {
   silent: "no answer",

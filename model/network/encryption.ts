@@ -30,7 +30,10 @@ export interface ClusterEncryption {
    * The current key generation. A node creates a new key pair if its existing pair belongs to a different generation.
    */
   readonly generation: number;
-  /** A random secret from which the preshared key for each pair of nodes is derived. Empty when redacted. */
+  /**
+   * A random secret that is used to derive a preshared key for each pair of nodes. Empty if the secret has been
+   * redacted.
+   */
   readonly secret: string;
 }
 
@@ -47,11 +50,11 @@ export interface NodeEncryption {
 export interface PeerEncryption {
   readonly publicKey: string;
   /**
-   * The generation of the node's key. Absent while the node is not ready, so that key rotation does not wait for the
-   * node.
+   * The generation of the node's key. It is omitted while the node is not ready, so that a key rotation does not wait
+   * for that node.
    */
   readonly generation?: number;
-  /** The node's public address as seen by the managers, if the node is behind NAT. */
+  /** If the node is behind NAT, the public address from which it connects to the managers. */
   readonly translatedTo?: string;
 }
 
@@ -61,9 +64,9 @@ export function requestsEncryption(options: Labels): boolean {
 }
 
 /**
- * Returns whether the network is encrypted. An encrypted network is stored with a negative VXLAN identifier instead of
- * a flag. Older versions that lack encryption would ignore a flag and run the network unencrypted, but they reject a
- * negative identifier.
+ * Returns whether the network is encrypted. An encrypted network is marked by a negative VXLAN identifier, which older
+ * versions without encryption support reject. A separate flag would be unsafe, because those versions would ignore it
+ * and run the network unencrypted.
  */
 export function isEncrypted(network: { readonly vni: number } | undefined): boolean {
   return network !== undefined && network.vni < 0;
@@ -105,8 +108,8 @@ export function isOnEncryptedNetwork({ Networks = [] }: TaskSpec, view: View): b
 }
 
 /**
- * Returns whether a task must run on a node that supports encryption. If the routing mesh is encrypted, this applies
- * even to tasks without published ports. The service may publish a port later, and its existing tasks would then
+ * Returns whether a task must run on a node that supports encryption. If the routing mesh is encrypted, this is true
+ * even for tasks without published ports, because the service may publish a port later. Its existing tasks would then
  * receive mesh traffic.
  */
 export function needsEncryption(spec: TaskSpec, view: View): boolean {

@@ -38,7 +38,7 @@ export interface NetworkSpec {
   readonly Attachable: boolean;
   readonly Ingress: boolean;
   readonly Options: Labels;
-  /** The config-only network on each node that provides the subnets and options. */
+  /** The name of a config-only network that exists on each node. That network provides the subnets and options. */
   readonly ConfigFrom?: { readonly Network: string };
   readonly IPAM: {
     readonly Driver: string;

@@ -1,12 +1,15 @@
 import type { TaskId } from "../../base/id.ts";
 
-/** The node channel to a TCP port of a task. The node sends one byte after it has connected, and then relays the data. */
+/**
+ * The kind of channel that connects to a TCP port of a task. The node sends one byte after it has connected to the
+ * port, and then relays the data.
+ */
 export const portForwardChannel = "port-forward";
 
 export interface PortForwardRequest {
   readonly task: TaskId;
   readonly port: number;
-  /** The task's own IPv4 addresses, for an application that does not listen on the loopback interface. */
+  /** The task's own IPv4 addresses. They are needed if the application does not listen on the loopback interface. */
   readonly addresses: readonly string[];
 }
 

@@ -11,7 +11,10 @@ import type { Network } from "./network.ts";
 
 interface Requirement {
   appliesTo(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean;
-  /** Returns the reason shown by `service explain` if the node does not meet the requirement, otherwise undefined. */
+  /**
+   * If the node does not meet the requirement, returns the reason that `service explain` shows. Otherwise returns
+   * undefined.
+   */
   check(node: Node): string | undefined;
 }
 
@@ -91,11 +94,11 @@ function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[
 type RequirementName = keyof typeof requirements;
 /** A network requirement. `{ reachableOr: id }` is the same as `reachability`, but exempts the node with that ID. */
 export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeId };
-const names = Object.keys(requirements) as readonly RequirementName[]; // Object.keys returns exactly these keys.
+const names = Object.keys(requirements) as readonly RequirementName[]; // The cast is safe because `requirements` has exactly these keys.
 
 /**
- * Returns the requirements that a node must meet to run the task. The planner passes its own node list as `nodes` to
- * avoid calling `view.nodes()`, which copies every node if the view has uncommitted changes.
+ * Returns the requirements that a node must meet to run the task. The planner passes its own node list as `nodes`,
+ * because `view.nodes()` copies every node if the view has uncommitted changes.
  */
 export function getNetworkRequirements(
   spec: TaskSpec,

@@ -3,7 +3,7 @@ import type { View } from "../cluster/view.ts";
 
 /*
  * A channel is an authenticated byte stream from a node or manager to a named handler on another node. Workers have no
- * listening port, so both ends connect to the leader, which relays the data.
+ * listening port, so both ends connect to the leader, and the leader relays the data.
  */
 
 /** Selects the handler on the target node. The request is sent as JSON, and is limited to 64 KiB. */
@@ -34,7 +34,10 @@ export interface ChannelQuery extends IncomingChannel {
   readonly id: string;
 }
 
-/** The first message on a connection to the leader, which either opens a channel or accepts a channel. */
+/**
+ * The first message on a connection to the leader. The message either opens a new channel or accepts an incoming
+ * channel.
+ */
 export type ChannelHeader =
   | (ChannelRequest & { readonly to: NodeId; readonly asManager?: boolean })
   | { readonly accept: string };

@@ -1,6 +1,8 @@
 import type { Node } from "./node.ts";
 
-/** Returns the node's directories whose disk has no space or no inodes left. The list is empty on a healthy node. */
+/**
+ * Returns the node's directories that are on a disk with no free space or inodes. The list is empty on a healthy node.
+ */
 export function getExhaustedDirectories({ description, fullLogDirectory }: Node): readonly string[] {
   const reportedDirectories = description?.exhaustedDisks ?? noDirectories;
   if (fullLogDirectory === undefined) return reportedDirectories;

@@ -21,11 +21,14 @@ export interface Node {
   readonly status: NodeStatus;
   /** Present on managers that are Raft members. */
   readonly manager?: { readonly raftId: number; readonly address: string };
-  /** The manager's Raft log directory, set while its disk is full. The leader sets and clears this field. */
+  /**
+   * The manager's Raft log directory. Present only while the disk with that directory is full. The leader sets and
+   * clears this field.
+   */
   readonly fullLogDirectory?: string;
   /**
-   * The node index, which is unique and starts at 1. The node's /24 mesh subnet starts at the first address of the mesh
-   * pool plus index × 256.
+   * The node's unique index, counted from 1. It determines the node's /24 mesh subnet, which starts at the first
+   * address of the mesh pool plus index × 256.
    */
   readonly slice: number;
   /** Absent if all of the node's certificates were issued by an older version. */
@@ -55,8 +58,8 @@ export const imageLimitLabel = "skein.image-limit";
 export const versionLabel = "skein.version";
 
 /**
- * Engine label with a manager's remote API addresses in order of preference, such as `tcp://192.0.2.10:2376`. The node
- * reports this label itself.
+ * Engine label with a manager's remote API addresses, such as `tcp://192.0.2.10:2376`. The addresses are in order of
+ * preference. The node reports this label itself.
  */
 export const apiLabel = "skein.api";
 
@@ -80,16 +83,14 @@ export function isDownOrLocked({ status }: Pick<Node, "status">): boolean {
 
 export interface NodeStatus {
   /**
-   * `disconnected` means that the node is a manager that is waiting for its unlock key, but whose worker still has a
-   * session. The node keeps its tasks but receives no new tasks.
+   * `disconnected` means that the node is a manager that is waiting for its unlock key, while its worker component
+   * still has a session. The node keeps its tasks but receives no new tasks.
    */
   readonly state: "unknown" | "down" | "ready" | "disconnected";
   readonly message: string;
   /** The source address of the node's session. */
   readonly address: string;
-  /**
-   * When the node was marked down. Its tasks are marked as orphaned after a timeout that is measured from this time.
-   */
+  /** The time when the node was marked down. The timeout for marking its tasks as orphaned starts at this time. */
   readonly downSince?: Instant;
 }
 
@@ -104,7 +105,7 @@ export interface NodeDescription {
   readonly engineVersion: string;
   readonly engineLabels: Labels;
   readonly plugins: readonly { readonly type: string; readonly name: string }[];
-  /** TCP ports below 30000 on which host processes listen on a wildcard address. */
+  /** The TCP ports below 30000 that host processes have bound to a wildcard address. */
   readonly listening?: readonly number[];
   /**
    * The host's IPv4 subnets, such as "10.0.5.0/24". Very large subnets are narrowed to the /16 that contains the host's
@@ -112,22 +113,25 @@ export interface NodeDescription {
    */
   readonly networks?: readonly string[];
   /**
-   * The minimum of the node's interface MTU and its path MTUs to the other nodes. Older versions do not measure this
+   * The smallest of the node's interface MTU and the path MTUs to the other nodes. Older versions do not measure this
    * value.
    */
   readonly pathMtu?: number;
-  /** The host's local IPv4 address, if the data path address is not assigned to the host (1:1 NAT). */
+  /**
+   * The host's local IPv4 address. Set if the host is behind 1:1 NAT, and therefore does not have the data path address
+   * on an interface.
+   */
   readonly localAddress?: string;
   /**
    * The result of the node's reachability probes over the routing mesh. Absent in older versions, which do not send
    * probes.
    */
   readonly meshReach?: MeshReachability;
-  /** The data directories of the Docker Engine and skeind that are on a nearly full disk. */
+  /** The data directories (of the Docker Engine or skeind) whose disk is nearly full. */
   readonly fullDisks?: readonly string[];
   /**
-   * The data directories of the Docker Engine and skeind that are on a disk with no space or inodes left. A node with
-   * such a disk accepts no new tasks.
+   * The data directories (of the Docker Engine or skeind) whose disk has no free space or inodes. A node with such a
+   * disk accepts no new tasks.
    */
   readonly exhaustedDisks?: readonly string[];
   /** The resource settings that the kernel cannot enforce: see unsupported-limits.ts. */
@@ -160,7 +164,7 @@ export interface NodeDescription {
   readonly hasImageStore?: boolean;
 }
 
-/** The `pathMtu` value that a node reports until it has measured a lower limit. */
+/** The initial `pathMtu` value. A node reports this value until it has measured a lower MTU. */
 export const pathMtuMax = 65_535;
 
 /** Returns undefined only if the node is known to run an older version. */
@@ -173,7 +177,7 @@ export function getPathMtu({ description }: Pick<Node, "description">): number |
  */
 export interface TlsDescription {
   readonly trustRoot: string;
-  /** Base64-encoded DER, as is `issuerPublicKey`. */
+  /** `issuerSubject` and `issuerPublicKey` are both base64-encoded DER. */
   readonly issuerSubject: string;
   readonly issuerPublicKey: string;
 }
@@ -182,8 +186,8 @@ export interface TlsDescription {
 export interface CertificateRecord {
   readonly issuedAt: Instant;
   /**
-   * Digests of the public keys that the node may authenticate with: the key in the new certificate, and the key that
-   * the node presented before.
+   * Digests of the public keys that the node may use to authenticate. These are the key in the new certificate and the
+   * node's previous key.
    */
   readonly keys: readonly string[];
 }

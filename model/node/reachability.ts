@@ -48,8 +48,8 @@ export function getUnreachableReason(node: Node): string | undefined {
 
 /**
  * Returns the manager that still accepts tasks when every node is unreachable on the data plane. Without this fallback,
- * adding a second manager with a closed UDP port would stop all scheduling. The fallback is safe because tasks on a
- * single node need no cross-node traffic.
+ * all scheduling would stop if a user added a second manager whose UDP port is blocked. The fallback is safe because
+ * tasks on a single node need no cross-node traffic.
  */
 export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
   let fallbackManager: Node | undefined;

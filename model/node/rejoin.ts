@@ -19,7 +19,7 @@ export function findNodesByHostname(nodes: Iterable<Node>, hostname: string): re
   return candidates.filter((node) => !candidates.some((other) => isRejoinOf(other, node)));
 }
 
-/** Returns the outdated node entries, whose hostname now refers to a different entry. */
+/** Returns the node entries that are outdated because their host has rejoined under a new node ID. */
 export function findSupersededNodes(nodes: Iterable<Node>): ReadonlySet<Node> {
   const groups = [...Map.groupBy(nodes, getHostname)].filter(
     ([name, nodesWithHostname]) => name !== "" && nodesWithHostname.length > 1,

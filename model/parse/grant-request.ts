@@ -5,8 +5,8 @@ import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
 import { choice, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /**
- * Limits the number of stacks per grant, because a caller's permissions are checked against every object and a long
- * stack list would make those checks slow.
+ * The maximum number of stacks per grant. A long stack list would slow down requests, because the caller's permissions
+ * are checked against every object.
  */
 const maxStacks = 100;
 

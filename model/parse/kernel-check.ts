@@ -48,7 +48,7 @@ function toUnsigned(limit: number): bigint {
   return BigInt.asUintN(64, BigInt(limit));
 }
 
-/** The maximum value of fs.nr_open, which caps the open files of every process. */
+/** The maximum value of the sysctl fs.nr_open, which limits the number of open files per process. */
 const maxOpenFiles = 2_147_483_584n;
 
 const ulimits: ReadonlySet<string> = new Set([

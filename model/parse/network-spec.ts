@@ -46,8 +46,8 @@ function validateIpv6(spec: NetworkSpec): void {
 }
 
 function validateOptions(spec: NetworkSpec): void {
-  // Options named `skein.*` are reserved for Skein's network driver. If a user set one, the driver would mistake this
-  // network for the node's mesh network.
+  // Options named `skein.*` are reserved for Skein's network driver. If a user set such an option, the driver would
+  // mistake this network for the node's mesh network.
   const reservedOption = Object.keys(spec.Options).find((key) => key.startsWith("skein."));
   if (reservedOption !== undefined) throw invalid(`Options.${reservedOption} is reserved for internal use; remove it`);
   const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 selects the driver's default.

@@ -28,10 +28,11 @@ import { genericResource, port } from "./service-spec.ts";
 
 /*
  * Parses the reports that nodes send about themselves and their tasks. Managers store this data, display it and use it
- * for scheduling, so it is validated like user input: a certificate proves a node's identity, but not that the node
- * behaves correctly. Values of the wrong type are rejected with BAD_REQUEST. Strings are sanitized instead of rejected,
- * so that an unusual string from the Docker Engine cannot lock a node out: unprintable characters are replaced and long
- * strings are truncated.
+ * for scheduling. They validate it like user input, because a certificate proves only a node's identity, and not that
+ * the node behaves correctly.
+ *
+ * Values of the wrong type are rejected with BAD_REQUEST. Strings are sanitized instead: unprintable characters are
+ * replaced and long strings are truncated. An unusual string from the Docker Engine therefore cannot lock a node out.
  */
 
 /** Throws BAD_REQUEST. */
@@ -44,7 +45,7 @@ export function parseReport(json: Uint8Array): TaskReport {
   return readDocument(report, parseJson(json, "a task's report"));
 }
 
-/** Parses the node's data path address, which is "" until the node reports one. Throws BAD_REQUEST. */
+/** Parses the node's data path address. The address is "" until the node has reported it. Throws BAD_REQUEST. */
 export function parseDataPathAddress(address: string): string {
   if (address === "" || isHostAddress(address)) return address;
   throw badRequest(
@@ -213,7 +214,7 @@ const boundPort: Field<PortConfig> = {
 const report: Field<TaskReport> = objectSchema<TaskReport>(
   {
     taskId: text as Field<TaskReport["taskId"]>, // The caller checks that the task belongs to the node.
-    state: choice(...(Object.keys(taskStates) as TaskState[])), // Object.keys returns exactly these keys.
+    state: choice(...(Object.keys(taskStates) as TaskState[])), // The cast is safe because `taskStates` has exactly these keys.
     timestamp: decimal,
     message: freeText,
     error: freeText,

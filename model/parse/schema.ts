@@ -4,13 +4,13 @@ import type { Labels } from "../cluster/meta.ts";
 
 /*
  * Parses user JSON the way Docker does. Keys are case-insensitive and unknown keys are ignored. Null and zero values
- * are treated as absent, so equivalent requests store identical specs. A field that is a pointer in Docker's code uses
- * `keepZero` to preserve its zero value.
+ * are treated as absent, so equivalent requests produce identical specs. If a field is a pointer in Docker's Go code,
+ * its parser uses `keepZero` to preserve the zero value.
  */
 
 /**
- * The parser for one field. `read` returns undefined to treat the field as absent, and throws BAD_REQUEST with `path`
- * in the message.
+ * The parser for one field. If `read` returns undefined, the field is treated as absent. For an invalid value, `read`
+ * throws BAD_REQUEST with `path` in the message.
  */
 export interface Field<Value> {
   /** Describes the expected value in errors: "X must be …". */
@@ -28,7 +28,7 @@ type Fields<Value> = { readonly [Key in keyof Value]-?: Field<Exclude<Value[Key]
 interface ObjectOptions<Value> {
   /** Default values for required fields that the user omits. */
   readonly defaults: Pick<Value, RequiredKeys<Value>>;
-  /** Known but unsupported fields, each with the error to return if it is set. */
+  /** Maps each Docker field that Skein does not support to the error for a request that sets the field. */
   readonly unsupported?: Readonly<Record<string, string>>;
 }
 

@@ -42,7 +42,7 @@ export function parseServiceSpec(json: unknown): ServiceSpec {
 
 /**
  * Fills in the default mode (replicated) and Docker's default job counts, so that equivalent specs compare equal. A
- * missing replica count is left unset, because its default depends on the service's current count.
+ * missing replica count is left unset, because the default depends on how many replicas the service currently has.
  */
 export function withModeDefaults(mode: ServiceMode): ServiceMode {
   const { ReplicatedJob } = mode;

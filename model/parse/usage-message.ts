@@ -34,7 +34,8 @@ const amount: Field<number> = {
 
 const instant: Field<number> = {
   ...amount,
-  // Capped at the maximum safe integer. Above that value, adding 1 to a time step number may have no effect.
+  // Cap the value at the maximum safe integer. Above that limit, incrementing the number of a time step may leave the
+  // number unchanged.
   read: (value, path) => Math.min(amount.read(value, path) ?? 0, Number.MAX_SAFE_INTEGER),
 };
 

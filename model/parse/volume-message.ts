@@ -19,7 +19,7 @@ export function parseVolumeUsage(json: unknown): readonly VolumeUsage[] {
   return readDocument(usageReply, { volumes: json }).volumes;
 }
 
-/** The name of a local volume is a file name, which has at most 255 bytes. */
+/** A local volume's name is used as a file name, so it is limited to 255 bytes. */
 const name: Field<string> = {
   ...text,
   read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 255)),

@@ -4,9 +4,9 @@ import type { Labels } from "../cluster/meta.ts";
 import type { BlobDescriptor, ImagePlatform } from "../image/image.ts";
 
 /*
- * The image cache downloads an image from an external registry once, into the cluster's image store. A worker that does
- * not have a task's image sends a `claim` request. The leader grants the download lease to one task, and the other
- * tasks wait until the download has finished.
+ * The image cache downloads each image from its external registry only once, and keeps it in the cluster's image store.
+ * If a worker does not have a task's image, it sends a `claim` request. The leader grants the download lease to one
+ * task, and the other tasks wait until the download has finished.
  */
 
 /**
@@ -29,10 +29,7 @@ export function withImageCacheLabel(labels: Labels, before: Labels): Labels {
   throw invalid(`Labels.${imageCacheLabel}: "${value}" is not true or false`);
 }
 
-/**
- * The JSON payload of the `CacheImage` RPC. `manifests` contains the manifests as the registry returned them, in
- * base64.
- */
+/** The JSON payload of the `CacheImage` RPC. `manifests` contains the registry's unmodified manifests, in base64. */
 export type CacheRequest = { readonly taskId: TaskId } & CacheStep;
 
 export type CacheStep =
@@ -50,8 +47,8 @@ export type CacheStep =
 export type CacheResponse =
   | { readonly action: "useEngine" }
   /**
-   * The image is in the image store. The worker's assignment for the image is up to date once it lists `blobCount`
-   * blobs.
+   * The image is in the image store. The worker's assignment for the image is up to date when the assignment lists
+   * `blobCount` blobs.
    */
   | { readonly action: "useStore"; readonly blobCount: number }
   /** Another task is downloading the image. The worker must repeat its `claim` request. */

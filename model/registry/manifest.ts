@@ -45,9 +45,9 @@ export function selectManifests(root: ManifestDocument, platforms: readonly Imag
 }
 
 /**
- * Returns the metadata of the image with this digest. `documents` contains either the image's manifest, or its index
- * and some of the manifests listed in the index. A manifest without an index does not specify a platform, so
- * `defaultPlatform` is used.
+ * Returns the metadata of the image with this digest. `documents` contains either a single manifest, or an index and
+ * some of the manifests that it lists. A single manifest does not specify a platform, so `defaultPlatform` is used for
+ * it.
  */
 export function describeImage(
   digest: string,

@@ -3,8 +3,8 @@ import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
 
 /**
- * Service labels for canary and blue-green updates, which start extra tasks with the new spec and then wait to be
- * promoted.
+ * Service labels for canary and blue-green updates. Such an update starts extra tasks with the new spec, and then waits
+ * to be promoted.
  */
 export const canaryLabels = {
   size: "skein.canary",

@@ -10,15 +10,15 @@ import type { Task } from "../task/task.ts";
  * `Service.spec` is the new spec, and the replicas keep running `Service.previousSpec`. A service without
  * `previousSpec` is being deployed for the first time, and has no replicas yet.
  *
- * The hold is stored in the update status, and the stored state is always `paused`. A leader that runs an older version
- * therefore does not replace any tasks. Such a leader discards the hold when it handles an update or a rollback.
+ * This object is stored in the update status. The stored update state is always `paused`, so that an older leader does
+ * not replace any tasks. An older leader discards this object when it handles an update or a rollback.
  */
 
 export interface UpdateHold {
   readonly phase: HoldPhase;
-  /** The task that runs the release command in the current attempt. */
+  /** The task that runs the release command in the current update attempt. */
   readonly releaseTaskId?: TaskId;
-  /** The number of canary tasks that have exited in the current attempt. */
+  /** The number of canary tasks that have exited during the current update attempt. */
   readonly restarts?: number;
   /** Set if the failure action is `rollback`, but the previous spec is no longer valid. */
   readonly isRollbackBlocked?: true;
@@ -32,9 +32,9 @@ export type HoldPhase =
   | "release_unknown"
   | "release_failed"
   | "canary_starting"
-  /** All canary tasks are running, and the update is promoted automatically if they stay healthy. */
+  /** All canary tasks are running. The update is promoted automatically if they stay healthy. */
   | "canary_observing"
-  /** All canary tasks are running, and a user must promote the update. */
+  /** All canary tasks are running. A user must promote the update. */
   | "canary_ready"
   | "canary_failed";
 

@@ -4,7 +4,7 @@ import { parseShellWords } from "../../base/text/shell-words.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ServiceSpec, TaskSpec } from "../service/spec.ts";
 
-/** Service labels for the command that runs once with a new image, before any task is replaced. */
+/** Service labels for the release command. This command runs once with the new image, before any task is replaced. */
 export const releaseLabels = {
   command: "skein.release.command",
   entrypoint: "skein.release.entrypoint",
@@ -73,7 +73,7 @@ export function hasSameCommand(left: ServiceSpec, right: ServiceSpec): boolean {
   return [releaseLabels.command, releaseLabels.entrypoint].every((label) => left.Labels[label] === right.Labels[label]);
 }
 
-/** Returns the spec of the task that runs the command. `spec` is the spec of the service's new tasks. */
+/** Returns the spec of the task that runs the release command. `spec` is the spec of the service's new tasks. */
 export function buildReleaseTaskSpec(spec: TaskSpec, { args, entrypoint }: ReleaseCommand): TaskSpec {
   // Drop the resource reservations and the per-node replica limit. The old tasks are still running, so with these
   // settings no node might be able to run this task.
@@ -83,10 +83,11 @@ export function buildReleaseTaskSpec(spec: TaskSpec, { args, entrypoint }: Relea
     ...spec,
     ContainerSpec: {
       ...spec.ContainerSpec,
-      // The engine clears the image's entrypoint if it receives a single empty string.
+      // The Docker Engine clears the image's entrypoint if the given entrypoint is a single empty string.
       ...(entrypoint !== undefined && { Command: entrypoint.length === 0 ? [""] : entrypoint }),
       Args: args,
-      // Disable the health check, because it tests the service's server process, which does not run in this container.
+      // Disable the health check. It tests the service's server process, and that process does not run in this
+      // container.
       Healthcheck: { Test: ["NONE"] },
     },
     Resources,

@@ -8,12 +8,12 @@ import { countCanaries } from "./canary.ts";
 import type { HeldService, HeldStatus } from "./hold.ts";
 
 /*
- * Decides which updates must wait for a release command or canary promotion, and builds the update status at the start
- * and end of each stage.
+ * Decides which updates must wait for a release command or for a canary promotion. Also builds the update status at the
+ * start and end of each of these stages.
  */
 
 /**
- * Whether both specs have the same container spec, in which case the release command does not need to run again.
+ * Whether both service specs have the same container spec. If so, the release command does not need to run again.
  * Resource limits, placement, ports and forced restarts are not part of the container spec.
  */
 export function hasSameContainer(before: ServiceSpec, after: ServiceSpec): boolean {
@@ -76,8 +76,8 @@ export function failCanaries({ spec, updateStatus }: HeldService, reason: string
 }
 
 /**
- * Returns the hint that is appended to a failure message. The docker CLI shows only that message, so the hint includes
- * the command for retrying.
+ * Returns a hint with the command for retrying the update. The hint is appended to the failure message, because the
+ * docker CLI shows only that message.
  */
 export function formatRetryHint({ Name }: ServiceSpec): string {
   return `${retryHintPrefix} deploy again or run "docker service update ${Name}"`;

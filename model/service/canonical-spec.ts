@@ -22,7 +22,7 @@ export function isUnpinnedFormOf(image: string, pinned: string): boolean {
   return tag !== pinnedName && tag === pinnedName.split("@", 1)[0];
 }
 
-/** Returns the normalized spec fields that do not affect the service's tasks. */
+/** Normalizes and returns the spec fields that do not affect the service's tasks. */
 function normalizeServiceFields({ Name, Labels, Mode, UpdateConfig, RollbackConfig }: ServiceSpec): unknown {
   return {
     Name,
@@ -82,7 +82,8 @@ function normalizeContainerSpec(spec: ContainerSpec): object {
   return {
     StopGracePeriod: toNanos(times.stopGraceMs),
     ...spec,
-    // If an environment variable is set twice, the last value wins. A stable sort by name preserves that order.
+    // If an environment variable is set twice, the last value wins. The sort is stable, so duplicate names keep their
+    // order.
     Env: Env.toSorted((left, right) => compare(getEnvName(left), getEnvName(right))),
     Mounts: sortList(Mounts),
     Secrets: sortList(Secrets),

@@ -7,19 +7,22 @@ import { findActiveRun } from "./job-run.ts";
 import type { Service } from "./service.ts";
 import type { Placement, ServiceSpec } from "./spec.ts";
 
-/** The stored state of automatic image updates (`skein.follow`). It is not rewritten when a check finds no change. */
+/**
+ * The stored state of automatic image updates (`skein.follow`). The state is not written again if a tag check finds no
+ * change.
+ */
 export interface FollowState {
   /** The digests that were rolled back, oldest first. They are never deployed automatically. */
   readonly rolledBack?: readonly string[];
   /** The last automatic update. `from` and `to` are image references. */
   readonly update?: { readonly at: Instant; readonly from: string; readonly to: string };
-  /** Set while the image tag points to a digest that is skipped because it was rolled back. */
+  /** Set while the image tag points to a digest that was rolled back. That digest is not deployed again. */
   readonly skipped?: { readonly digest: string; readonly since: Instant };
   /** Set while the image tag cannot be checked, or its new image cannot be deployed. */
   readonly failure?: { readonly reason: string; readonly since: Instant };
 }
 
-/** The result of checking a tag. */
+/** The result of checking which digest an image tag points to. */
 export type TagCheck =
   | {
       readonly kind: "moved";
@@ -46,7 +49,7 @@ export function getFollowInterval({ spec, removedAt }: Service): number | undefi
 /** Whether an automatic update must wait, because it would interrupt an update, a rollback or a job's run. */
 export function blocksAutomaticUpdate({ updateStatus, runs }: Service): boolean {
   if (runs !== undefined && findActiveRun(runs) !== undefined) return true;
-  // A failed release command or canary does not block an automatic update, just as a paused update does not.
+  // A failed release command or canary is treated like a paused update: neither blocks an automatic update.
   if (updateStatus?.hold !== undefined) return !updateStatus.hold.phase.endsWith("_failed");
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }
@@ -57,8 +60,8 @@ export function isNewDigest(service: Service, digest: string): boolean {
 }
 
 /**
- * Whether the digest was rolled back. The digest of the last automatic update is always included, because not every
- * rollback is recorded: a user may redeploy the previous image, or a leader that runs an older version may roll the
+ * Whether the digest was rolled back. This always returns true for the digest of the last automatic update, because
+ * some rollbacks are not recorded. For example, a user may redeploy the previous image, or an older leader may roll the
  * update back.
  */
 function wasRolledBack({ follow }: Service, digest: string): boolean {

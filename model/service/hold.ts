@@ -9,10 +9,11 @@ export interface SlotHold {
   /** The ID of the volume move or backup run that is keeping the replica stopped. */
   readonly owner: string;
   readonly slot: number;
-  /** Completes the sentence "the task is stopped for …". */
+  /** Text that completes the message "the task is stopped for …". */
   readonly reason: string;
   /**
-   * When the replica is allowed to start again automatically. If absent, it stays stopped until the owner releases it.
+   * The time when the replica may start again automatically. If absent, the replica stays stopped until `owner` removes
+   * this record.
    */
   readonly until?: Instant;
 }

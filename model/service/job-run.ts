@@ -39,8 +39,8 @@ export function findActiveRun(runs: JobRuns): JobRun | undefined {
 }
 
 /**
- * Returns the last finished run. A failure takes precedence over skipped runs: if the last run that actually started
- * has failed, that run is returned even if later runs were skipped.
+ * Returns the last finished run. If the last run that actually started has failed, returns that failed run even if
+ * later runs were skipped.
  */
 export function findLastRun({ history }: JobRuns): JobRun | undefined {
   const finishedRuns = history.filter(({ outcome }) => outcome !== "running");

@@ -25,13 +25,15 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
 }
 
 /*
- * The credentials field that records which registry the credentials belong to. The Docker Engine ignores this field.
- * Without it, a user could steal a service's credentials by switching the service to an image in the user's own
- * registry. `serveraddress` cannot be used instead, because clients leave it empty or set it to a registry alias.
+ * The field in the credentials that names their registry. The Docker Engine ignores this field. Without the field, a
+ * user could steal a service's credentials by switching the service to an image in the user's own registry.
+ * `serveraddress` cannot be used instead, because clients leave it empty or set it to a registry alias.
  */
 const registryField = "skeinregistry";
 
-/** Records the registry of the spec's image in the credentials, so that they are never sent to another registry. */
+/**
+ * Adds the registry of the spec's image to the credentials, so that the credentials are never sent to another registry.
+ */
 export function bindAuthToRegistry(auth: string, spec: ServiceSpec): string {
   const credentials = decodeCredentials(auth);
   if (credentials === undefined) return auth;

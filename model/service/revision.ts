@@ -12,15 +12,15 @@ import { getUpdateFailure, type UpdateFailure } from "./update-failure.ts";
 /** A current or previous spec of a service. Revision numbers start at 1 and are never reused. */
 export interface Revision {
   readonly number: number;
-  /** When the spec was submitted. */
+  /** The time when the spec was submitted. */
   readonly at: Instant;
   /** The submitting user. Absent if the user is unknown or the managers made the change automatically. */
   readonly by?: string;
   readonly spec: ServiceSpec;
   readonly specVersion: number;
   /**
-   * Set if the revision was replaced during its release command or canary stage. No replica ever ran it, so it cannot
-   * be a rollback target.
+   * Set if a newer revision replaced this revision during its release command or canary stage. No replica ever ran this
+   * revision, so it cannot be a rollback target.
    */
   readonly wasHeld?: true;
   /** Set if the last update to this revision failed. */
@@ -63,8 +63,8 @@ export function getRollbackTarget(service: Service): Target | undefined {
 }
 
 /**
- * Returns the revision fields after an update. Creates a new revision unless only unversioned fields changed (see
- * `withoutUnversionedFields`).
+ * Returns the service's revision fields after an update. The update creates a new revision, unless it changes only the
+ * fields that `withoutUnversionedFields` removes.
  */
 export function reviseForUpdate(service: Service, to: Target, origin: Origin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
@@ -88,7 +88,7 @@ export function reviseForRollback(
   return { ...restoreRevision(service, to, origin), ...recordRollback(service, to.spec, origin.now) };
 }
 
-/** Reuses the revision that had this spec if it is still in the history. */
+/** If the history still contains a revision with this spec, reuses that revision. */
 function restoreRevision(service: Service, to: Target, origin: Origin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
   const { revisions = [] } = service;

@@ -15,7 +15,8 @@ import type { ServiceSpec } from "./spec.ts";
 /**
  * Validates the settings that control how many tasks a service has, and where and when they run. Throws SkeinError for
  * the first invalid setting. Managers and the compose loader both call this function after `validateServiceSpec`, so
- * that they report the same error. Unlike `validateServiceSpec`, it also applies to the spec that a rollback restores.
+ * that they report the same error. Unlike `validateServiceSpec`, this function is also called for the spec that a
+ * rollback restores.
  *
  * The caller passes the scheduler's `parseConstraints`, because `model` must not import the scheduler.
  */

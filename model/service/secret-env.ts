@@ -10,8 +10,8 @@ import type { ContainerSpec } from "./spec.ts";
  */
 
 /**
- * Container label, set by the worker, that lists the environment variables that contain a secret. The value is a JSON
- * array of names.
+ * Container label that lists the environment variables that contain a secret. The worker sets it to a JSON array of
+ * names.
  */
 export const secretEnvLabel = "skein.secret-env";
 

@@ -32,8 +32,8 @@ export interface Service {
   readonly endpoint: ServiceEndpoint;
   readonly updateStatus?: UpdateStatus;
   /**
-   * The last automatic rollback. It is kept until a user dismisses it or updates the service's tasks again. It is
-   * stored separately from `updateStatus`, because scaling resets that field. Read it with `getAutomaticRollback`.
+   * The last automatic rollback. The record is kept until a user dismisses it or updates the service's tasks again. It
+   * is not part of `updateStatus`, because scaling resets that field. Read it with `getAutomaticRollback`.
    */
   readonly automaticRollback?: AutomaticRollback;
   /** Incremented for each job run. A run is started by a service update or by the job's schedule. */
@@ -41,7 +41,9 @@ export interface Service {
   readonly jobLastExecution?: Instant;
   /** The run state of a scheduled job. */
   readonly runs?: JobRuns;
-  /** Maps each replica slot that currently has no task to the node that stores the slot's volume data. */
+  /**
+   * Maps replica slots to the nodes that store their volume data. Contains only the slots that currently have no task.
+   */
   readonly homes?: Readonly<Record<string, NodeId>>;
   /** The current or most recent move of the service's volumes to another node. */
   readonly move?: VolumeMove;
@@ -51,12 +53,12 @@ export interface Service {
   readonly registryAuth?: string;
   /** The credentials of previousSpec, for `registryAuthFrom=previous-spec`. */
   readonly previousRegistryAuth?: string;
-  /** When the service was last started after being stopped. Tasks from before this time are ignored. */
+  /** The time when the service was last started after a stop. Tasks from before this time are ignored. */
   readonly startedAt?: Instant;
   /**
-   * The slot numbers that had a task when the service was last stopped. The same slots are used when the service is
-   * started again, because the slot number determines which volume data a task gets, and scaling down can leave gaps in
-   * the numbers.
+   * The slot numbers that had a task when the service was last stopped. The service reuses these slots when it is
+   * started again, because the slot number determines which volume data a task gets. The numbers have to be stored
+   * because scaling down can leave gaps in them.
    */
   readonly stoppedSlots?: readonly number[];
   readonly rebalance?: RebalanceStatus;
@@ -72,8 +74,8 @@ export interface Service {
   /** Set together with `attachedTo`, unless the container's node runs an older version. */
   readonly standalone?: StandaloneState;
   /**
-   * When a user removed the service. The service is hidden from clients while its tasks stop, and is deleted with its
-   * last task.
+   * The time when a user removed the service. The service is hidden from clients while its tasks stop, and is deleted
+   * together with its last task.
    */
   readonly removedAt?: Instant;
 }
@@ -104,7 +106,7 @@ export interface UpdateStatus {
   readonly failure?: UpdateFailure;
   /** Set while the update waits for its release command or for the promotion of its canary tasks. */
   readonly hold?: UpdateHold;
-  /** Set if this is the status of an automatic rollback that was caused by a failed release command or canary. */
+  /** Set during or after an automatic rollback if a failed release command or canary caused that rollback. */
   readonly failedHold?: UpdateHold;
 }
 

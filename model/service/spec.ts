@@ -2,7 +2,7 @@ import type { Labels } from "../cluster/meta.ts";
 
 /*
  * The user-supplied service definition, using Docker Engine API field names (docs/adr/0002). Users and clients already
- * know these names, and storing the spec unconverted means that no field can be lost. Durations are in nanoseconds,
+ * know these names. The spec is stored without conversion, so no field can be lost. Durations are in nanoseconds,
  * memory in bytes, and CPU in billionths of a core.
  */
 

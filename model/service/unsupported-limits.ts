@@ -51,8 +51,8 @@ export interface DisabledController {
 }
 
 /**
- * Returns the cgroup controllers that are disabled on the node. Swappiness is not reported, because it is normal for it
- * to be unavailable with cgroup v2.
+ * Returns the cgroup controllers that are disabled on the node. Swappiness is left out, because it is normally
+ * unavailable with cgroup v2.
  */
 export function getDisabledControllers({ description }: Pick<Node, "description">): readonly DisabledController[] {
   return describeDisabledControllers(description?.unsupportedLimits ?? []);
@@ -69,8 +69,8 @@ export function describeDisabledControllers(unsupportedLimits: readonly string[]
 }
 
 /**
- * Returns the `Resources` fields that the engine will ignore. These are the fields that the spec sets and whose limit
- * is listed in `unsupported`.
+ * Returns the `Resources` fields that the Docker Engine will ignore. A field is ignored if the spec sets it and
+ * `unsupported` lists its limit.
  */
 export function findIgnoredFields({ Resources }: TaskSpec, unsupported: readonly LimitName[]): readonly string[] {
   return unsupported.filter((name) => limits[name].isRequested(Resources)).map((name) => limits[name].field);

@@ -7,11 +7,11 @@ import type { Service } from "./service.ts";
 /** The root cause of a failed update. It is copied from the failed task, because task history is deleted over time. */
 export interface UpdateFailure {
   readonly cause: string;
-  /** The failed task, if it had a container and therefore may have logs. */
+  /** The ID of the failed task. Set only if the task had a container, and therefore may have logs. */
   readonly taskId?: TaskId;
 }
 
-/** An update that the managers rolled back, because its failure action is `rollback`. */
+/** An update that failed and that the managers rolled back, because its failure action is `rollback`. */
 export interface AutomaticRollback extends UpdateFailure {
   readonly at: Instant;
   /** `revision` and `image` identify the revision that failed. */
@@ -43,7 +43,7 @@ export function getUpdateFailure({ updateStatus }: Service): UpdateFailure | und
 
 /** Returns the last automatic rollback if it should still be shown to users. */
 export function getAutomaticRollback({ automaticRollback, specVersion }: Service): AutomaticRollback | undefined {
-  // Check that the record is still current, because a leader that runs an older version does not remove it on the next
+  // Check that the rollback record is still current, because an older leader does not remove the record on the next
   // update.
   return automaticRollback?.restoredSpecVersion === specVersion ? automaticRollback : undefined;
 }

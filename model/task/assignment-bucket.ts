@@ -1,8 +1,8 @@
 import { type AssignmentItem, getItemKey } from "./assignment.ts";
 
 /*
- * Shared assignments are grouped into buckets. A reconnecting worker sends a digest of each bucket, and receives only
- * the buckets that differ from the leader's, even after a leader change.
+ * Assignments that several nodes share are grouped into buckets. A reconnecting worker sends a digest of each bucket,
+ * and the leader resends only the buckets that differ. This also works after a leader change.
  */
 
 /** A group of shared assignments. */
@@ -15,14 +15,14 @@ export interface AssignmentBucket {
 /** Returns the name of the item's shared bucket, or undefined if the item is specific to one node. */
 export function getSharedBucket(item: AssignmentItem): string | undefined {
   const group = getBucketGroup(item);
-  // Items are sharded into 36 buckets by the last character of their key, which is random. A change to one item
-  // therefore invalidates only 1/36 of a large group, while a small group needs only a few buckets.
+  // Items are sharded into 36 buckets by the last character of their key, and that character is random. In a large
+  // group, a change to one item therefore invalidates only 1/36 of the items. A small group uses only a few buckets.
   return group && `${group}/${getItemKey(item).at(-1)}`;
 }
 
 /**
- * Returns the bucket name under which a reconnecting worker reports the item, or undefined if the leader always resends
- * the item.
+ * Returns the name of the item's bucket, which a reconnecting worker reports to the leader. Returns undefined if the
+ * leader always resends the item.
  */
 export function getBucket(item: AssignmentItem): string | undefined {
   return hasDedicatedBucket(item) ? getItemKey(item) : getSharedBucket(item);

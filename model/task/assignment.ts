@@ -60,8 +60,8 @@ export interface TrustItem {
 }
 
 /**
- * A task assigned to this node. Key "task/<id>". The assignment remains until the task is deleted, at which point the
- * worker removes the container.
+ * A task assigned to this node. Key "task/<id>". The assignment remains until the task is deleted. The worker then
+ * removes the container.
  */
 export interface TaskItem {
   readonly kind: "task";
@@ -98,7 +98,7 @@ export interface TaskItem {
    */
   readonly isDraining?: true;
   /**
-   * Set together with `isDraining` if HTTP proxies may still have requests in progress to the task, so draining takes
+   * Set together with `isDraining` if the task may still be handling requests from HTTP proxies. Draining then takes
    * longer. Older versions ignore this field.
    */
   readonly isProxyDraining?: true;
@@ -139,8 +139,8 @@ export interface NetworkItem extends ExtraSubnets {
 }
 
 /**
- * The address of a local or remote task on a network that this node uses. The node installs neighbour and forwarding
- * entries for it. Key "endpoint/<network>/<task>".
+ * The address of a local or remote task on one of this node's networks. The node installs neighbour and forwarding
+ * entries for the address. Key "endpoint/<network>/<task>".
  */
 export interface EndpointItem {
   readonly kind: "endpoint";
@@ -152,10 +152,7 @@ export interface EndpointItem {
   readonly dataPathAddress: string;
 }
 
-/**
- * The DNS names and load balancing data of a service on a network that this node uses. Key
- * "service/<network>/<service>".
- */
+/** A service's DNS names and load balancing data on one of this node's networks. Key "service/<network>/<service>". */
 export interface ServiceItem {
   readonly kind: "service";
   readonly networkId: NetworkId;
@@ -269,7 +266,7 @@ export interface TaskReport {
   readonly pid?: number;
   readonly exitCode?: number;
   readonly hostPorts?: readonly PortConfig[];
-  /** See `TaskStatus` for this field and the next two. They may change while `state` stays the same. */
+  /** See `TaskStatus` for this field and the next two fields. These fields may change while `state` stays the same. */
   readonly isStarted?: boolean;
   readonly hostname?: string;
   readonly containerName?: string;

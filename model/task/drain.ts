@@ -12,7 +12,7 @@ export interface DrainRequest {
 
 /** How long the leader waits for all nodes to confirm that their load balancers no longer use a stopping task. */
 export const drainTimeoutMs = 5_000;
-/** The fixed time that the leader waits for nodes that run an older version, which do not confirm a drain. */
+/** Older nodes do not confirm a drain, so the leader waits this fixed time for them instead. */
 export const olderNodeDrainDelayMs = 2_000;
 
 /** The topic of a ProxyDrainRequest. The node replies with the IDs of the tasks that still have requests in progress. */
@@ -23,7 +23,7 @@ export interface ProxyDrainRequest {
   readonly tasks: readonly { readonly id: TaskId; readonly address: string }[];
 }
 
-/** How long the leader waits for the requests that the proxies have sent to a stopping task. */
+/** How long the leader waits for a stopping task to finish the requests that it has received from the proxies. */
 export const proxyDrainTimeoutMs = 30_000;
 /**
  * A shorter drain timeout for a service's last backend. The proxies queue new requests for only ten seconds. With the

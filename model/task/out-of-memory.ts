@@ -8,8 +8,8 @@ export function describeOutOfMemory(spec: TaskSpec | undefined): string {
   const limit = spec.Resources?.Limits?.MemoryBytes ?? 0;
   if (limit === 0) return `${outOfMemoryText} (no memory limit is set)`;
   const [size, unit] = limit % 2 ** 30 === 0 ? [limit / 2 ** 30, "GiB"] : [limit / 2 ** 20, "MiB"];
-  // The message does not claim that the limit was exceeded, because the kernel also kills tasks below their limit if
-  // the node runs out of memory.
+  // The message does not claim that the task exceeded its limit. If the node runs out of memory, the kernel also kills
+  // tasks that are below their limit.
   return `${outOfMemoryText} (memory limit: ${Number(size.toFixed(1))} ${unit})`;
 }
 

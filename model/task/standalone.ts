@@ -25,8 +25,8 @@ export interface StandaloneState {
 }
 
 /**
- * Endpoint driver option that stores the user's requested aliases and static addresses as JSON. It allows a container
- * to be reattached after its addresses were released.
+ * Endpoint driver option that stores the aliases and static addresses that the user requested, as JSON. They are needed
+ * to reattach a container after its addresses were released.
  */
 export const requestOption = "skein.request";
 

@@ -33,11 +33,11 @@ export interface Task {
   /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
   /**
-   * The predecessor task, which must stop before this task is promoted to `running`. This task also stops waiting if
-   * the predecessor's node is gone or fails to stop the predecessor.
+   * The predecessor task, which must stop before this task is promoted to `running`. This task no longer waits if the
+   * predecessor's node is gone, or if that node fails to stop the predecessor.
    */
   readonly startAfterTask?: TaskId;
-  /** When the managers requested that the task stop. */
+  /** The time when the managers asked the task to stop. */
   readonly stoppingSince?: Instant;
   /**
    * The node that stores the volume data of the task's replica slot. The task can run only on this node, and stays
@@ -45,27 +45,30 @@ export interface Task {
    */
   readonly homeId?: NodeId;
   /**
-   * Identifies the Docker data directory that the node used when the task was placed. If the directory has changed
-   * since, the worker rejects the task, because the task would start with empty volumes.
+   * Identifies the Docker data directory that the node used when the task was placed. If the node now uses another
+   * directory, the worker rejects the task, because the task would start with empty volumes.
    */
   readonly volumeStoreId?: string;
-  /** The node to which the volume data of the task's slot was moved after this task had stopped. */
+  /**
+   * Set if the volume data of the task's slot was moved after this task had stopped. The value is the node that
+   * received the data.
+   */
   readonly movedTo?: NodeId;
   /**
-   * Set on a replica's newest task when the replica is stopped for a volume move or a backup run (see `SlotHold`). The
-   * replica gets a new task when that operation releases it.
+   * Set on a replica's newest task if the replica was stopped for a volume move or a backup run (see `SlotHold`). The
+   * replica gets a new task when that operation allows it to start again.
    */
   readonly wasHeld?: boolean;
   /** The restart attempt number and the last error, after repeated failures. */
   readonly restart?: TaskRestart;
   /**
-   * When the task's node went down. The task's actual state is unknown from that time on. The next status report for
-   * the task clears this field, unless the report has a terminal state.
+   * The time when the task's node went down. The task's actual state has been unknown since then. The next status
+   * report for the task clears this field, unless the report has a terminal state.
    */
   readonly away?: Instant;
   /**
-   * Set if the task must move because its node is overcommitted and older tasks have priority. The task keeps running
-   * until its replacement is running.
+   * Set if the task must move because its node is overcommitted. Older tasks have priority and stay on the node. The
+   * task keeps running until its replacement is running.
    */
   readonly crowded?: boolean;
   /**
@@ -117,7 +120,10 @@ export interface TaskStatus {
    * by older versions.
    */
   readonly blocked?: BlockedReason;
-  /** A pull problem that does not fail the task: the pull is being retried, or the task uses the node's cached image. */
+  /**
+   * Describes an image pull problem that does not fail the task. Either the pull is being retried, or the task uses the
+   * node's cached image.
+   */
   readonly imageWarning?: string;
   readonly containerId?: string;
   readonly pid?: number;
@@ -135,20 +141,21 @@ export interface TaskStatus {
    * as long as the container exists.
    */
   readonly isStopped?: boolean;
-  /** When the task was first seen running. Update monitoring and restart windows start at this time. */
+  /** The time when the task was first seen running. Update monitoring and restart windows start at this time. */
   readonly runningAt?: Instant;
 }
 
 /**
- * The reason a task cannot be placed. Managers rely only on this value, so the user-facing message is free to change.
+ * The reason why a task cannot be placed. Managers use only this value for their decisions, so the user-facing message
+ * can safely be reworded.
  */
 export type BlockedReason = (
   | { readonly kind: "noNode"; readonly filters: readonly FilterName[] }
   | { readonly kind: "networkFull"; readonly networkId: NetworkId }
 ) & {
   /**
-   * A copy of the status's `error`, used to detect a stale `blocked` value. Older versions update the status's `error`
-   * without updating `blocked`, so the copy then no longer matches.
+   * A copy of `TaskStatus.error`. Older versions update that field without updating `blocked`, so a mismatch shows that
+   * `blocked` is stale.
    */
   readonly error: string;
 };
@@ -213,7 +220,7 @@ export function isTerminal(task: Pick<Task, "status">): boolean {
   return taskStates[task.status.state] > taskStates.running;
 }
 
-/** Returns whether the task completed or failed, as opposed to being stopped by the managers or orphaned. */
+/** Returns whether the task completed or failed. False for a task that was orphaned or that the managers stopped. */
 export function exitedOnItsOwn({ status }: Pick<Task, "status">): boolean {
   return status.state === "failed" || status.state === "rejected" || status.state === "complete";
 }

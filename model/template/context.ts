@@ -23,7 +23,7 @@ export function createTemplateContext(task: TemplateTask, node: TemplateNode): S
     Task: {
       ID: task.id,
       Name: formatTaskName(task.serviceName, task.slot, node.id, task.id),
-      // A global service's task has no slot, so its node's id is used.
+      // A task of a global service has no slot, so use the ID of its node instead.
       Slot: task.slot === 0 ? node.id : `${task.slot}`,
     },
   };

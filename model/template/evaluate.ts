@@ -21,12 +21,15 @@ export function createBudget(): Budget {
 
 export interface EvaluationContext {
   readonly root: Value;
-  /** Additional functions that the template can call besides the built-in functions. */
+  /** The functions that the template can call in addition to the built-in functions. */
   readonly functions: Functions;
   readonly budget: Budget;
 }
 
-/** Evaluates a template of a service spec, secret or config, with `root` as its `.`. Throws TemplateError. */
+/**
+ * Evaluates a template from a service spec, secret or config. `root` is the value of `.` in the template. Throws
+ * TemplateError.
+ */
 export function evaluateTemplate(source: string, { root, functions, budget }: EvaluationContext): string {
   return evaluateParts(parseTemplate(source, budget), root, createDialect({ ...builtins, ...functions }, budget));
 }
@@ -88,8 +91,8 @@ function getField(subject: Value, name: string): Value {
 }
 
 /**
- * Returns the cost of a long string in extra evaluation steps. The cost is deducted from the budget when the string is
- * passed to or returned from a function.
+ * Returns the number of extra evaluation steps that a long string costs. These steps are deducted from the budget
+ * whenever a function receives or returns the string.
  */
 function getStringCost(value: Value): number {
   return typeof value === "string" ? value.length / 128 : 0;

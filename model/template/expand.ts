@@ -83,8 +83,8 @@ function expandWithSecrets(field: string, text: string, expansion: SecretExpansi
     return evaluateTemplate(text, { root: context, functions: { secret }, budget });
   } catch (error) {
     if (!(error instanceof TemplateError || error instanceof RangeError)) throw error;
-    // Hide the message if secret data was involved, because template errors can include operand values and users with
-    // any role can read a task's error.
+    // Hide the error message if the template used secret data. Template errors can include operand values, and users
+    // with any role can read a task's error.
     const reason = hasSecretData ? "the error is hidden, because it could contain a secret" : error.message;
     throw invalid(`expanding ${field} failed: template: ${reason}`);
   }

@@ -6,7 +6,10 @@ import { formatValue, outputTooLong, type Value } from "./value.ts";
 type TemplateFunction = (...operands: readonly Value[]) => Value;
 export type Functions = Readonly<Record<string, TemplateFunction>>;
 
-/** The functions available in every template: Go's built-ins except the escaping functions, and swarmkit's `join`. */
+/**
+ * The functions available in every template. These are swarmkit's `join` and Go's built-in functions, except for Go's
+ * escaping functions.
+ */
 export const builtins: Functions = {
   index: (subject, ...keys) => keys.reduce(indexMap, subject),
   len: (subject) => getLength(subject),

@@ -98,7 +98,7 @@ function toHex(text: string): string {
 
 const hexBytes = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
-/** Quotes a string as Go does: like JSON, except for control characters. */
+/** Quotes a string as Go does. The result differs from JSON only in how control characters are escaped. */
 function quote(text: string): string {
   return JSON.stringify(text)
     .replaceAll("\u007f", "\\x7f")

@@ -11,7 +11,7 @@ export const spans = {
 } as const satisfies Record<Span, object>;
 const spanNames = ["hour", "day"] as const;
 
-/** The maximum number of tasks in a node's usage history. The tasks that exited earliest are evicted first. */
+/** The maximum number of tasks in a node's usage history. Above this limit, the tasks that exited first are removed. */
 export const maxSeries = 3_000;
 
 type Subject = Pick<PackedSeries, "task" | "service">;
@@ -58,7 +58,7 @@ export class UsageHistory {
     this.#evictOldest();
   }
 
-  /** Drops expired samples, and samples that are in the future because the clock was set back. */
+  /** Drops expired samples. Also drops samples with a future timestamp, which exist if the clock was set back. */
   expire(now: Instant): void {
     const [hour, day] = [getStepRange("hour", now), getStepRange("day", now)];
     for (const series of this.#series.values()) {
@@ -86,7 +86,8 @@ export function getStepNumber(span: Span, at: Instant): number {
 }
 
 /**
- * Returns the range of time steps that the span (hour or day) covers at `now`, including the current incomplete step.
+ * Returns the range of time steps in the span (an hour or a day) that ends at `now`. The range includes the current,
+ * incomplete step.
  */
 function getStepRange(span: Span, now: Instant): [from: number, to: number] {
   const step = getStepNumber(span, now);

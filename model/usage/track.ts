@@ -28,8 +28,8 @@ export function buildUsage(value: (measure: keyof Usage) => number): Usage {
 }
 
 /**
- * Samples for consecutive time steps. Memory is allocated only between the first and last sample, because many tasks
- * are short-lived.
+ * Samples for consecutive time steps. Many tasks are short-lived, so memory is allocated only for the steps from the
+ * first sample to the last.
  */
 export class UsageTrack {
   #first = 0;
@@ -82,8 +82,8 @@ export class UsageTrack {
   }
 
   /**
-   * Merges incoming samples in the step range [from, to). If an existing sample covers more minutes than the incoming
-   * sample, the existing sample is kept. This can happen when the sending node has lost part of its history.
+   * Merges incoming samples in the step range [from, to). An existing sample is kept if it covers more minutes than the
+   * incoming sample. This can happen when the sending node has lost part of its history.
    */
   merge({ first, samples }: PackedTrack, from: number, to: number): void {
     const bytes = Buffer.from(samples, "base64");

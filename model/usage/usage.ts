@@ -39,7 +39,10 @@ export interface CurrentUsage {
   readonly tasks: readonly TaskUsage[];
 }
 
-/** A node's reply on the `usage-history` topic. The request carries the `now` of the previous reply, or 0. */
+/**
+ * A node's reply on the `usage-history` topic. The request contains the `now` value of the previous reply, or 0 if
+ * there was no previous reply.
+ */
 export interface HistoricalUsage {
   /** The current time on the node's clock. The time steps in `series` use the same clock. */
   readonly now: Instant;
@@ -50,7 +53,9 @@ export interface HistoricalUsage {
 
 export type Span = "hour" | "day";
 
-/** One task's usage history in its wire and disk format. Both ids are "" for the host's own series. */
+/**
+ * One task's usage history, in the format that is sent and stored. For the history of the host itself, both IDs are "".
+ */
 export interface PackedSeries extends Readonly<Record<Span, PackedTrack>> {
   readonly task: string;
   readonly service: string;
@@ -65,7 +70,7 @@ export interface PackedTrack {
 
 /** `GET /skein/v1/{nodes,services,tasks}/{id}/usage`. */
 export interface UsageChart {
-  /** When the first step began. */
+  /** The start time of the first step. */
   readonly from: Instant;
   readonly stepMs: number;
   /** The average usage in each time step, or null if nothing was measured in that step. */

@@ -5,11 +5,13 @@ import type { TaskItem } from "../task/assignment.ts";
 /*
  * The leader performs a volume move as a sequence of operations on the source and target nodes. Each operation uses one
  * channel: the leader sends a line of JSON, and the node responds with JSON. Closing the channel cancels the operation.
- * Every operation is safe to repeat, and the files on the source node are not changed until the move has been
- * committed.
+ * Every operation is safe to repeat. The files on the source node are not changed until the move has been committed.
  */
 export const moveOperationChannel = "volume-move";
-/** The channel that transfers volume data. The source node opens it to the target node with a `DataRequest`. */
+/**
+ * The channel that transfers volume data. The source node opens this channel to the target node and sends a
+ * `DataRequest`.
+ */
 export const moveDataChannel = "volume-data";
 /**
  * The query topic for requesting a move's progress from the source node. The request is the move's ID, and the reply is
@@ -50,8 +52,8 @@ export type MoveOperation =
 interface IncomingVolumes {
   readonly source: SourceReport;
   /**
-   * The fingerprints of old volume copies that earlier moves left on the target node. This move is allowed to overwrite
-   * those copies.
+   * Earlier moves may have left old volume copies on the target node. This move may overwrite the copies that have
+   * these fingerprints.
    */
   readonly replaceable: readonly string[];
 }
@@ -59,7 +61,7 @@ interface IncomingVolumes {
 export interface SourceReport {
   /** One entry for each volume, in the same order as `names`. */
   readonly volumes: readonly { readonly labels: Labels; readonly diskBytes: number }[];
-  /** The "UID:GID" of root in containers if the engine uses userns-remap, and otherwise empty. */
+  /** If the Docker Engine uses userns-remap, the host "UID:GID" of the containers' root user. Otherwise empty. */
   readonly remappedRoot: string;
 }
 
@@ -86,8 +88,8 @@ export interface MoveProgress {
   /** How much of `passBytes` has been processed so far. */
   readonly passDoneBytes: number;
   /**
-   * The duration of the last incremental pass, or 0 if there has been none. It is an estimate of how long the final
-   * pass will take.
+   * The duration of the last incremental pass, or 0 if there has been no such pass. It serves as an estimate for the
+   * duration of the final pass.
    */
   readonly deltaMs: number;
 }

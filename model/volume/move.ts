@@ -10,7 +10,7 @@ export interface VolumeMove {
   /** The names of the volumes. */
   readonly volumes: readonly string[];
   readonly from: NodeId;
-  /** The target node. Absent only if a node drain requested the move and the move could not start. */
+  /** The target node. Absent only for a move that a node drain requested but that could not start. */
   readonly to?: NodeId;
   /**
    * During `copying`, the task keeps running. During `switching`, the task is stopped and the remaining changes are
@@ -18,7 +18,7 @@ export interface VolumeMove {
    */
   readonly state: "copying" | "switching" | "completed" | "failed";
   readonly startedAt: Instant;
-  /** When the replica was stopped for the final copy. */
+  /** The time when the replica was stopped for the final copy pass. */
   readonly stoppedAt?: Instant;
   readonly endedAt?: Instant;
   readonly error?: string;
@@ -32,7 +32,7 @@ export function isMoveActive(move: VolumeMove | undefined): move is ActiveMove {
   return move?.state === "copying" || move?.state === "switching";
 }
 
-/** Returns the spec and labels of each task that will start on this node when a volume move in progress completes. */
+/** Returns the spec and labels of each task that will start on this node after an ongoing volume move completes. */
 export function listIncomingTasks(
   services: Iterable<Service>,
   nodeId: NodeId,
@@ -43,7 +43,7 @@ export function listIncomingTasks(
 }
 
 /**
- * The commands for volume moves, submitted by users or by the leader. `id` is the service's ID, except in
+ * The commands for volume moves. Users and the leader submit them. `id` is the service's ID in all commands except
  * `releaseVolume`.
  */
 export type MoveCommand =
@@ -60,8 +60,8 @@ export type MoveCommand =
   /** Records why a volume move could not start when a node was drained. */
   | { readonly kind: "noteBlockedMove"; readonly id: ServiceId; readonly slot: number; readonly error: string }
   /**
-   * Records the result of deleting a volume copy: either the data of a failed move (`moveId` is set), or an old copy
-   * that has expired.
+   * Records the result of deleting a volume copy. If `moveId` is set, the copy held the data of that failed move.
+   * Otherwise it was an old copy that had expired.
    */
   | { readonly kind: "releaseVolume"; readonly id: string; readonly moveId?: string; readonly outcome: RemovalOutcome };
 

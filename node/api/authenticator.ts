@@ -28,11 +28,11 @@ interface Session {
   readonly grant: Grant;
   readonly caller: Caller;
   /**
-   * Every access grant used on the connection. Several can be in use at once, because a client may send a request while
-   * an earlier response is still in progress.
+   * All access grants that were used on the connection. Several grants can be in use at once, because a client may send
+   * a request while an earlier response is still in progress.
    */
   readonly grants: ReadonlyMap<string, Grant>;
-  /** The value of `#epoch` when the grant was last verified against the cluster state. */
+  /** The value that `#epoch` had when the grant was last verified against the cluster state. */
   readonly epoch: number;
 }
 
@@ -41,8 +41,8 @@ const checkIntervalMs = 1_000;
 const catchUpTimeoutMs = 5_000;
 const retryMs = 50;
 /**
- * How long connections stay open while there is no leader. The value is longer than a normal election. Connections must
- * close eventually, because a partitioned manager does not learn that a grant was revoked.
+ * How long connections stay open while there is no leader. This is longer than a normal election. Connections must
+ * close eventually, because a partitioned manager does not receive grant revocations.
  */
 const maxLeaderlessMs = 15_000;
 
@@ -57,8 +57,8 @@ export class ApiAuthenticator {
   readonly #admins = new WeakMap<Socket, Caller | undefined>();
   #checkTimer: NodeJS.Timeout | undefined;
   /**
-   * Incrementing this counter forces all grants to be verified again. It is incremented whenever there is no leader,
-   * because this manager may then miss changes to grants.
+   * Incrementing this counter forces all grants to be verified again. The counter is incremented whenever there is no
+   * leader, because this manager may then miss changes to grants.
    */
   #epoch = 0;
   #leaderlessSince: number | undefined;
@@ -66,7 +66,7 @@ export class ApiAuthenticator {
   constructor(options: ApiAuthenticatorOptions) {
     this.#options = options;
     options.node.onCommit((changes) => {
-      // An empty list of changes means that a snapshot was installed, which may have changed any grant.
+      // An empty list of changes means that a snapshot was installed. The snapshot may have changed any grant.
       if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#closeRevokedSessions();
     });
   }
@@ -111,7 +111,7 @@ export class ApiAuthenticator {
     return isGrantCached && !this.#isExpired(session.grant) ? session.caller : this.#lookUpGrant(socket, credential);
   }
 
-  /** Looks up the grant after this manager has applied all committed entries. */
+  /** Waits until this manager has applied all committed Raft entries, and then looks up the grant. */
   async #lookUpGrant(socket: Socket, credential: Credential): Promise<Caller> {
     const epoch = this.#epoch;
     const rows = await this.#readCurrentState();
@@ -211,7 +211,7 @@ function unauthenticated(reason: string): SkeinError {
 }
 
 /**
- * Rewrites the error that is raised when this node is not a manager. Only managers store grants, so other nodes cannot
+ * Rewords the "not a manager" error for API clients. Only managers store access grants, so other nodes cannot
  * authenticate clients.
  */
 function explainNonManager(error: unknown): unknown {

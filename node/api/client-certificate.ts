@@ -6,9 +6,9 @@ const anyUsageOid = "2.5.29.37.0";
 const clientAuthOid = "1.3.6.1.5.5.7.3.2";
 
 /**
- * Returns the common name of the client certificate if a CA in `authorities` signed it for client authentication.
- * Intermediate CAs must be listed too. Node certificates are always rejected. Otherwise, listing the swarm's root CA by
- * mistake would give every worker access.
+ * Returns the common name of the client certificate if a CA in `authorities` signed the certificate for client
+ * authentication. `authorities` must also include any intermediate CAs. Node certificates are always rejected, so that
+ * workers do not gain access if the swarm's root CA is listed by mistake.
  */
 export function verifyClientCertificate(
   leaf: X509Certificate,

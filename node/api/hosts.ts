@@ -81,8 +81,8 @@ export function isWildcard(address: string): boolean {
 }
 
 /**
- * Returns the paths of the additional Unix sockets. Throws SkeinError BAD_REQUEST if one of them is the Docker Engine's
- * socket, because skeind would replace that socket.
+ * Returns the paths of the additional Unix sockets. Throws SkeinError BAD_REQUEST if a path is the Docker Engine's
+ * socket, because skeind would otherwise replace that socket.
  */
 export function getExtraSocketPaths(settings: {
   readonly hosts: readonly Host[];

@@ -33,7 +33,7 @@ describe("over a real socket", () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  /** Returns the caller as identified by the server. Starts connecting synchronously. */
+  /** Connects synchronously, and resolves to the caller that the server has identified. */
   function fetchCaller(): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const sent = request({ socketPath: join(directory, "skein.sock"), agent }, async (response) => {

@@ -9,8 +9,8 @@ import { getPeerCredentials } from "../../overlay-net/io/kernel/ffi.ts";
 type LocalNode = Pick<NodeBackend, "state" | "appliedRows">;
 
 /**
- * Identifies callers on the local socket. Anyone who can open the socket is an admin. The caller is named after the
- * Unix user, or after the service whose container mounts the socket.
+ * Identifies callers on the local socket. Anyone who can open the socket is an admin. The caller's name is the Unix
+ * user name or, for a container that mounts the socket, the name of its service.
  */
 export function createLocalAuthenticator(node: LocalNode): Authenticator {
   const callers = new WeakMap<Socket, Caller>();
@@ -22,7 +22,7 @@ export function createLocalAuthenticator(node: LocalNode): Authenticator {
     const caller: Caller = {
       role: "admin",
       from,
-      // Resolved lazily and once per connection, because only write requests need the name.
+      // Look up the name lazily, because only write requests need it. The lookup happens at most once per connection.
       get name() {
         name ??= getCallerName(socket, node);
         return name;
@@ -35,7 +35,7 @@ export function createLocalAuthenticator(node: LocalNode): Authenticator {
 
 function getCallerName(socket: Socket, node: LocalNode): string {
   const descriptor = getFileDescriptor(socket);
-  // A socket without a file descriptor is already closed, so its request has been aborted and the name does not matter.
+  // A socket without a file descriptor is already closed. Its request has been aborted, so the name does not matter.
   return descriptor === undefined ? "root" : getPeerName(getPeerCredentials(descriptor), { node, read: readOrEmpty });
 }
 
@@ -95,7 +95,7 @@ function describeContainer(container: string, node: LocalNode): string {
   const tasks = nodeId === undefined ? [] : (rows?.tasksOfNode(nodeId) ?? []);
   for (const { status, serviceId } of tasks) {
     const service = status.containerId === container ? rows?.service(serviceId) : undefined;
-    // A standalone container is also stored as a service, but that service's name is internal and is not shown.
+    // Standalone containers are also stored as services. Skip such a service, because its name is internal.
     if (service !== undefined && service.attachedTo === undefined) return `service ${service.spec.Name}`;
   }
   return `container ${container.slice(0, 12)}`;

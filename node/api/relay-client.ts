@@ -5,7 +5,7 @@ import { type ApiRelayRequest, apiRelayProtocol } from "../../manager/io/rpc/api
 import { type Credentials, requireManager, tlsVersion } from "../../manager/io/rpc/trust.ts";
 import { getHost } from "../../model/network/host-port.ts";
 
-/** The managers to which this node relays the API connections that it cannot serve itself. */
+/** The managers that receive relayed API connections when this node cannot serve a connection itself. */
 export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason"> {
   readonly managers: readonly string[];
   /**
@@ -15,7 +15,7 @@ export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason
   readonly credentials: Pick<Credentials, "root"> & Partial<Credentials>;
 }
 
-/** The timeout is well below the 10 seconds that Docker clients allow for a TLS handshake. */
+/** This timeout is well below the 10 seconds that Docker clients allow for a TLS handshake. */
 const connectTimeoutMs = 3_000;
 
 /**

@@ -11,7 +11,7 @@ import { openTlsRequest, RemoteEndpoint, sha256 } from "./test/remote-endpoint.t
 
 /*
  * Tests the dashboard when it is served on the API's address. A signed-in user has the permissions of their access
- * grant, and all other users have no permissions.
+ * grant. All other users have no permissions.
  */
 
 let endpoint: RemoteEndpoint;

@@ -7,8 +7,7 @@ import { formatHostUrl, isLoopback, isWildcard } from "./hosts.ts";
 import type { RemoteSettings } from "./remote-settings.ts";
 
 /**
- * Returns the label that lists the addresses at which other hosts can reach a manager's API. `identity` is undefined
- * outside a swarm.
+ * Returns the label that lists a manager's remote API addresses. `identity` is undefined if the node is not in a swarm.
  */
 export function buildRemoteApiLabel(
   { hosts, tls }: RemoteSettings,

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
 /*
- * These tests check that socket errors are handled. An unhandled socket error would crash the daemon, and would also
- * crash the vitest run.
+ * These tests check that socket errors are handled. An unhandled socket error would crash the daemon, or in this case
+ * the vitest run.
  */
 
 let endpoint: RemoteEndpoint;

@@ -222,7 +222,7 @@ describe("when a grant becomes invalid", () => {
     readonly cut: Promise<unknown>;
   }
 
-  /** Sends a request with a streaming response, or on a keep-alive connection. */
+  /** Sends a request whose connection stays open, either because the response is streamed or because of keep-alive. */
   async function openConnection(line = "GET /slow", more: Partial<Grant> = {}): Promise<OpenConnection> {
     const port = await endpoint.listen({});
     const grant = endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") }, more);

@@ -21,7 +21,7 @@ export interface RemoteApiOptions {
   readonly log: Logger;
 }
 
-/** Serves the API over TCP. Throws SkeinError if a TLS file is invalid, or if it cannot listen on an address. */
+/** Serves the API over TCP. Throws SkeinError if a TLS file is invalid, or if listening on an address fails. */
 export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
   const { hosts, tls, hasDashboard = false, api, node, clock, log } = options;
   const authorities = tls?.clientCa === undefined ? [] : await readCertificates(tls.clientCa);

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { SkeinError } from "../../base/error.ts";
 import { type Host, parseHost } from "./hosts.ts";
 
-/** The API's additional addresses, and how their clients are authenticated. */
+/** The additional addresses of the API, and the authentication settings for their clients. */
 export interface RemoteSettings {
   readonly hosts: readonly Host[];
   /** Absent without --tlsverify. */
@@ -37,7 +37,8 @@ export interface RemoteFlags {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Combines the remote API flags with the environment variables that dockerd also reads. Throws SkeinError BAD_REQUEST.
+ * Combines the remote API flags with the corresponding environment variables, which are the same as in dockerd. Throws
+ * SkeinError BAD_REQUEST.
  */
 export function parseRemoteSettings(flags: RemoteFlags, environment: Environment): RemoteSettings {
   const hasTlsFlag = flags.tlsverify.values.some((value) => requireTrue(value, flags.tlsverify.source));
@@ -45,7 +46,7 @@ export function parseRemoteSettings(flags: RemoteFlags, environment: Environment
   const { source, values } = flags.host;
   const addresses = [...new Set(values.flatMap((value) => value.split(/[\s,]+/)).filter((text) => text !== ""))];
   const hosts = addresses.map((text) => parseHost({ source, text, hasTls }));
-  // If there is no TCP address, the DOCKER_* variables may have been set for Docker clients instead of skeind.
+  // Without a TCP address, the DOCKER_* variables are probably meant for Docker clients and not for skeind.
   if (!hosts.some(({ kind }) => kind === "tcp")) {
     if (!isTrue(flags.dashboard)) return { hosts };
     throw badRequest(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);
@@ -68,8 +69,8 @@ function isTrue({ values: [value = ""], source }: FlagValues): boolean {
 }
 
 /**
- * Returns whether the flag is set. The value "false" is rejected, because in dockerd `--tlsverify=false` gives access
- * to anyone who can reach the port.
+ * Returns whether the flag is set. The value "false" is rejected. In dockerd, `--tlsverify=false` gives access to
+ * anyone who can reach the port.
  */
 function requireTrue(value: string, source: string): boolean {
   if (value === "") return false;

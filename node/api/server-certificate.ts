@@ -41,14 +41,17 @@ type Lookup = { readonly subject: ServerNames } & (
   | { readonly certificate?: undefined; readonly reason: string }
 );
 
-/** How long a lookup is cached. Listing the addresses takes milliseconds on a host with thousands of containers. */
+/**
+ * How long the result of a certificate lookup is cached. Each lookup lists the host's addresses, which takes
+ * milliseconds on a host with thousands of containers.
+ */
 const lookupCacheMs = 1_000;
 /** The minimum interval between two identical warnings. */
 const warningIntervalMs = 60_000;
 
 /**
- * The API's server certificate, signed by the swarm's CA for all of the host's names and addresses. It is checked when
- * a client connects, and reissued when it is due for renewal or out of date. It is never written to disk.
+ * The API's server certificate. The swarm's CA signs it for all of the host's names and addresses. The certificate is
+ * checked when a client connects, and is reissued if it is outdated or due for renewal. It is never written to disk.
  */
 export class ApiCertificate {
   readonly #options: ApiCertificateOptions;
@@ -63,8 +66,8 @@ export class ApiCertificate {
     this.#options = options;
     const { node } = options;
     this.#issuedCertificate = node.memory?.read("api");
-    // With autolock, issue the certificate now instead of waiting for the first client, because after a restart the
-    // manager is locked and cannot sign certificates.
+    // With autolock, issue the certificate now instead of waiting for the first client. After a restart, the manager is
+    // locked and cannot sign certificates.
     node.onCommit((changes) => {
       if (changes.length > 0 && !changes.some(({ change }) => change.table === "cluster")) return;
       void this.#issueIfAutolocked();
@@ -73,8 +76,8 @@ export class ApiCertificate {
 
   async #issueIfAutolocked(): Promise<void> {
     const { node } = this.#options;
-    // Wait until the node has finished creating or joining the swarm. During that process, the cluster state arrives
-    // before the node is able to sign certificates.
+    // Wait until the node has finished creating or joining the swarm, because the node receives the cluster state
+    // before it is able to sign certificates.
     while (node.state().local === "pending") await setTimeout(lookupCacheMs, undefined, { ref: false });
     if (node.appliedRows()?.cluster()?.spec.EncryptionConfig.AutoLockManagers === true) await this.#refresh();
   }
@@ -202,8 +205,8 @@ const notInSwarmMessage =
 /** Returns the names and addresses that clients may use to connect to this host. */
 function listServerNames(extraNames: readonly string[]): ServerNames {
   const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
-  // Skips link-local addresses, because they change with every container and a certificate cannot specify their
-  // interface.
+  // Skip link-local addresses. They change with every container, and a certificate cannot say which interface they
+  // belong to.
   const stableAddresses = hostAddresses.filter((address) => !/^fe[89ab]/i.test(address));
   return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...stableAddresses, ...extraNames]);
 }

@@ -4,14 +4,20 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { ServerCertificate } from "../../manager/api/http/tls-server.ts";
 import type { TlsFiles } from "./remote-settings.ts";
 
-/** Reads the certificates in a PEM file. Throws SkeinError BAD_REQUEST with the path if there are none. */
+/**
+ * Reads the certificates in a PEM file. If the file contains no certificate, throws SkeinError BAD_REQUEST with the
+ * path in the message.
+ */
 export async function readCertificates(path: string): Promise<readonly X509Certificate[]> {
   const blocks = (await read(path)).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
   if (blocks === null) throw invalidFile(path, "the file contains no PEM certificate");
   return parseOrReject(path, () => blocks.map((block) => new X509Certificate(block)));
 }
 
-/** Reads the server's certificate and key, and checks that they match. Throws SkeinError BAD_REQUEST with the path. */
+/**
+ * Reads the server's certificate and key, and checks that they match. On failure, throws SkeinError BAD_REQUEST with
+ * the path in the message.
+ */
 export async function readServerCertificate(paths: NonNullable<TlsFiles["server"]>): Promise<ServerCertificate> {
   const [leaf] = await readCertificates(paths.certificate);
   const [cert, key] = [await read(paths.certificate), await read(paths.key)];

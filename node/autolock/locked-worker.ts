@@ -15,8 +15,8 @@ export interface LockedWorkerOptions {
 
 /**
  * Starts the worker of a manager that is waiting for its unlock key. If the session certificate is available, the
- * worker reports its tasks and receives network changes, so that the tasks keep receiving traffic. Otherwise, for
- * example after a reboot, only the last known data plane configuration is applied.
+ * worker reports its tasks and receives network changes, so that the tasks keep receiving traffic. If the certificate
+ * is missing (for example after a reboot), the node only applies the last known data plane configuration.
  */
 export async function startLockedWorker(
   identity: LockedIdentity,
@@ -26,7 +26,8 @@ export async function startLockedWorker(
   if (credentials === undefined) return await keepContainers(identity.nodeId);
   await moveWorkerDirectory(stateDir, "memory", log);
   const channel = createManagerCredentials(credentials);
-  // Role and certificate changes are ignored until the manager is unlocked, because they need the node's private key.
+  // Ignore role and certificate changes until the manager is unlocked, because applying them requires the node's
+  // private key.
   const ignore = (): void => undefined;
   const worker = await startWorker({
     identity: () => identity,

@@ -18,7 +18,7 @@ interface Entries {
 }
 
 /**
- * The keys that a manager needs while it is waiting for its unlock key. They are stored only in a tmpfs, so they
+ * The keys that a manager needs while it is waiting for its unlock key. These keys are stored only in a tmpfs, so they
  * survive a restart of skeind but are never written to disk.
  */
 export class MemoryCredentials {

@@ -13,7 +13,7 @@ import type { DiskLock, Identity } from "../state/identity.ts";
 export interface LockedMember {
   readonly identity: Identity;
   /**
-   * Encrypts this manager's state with the given keys. Also stores the other managers' addresses (`managers`). While
+   * Encrypts this manager's state with the given keys, and stores the other managers' addresses (`managers`). While
    * this manager is locked, it uses those addresses to request a previous unlock key.
    */
   lockWith(lock: DiskLock, managers: readonly string[]): Promise<void>;
@@ -24,7 +24,7 @@ type Rows = Pick<Store, "state" | "onCommit">;
 const retryMs = 1_000;
 const pollMs = 50;
 
-/** Keeps the encryption of a manager's state on disk in sync with the cluster's autolock settings. */
+/** Encrypts or decrypts a manager's on-disk state to match the cluster's autolock settings. */
 export class Autolock {
   readonly #member: LockedMember;
   readonly #log: Logger;
@@ -56,14 +56,14 @@ export class Autolock {
     await this.idle();
   }
 
-  /** Resolves when no lock change is in progress. */
+  /** Resolves when no change to the on-disk encryption is in progress. */
   async idle(): Promise<void> {
     await this.#job.idle();
   }
 
   /**
-   * Resolves when the manager's state on disk is encrypted with this unlock key. Throws UNAVAILABLE if the encryption
-   * fails, or throws the signal's abort reason.
+   * Resolves when the manager's on-disk state is encrypted with this unlock key. Throws UNAVAILABLE if the encryption
+   * fails. Throws the abort reason if the signal aborts.
    */
   async waitUntilLocked(unlockKey: string, signal: AbortSignal): Promise<void> {
     for (;;) {

@@ -18,7 +18,7 @@ export interface SessionCertificateOptions {
   readonly nodeId: NodeId;
   readonly store: Pick<Store, "state" | "onCommit">;
   readonly memory: MemoryCredentials;
-  /** The manager's own certificate, which an external CA may require. */
+  /** Returns the manager's own certificate. An external CA may require this certificate. */
   readonly credentials: () => Credentials;
   readonly clock: Clock;
   readonly random: Random;
@@ -50,8 +50,8 @@ export async function maintainSessionCertificate(
       const credentials = await abortable(sign(cluster, options), signal);
       if (!memory.write("session", credentials))
         log.warn("/run is not a tmpfs: this manager will be marked down while it is locked");
-      // Renew as early as possible, so that the certificate is still valid for a long time if the manager restarts. A
-      // locked manager cannot renew the certificate.
+      // Renew as early as possible. A locked manager cannot renew the certificate, so the certificate should have a
+      // long remaining lifetime if the manager restarts.
       lastIssuance = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
     }
     return Math.max(lastIssuance.renewAt - clock.now(), renewalRetryMs(0));

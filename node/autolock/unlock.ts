@@ -14,7 +14,7 @@ const responseTimeoutMs = 5_000;
 const retryMs = 100;
 const nonceBytes = 32;
 
-/** The error codes with which managers reject a wrong key. */
+/** The error codes that managers return for a wrong key. */
 const wrongKeyCodes: readonly ErrorCode[] = ["FORBIDDEN", "NOT_FOUND"];
 
 interface UnlockOptions {
@@ -25,9 +25,9 @@ interface UnlockOptions {
 }
 
 /**
- * Decrypts the identity of a locked manager. If `unlockKey` is the swarm's newest key but the identity is encrypted
- * with an older key, fetches the older key from another manager. Throws BAD_REQUEST for a malformed key, and
- * UNAUTHENTICATED for a wrong key.
+ * Decrypts the identity of a locked manager. `unlockKey` may be the swarm's newest key while the identity is still
+ * encrypted with an older key. In that case, the function fetches the older key from another manager. Throws
+ * BAD_REQUEST for a malformed key, and UNAUTHENTICATED for a wrong key.
  */
 export async function decryptLockedIdentity(
   identity: LockedIdentity,
@@ -63,8 +63,8 @@ interface PreviousKeyResponse {
 }
 
 /**
- * Queries all managers, because a partitioned manager may not have the newest key. Returns as soon as one of them
- * provides the key.
+ * Queries all managers, because a partitioned manager may not have the newest unlock key. Returns as soon as any
+ * manager provides the previous key.
  */
 async function fetchPreviousKey(
   identity: LockedIdentity,
@@ -100,9 +100,10 @@ async function fetchPreviousKey(
 }
 
 /**
- * Waits a few seconds for the other managers to encrypt their state with a new unlock key. Otherwise, after a power
- * failure, some managers would not accept the key that the user was just shown. Each manager is polled with a request
- * that proves knowledge of the new key. A manager accepts that request only after it has switched to the new key.
+ * Waits a few seconds for the other managers to encrypt their state with a new unlock key. Without this wait, a power
+ * failure could leave some managers unable to accept the key that the user was just shown. The function polls each
+ * manager with a request that proves knowledge of the new key. A manager accepts that request only after it has
+ * switched to the new key.
  */
 export async function waitForManagersToLock(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
   const { nodeId, root, managers, advertiseAddress } = identity;
@@ -114,7 +115,7 @@ export async function waitForManagersToLock(identity: Identity, unlockKey: strin
   const request = buildPreviousKeyRequest(nodeId, fingerprintUnlockKey(unlockKey), unlockKey);
   const waitForManager = async (address: string): Promise<void> => {
     try {
-      await wait(retryMs, settings.signal); // Wait even before the first attempt. A request that arrives too early is costly, because a manager that is not ready takes a full second to reject it.
+      await wait(retryMs, settings.signal); // Wait before the first attempt too. Asking too early wastes time, because a manager that is not ready takes a full second to reject the request.
       await callOnce(authority.formerKey, request, { ...settings, address });
     } catch (cause) {
       const error = fromServiceError(cause);

@@ -32,7 +32,7 @@ interface FakeAuthorityOptions {
   /** The certificate chain that the server sends, and the root CAs that it returns to new nodes. */
   readonly chain?: string;
   readonly trusted?: string;
-  /** How far the server's clock is ahead when it signs. */
+  /** How far the server's clock is ahead when the server signs a certificate. */
   readonly aheadMs?: number;
 }
 

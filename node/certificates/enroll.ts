@@ -18,7 +18,7 @@ import { fromServiceError, getRedirect } from "../../proto/grpc-error.ts";
 import { authority } from "../../proto/rpc.ts";
 import type { Identity } from "../state/identity.ts";
 
-/** The fields of an identity that come from the certificate authority. */
+/** The identity fields that the certificate authority provides. */
 export type IssuedIdentity = Pick<
   Identity,
   "nodeId" | "clusterId" | "role" | "certificate" | "key" | "root" | "managers"
@@ -35,8 +35,8 @@ export interface EnrollRequest {
 }
 
 /**
- * The timeout is generous because a manager responds slowly when many nodes join at once. Docker allows 20 s for the
- * whole join.
+ * This timeout is long because a manager responds slowly when many nodes join at once. Docker allows 20 s for the whole
+ * join.
  */
 const connectTimeoutMs = 15_000;
 const issueTimeoutMs = 15_000;
@@ -51,8 +51,8 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
   const { remote, token, signal, availability, dataPathAddress, description } = request;
   const { digest } = parseJoinToken(token);
   const encodedDescription = description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description));
-  // The manager also validates the description. It is validated here first because gRPC rejects a very large message
-  // with an error that does not name the cause.
+  // Validate the node description before sending it, although the manager validates it too. Otherwise gRPC would reject
+  // a very large message with an error that does not name the cause.
   if (description !== undefined) parseDescription(encodedDescription);
   const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectTimeoutMs });
   try {
@@ -93,8 +93,8 @@ async function fetchRoot(connection: JoinConnection, digest: string, signal: Abo
 }
 
 /**
- * Sends the certificate request to the connected manager. Retries with the leader if that manager is not, or is no
- * longer, the leader.
+ * Sends the certificate request to the connected manager. If that manager is not the leader, sends the request to the
+ * leader instead.
  */
 async function requestCertificate(
   connection: JoinConnection,
@@ -134,7 +134,7 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
   }
   const issued = await reissueExpired(trust.credentials, callSettings);
   const channel = createManagerCredentials(issued);
-  // A failure to rotate the key is ignored. The reissued certificate is valid, and the next scheduled renewal rotates
+  // Ignore a failure to rotate the key. The reissued certificate is valid, and the next scheduled renewal will rotate
   // the key.
   return await requestWithNewKey({ ...callSettings, credentials: () => channel, leaderWaitMs: shortTimeoutMs }).catch(
     () => issued,
@@ -151,8 +151,8 @@ async function requestWithNewKey(settings: LeaderCallSettings): Promise<IssuedId
 }
 
 /**
- * Replaces a certificate that TLS no longer accepts. The request is signed with the old key, which proves the node's
- * identity.
+ * Replaces a certificate that can no longer be used for TLS. The node proves its identity by signing the request with
+ * the old key.
  */
 async function reissueExpired(
   { certificate, key, root }: Credentials,
@@ -172,9 +172,8 @@ async function reissueExpired(
 type IssueResponse = ReturnType<typeof authority.issue.responseDeserialize>;
 
 /**
- * Validates the certificate before it is stored. A certificate that does not match its key or root CA would lock the
- * node out. The root CAs to trust are taken from the leader's response. If the response lists no root CA, `root` is
- * used.
+ * Validates a certificate before it is stored, because a certificate that does not match its key or root CA would lock
+ * the node out. The trusted root CAs come from the leader's response. If the response lists no root CA, `root` is used.
  */
 function validateIssuedCertificate(
   response: IssueResponse,

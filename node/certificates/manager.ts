@@ -19,7 +19,7 @@ export interface CertificateManagerOptions {
   readonly identity: IdentityStore;
   /** Returns the manager addresses to try. If this node is a manager, the list includes its own address. */
   readonly managers: () => readonly string[];
-  /** Returns the other managers' addresses, or this node's address if there are none. */
+  /** Returns the other managers' addresses. If there are no other managers, returns this node's address. */
   readonly otherManagers: () => readonly string[];
   /** Returns the cluster object from the local manager's state. Returns undefined on workers. */
   readonly cluster: () => Cluster | undefined;
@@ -78,10 +78,10 @@ export class CertificateManager {
   }
 
   /**
-   * Runs an operation that requests and stores a certificate, after all earlier operations have finished. The managers
-   * record only a node's last two keys. If operations overlapped, the node could store a key that the managers no
-   * longer have on record. The node could then not prove its identity after its certificate expired or the root CA was
-   * rotated.
+   * Runs an operation that requests and stores a certificate, after all earlier operations have finished. Operations
+   * must not overlap, because the managers record only a node's last two keys. With overlapping operations, the node
+   * could store a key that the managers no longer have on record. The node would then be unable to prove its identity
+   * after a certificate expiry or a CA rotation.
    */
   async runExclusive(operation: () => Promise<void>): Promise<void> {
     const done = this.#queue.then(operation);
@@ -89,7 +89,7 @@ export class CertificateManager {
     await done;
   }
 
-  /** Requests a certificate for the node's desired role from the other managers. Call it inside `runExclusive`. */
+  /** Asks the other managers for a certificate with the node's desired role. Must be called inside `runExclusive`. */
   requestForRoleChange(): Promise<IssuedIdentity> {
     return renew(this.trust, this.#options.otherManagers(), this.#options.signal);
   }
@@ -100,7 +100,8 @@ export class CertificateManager {
    */
   async install(issued: IssuedIdentity, newRaft?: RaftIdentity): Promise<void> {
     const { identity, signal } = this.#options;
-    // Do not write after the node has stopped, because the identity file may already belong to a new swarm membership.
+    // Do not write the identity file after the node has stopped, because the node may already have joined another swarm
+    // and reused the file.
     signal.throwIfAborted();
     await identity.update(({ raft: currentRaft, ...rest }) => {
       const raft = issued.role === "manager" ? (newRaft ?? currentRaft) : undefined;
@@ -160,8 +161,7 @@ export class CertificateManager {
   }
 
   /**
-   * Renews the certificate. Throws if the node's role has changed, because the role change procedure requests a
-   * separate certificate.
+   * Renews the certificate. Throws if the node's role has changed, because a role change requests its own certificate.
    */
   async #renewWithSameRole(): Promise<void> {
     const { identity, managers, onRoleChanged, signal } = this.#options;
@@ -172,8 +172,8 @@ export class CertificateManager {
   }
 
   /**
-   * Replaces a manager's expired certificate with a locally signed certificate. Otherwise, if all managers were down
-   * until their certificates expired, they could never connect to each other again.
+   * Replaces a manager's expired certificate with a locally signed certificate. This is needed if all managers were
+   * down until their certificates expired, because they could otherwise never connect to each other again.
    */
   async #signLocally(): Promise<void> {
     const { identity, otherManagers, log, signal } = this.#options;

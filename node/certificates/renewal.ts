@@ -21,25 +21,31 @@ export interface RenewalOptions {
 
 const hourMs = 3_600_000;
 /**
- * The minimum time between renewals. Without it, a node would flood the leader with requests if certificates were so
- * short-lived that each new certificate was already due for renewal.
+ * The minimum time between renewals. If certificates are very short-lived, each new certificate may already be due for
+ * renewal. This limit then keeps the node from flooding the leader with requests.
  */
 const minRenewalIntervalMs = 1_000;
 /**
- * Caps the retry delay while the node has no valid certificate, because the node cannot operate until the renewal
- * succeeds.
+ * The maximum retry delay while the node has no valid certificate. The delay is limited because the node cannot operate
+ * until the renewal succeeds.
  */
 const maxLockedOutRetryMs = 60_000;
 const freshCertificateMs = 60_000;
 
-/** Renews this node's certificate when it is due, when a manager rejects it, and when the root CA is rotated. */
+/**
+ * Renews this node's certificate in three cases: the renewal is due, a manager rejects the certificate, or the root CA
+ * is rotated.
+ */
 export class RenewalScheduler {
   readonly #options: RenewalOptions;
   #wakeUp = new AbortController();
   #isRejected = false;
-  /** When the certificate was last renewed, on the monotonic clock. */
+  /** The time of the last renewal, on the monotonic clock. */
   #renewedAt = Number.NEGATIVE_INFINITY;
-  /** The root CAs that this node should trust, and when to request a certificate from them (on the monotonic clock). */
+  /**
+   * The root CAs that this node should trust, and the time (on the monotonic clock) at which to request a certificate
+   * under these roots.
+   */
   #desiredRoots: { readonly roots: string; readonly at: number } | undefined;
   #lastError: string | undefined;
 
@@ -47,7 +53,7 @@ export class RenewalScheduler {
     this.#options = options;
   }
 
-  /** The error of the last attempt. Undefined if it succeeded. */
+  /** The error of the last renewal attempt. Undefined if the attempt succeeded. */
   get lastError(): string | undefined {
     return this.#lastError;
   }
@@ -62,15 +68,15 @@ export class RenewalScheduler {
 
   /** Called when a manager rejects this node's certificate. */
   onCertificateRejected(): void {
-    // Do not renew a newly issued certificate. If a manager rejects a new certificate, that manager's clock is wrong,
-    // and it would reject the next certificate too.
+    // Do not renew a newly issued certificate. A manager rejects a new certificate only if the manager's clock is
+    // wrong, so it would reject the next certificate too.
     const isNew = this.#options.clock.monotonic() - this.#renewedAt < freshCertificateMs;
     if (this.#isRejected || isNew) return;
     this.#isRejected = true;
     this.#wakeUp.abort();
   }
 
-  /** Runs until the signal aborts, and rejects with its reason. */
+  /** Runs until the signal aborts, and then rejects with the abort reason. */
   async run(): Promise<void> {
     const { identity, random, log, renew } = this.#options;
     for (let fraction = random.fraction(), failures = 0; ; ) {

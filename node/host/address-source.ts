@@ -8,7 +8,7 @@ export interface InterfaceAddress {
   readonly address: string;
 }
 
-/** Returns the addresses of this host that other nodes could use to reach it. */
+/** Returns the addresses at which other nodes might be able to reach this host. */
 export function listInterfaceAddresses(): readonly InterfaceAddress[] {
   const expiringAddresses = readExpiringAddresses();
   return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>

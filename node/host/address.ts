@@ -6,13 +6,13 @@ import { isWildcard } from "../api/hosts.ts";
 import { findSourceAddress, type InterfaceAddress, listInterfaceAddresses } from "./address-source.ts";
 
 export interface AddressRequest {
-  /** The value from the client: empty, an address or an interface name, with an optional port. */
+  /** The value that the client sent. It is empty, or it is an address or interface name with an optional port. */
   readonly advertise: string;
   readonly dataPath: string;
   readonly listen: string;
-  /** The daemon's flags, which apply to values that the client left empty. */
+  /** The values of the daemon's flags. They are used for any setting that the client left empty. */
   readonly defaults: { readonly advertise: string; readonly dataPath: string; readonly listen: string };
-  /** The address of a node that must be able to reach this one, if known. */
+  /** The address of another node that must be able to reach this node, if known. */
   readonly peer?: string;
 }
 
@@ -30,8 +30,8 @@ const defaultListenAddress = "0.0.0.0:2377";
 /** Chooses the addresses that this node listens on and advertises. Throws SkeinError BAD_REQUEST if they cannot be determined. */
 export async function chooseAddresses(request: AddressRequest): Promise<Addresses> {
   const { defaults } = request;
-  // Docker clients send the default listen address if the user specified none, so that value is treated as unset and
-  // the daemon's flag applies.
+  // Docker clients send the default listen address if the user did not specify an address. Treat that default as unset,
+  // so that the daemon's flag applies.
   const requestedListen =
     request.listen === "" || request.listen === defaultListenAddress ? defaults.listen : request.listen;
   const requestedAdvertise = [request.advertise, defaults.advertise].find((text) => text !== "");

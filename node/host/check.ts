@@ -5,7 +5,8 @@ import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirem
 
 /**
  * Logs the data plane requirements that this host does not meet. Throws SkeinError if task networking cannot work at
- * all. A node that is already in a swarm starts regardless, because its manager and running containers may still work.
+ * all. If the node is already in a swarm, the function does not throw, because the node's manager and running
+ * containers may still work.
  */
 export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> {
   const unmetRequirements = await probeHost();

@@ -3,8 +3,8 @@ import { createInterface } from "node:readline";
 import { listTcpListeners } from "../../overlay-net/io/kernel/listeners.ts";
 
 /**
- * Returns the sorted TCP ports below 30000 on which a process listens on a wildcard address. Higher ports are omitted,
- * because they change often and the cluster allocates published ports in that range.
+ * Returns the TCP ports below 30000 that processes have bound to a wildcard address, in sorted order. Higher ports are
+ * omitted, because they change often and the cluster allocates published ports in that range.
  */
 export async function listListeningPorts(
   listeners: typeof listTcpListeners = listTcpListeners,
@@ -25,7 +25,7 @@ async function readSocketTable(path: string): Promise<readonly number[]> {
       const [slot = "", address = "", , state] = line.trim().split(/\s+/);
       if (!slot.endsWith(":")) continue; // Skips the header line.
       // The kernel lists listening sockets first, so stop at the first socket that is not listening. On a busy host,
-      // 100,000 connections may follow.
+      // this avoids reading 100,000 more lines.
       if (state !== listenState) break;
       const port = /^0+:([0-9A-F]{4})$/.exec(address)?.[1];
       if (port !== undefined) ports.push(Number.parseInt(port, 16));

@@ -10,8 +10,7 @@ const headerBytes = 60;
 
 /**
  * Limits the TCP segment size of manager connections in both directions, so that packets fit the minimum path MTU. A
- * node behind a low-MTU link can then join the swarm and report its MTU, even though the path has not been measured
- * yet.
+ * node behind a low-MTU link can then join the swarm and report its MTU before the path has been measured.
  */
 export function clampControlPlaneMss(server: Server, advertiseAddress: string): void {
   const descriptor = getFileDescriptor(server);

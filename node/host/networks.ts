@@ -19,8 +19,8 @@ export function listHostNetworks(interfaces = networkInterfaces()): readonly str
 }
 
 /**
- * Returns an interface's subnet, narrowed to a /16 if it is larger. Larger subnets are sparsely used, so only the
- * addresses near the host's own address matter.
+ * Returns an interface's subnet. A subnet larger than /16 is narrowed to /16, because large subnets are sparsely used
+ * and only the addresses near the host's own address matter.
  */
 function toHostSubnet(address: string): string {
   const prefix = Math.max(parseInterface(address).prefix, 16);

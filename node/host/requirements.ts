@@ -1,4 +1,4 @@
-/** A requirement that this host does not meet, with a message for the administrator. */
+/** A requirement that this host does not meet. Includes a message for the administrator. */
 export interface UnmetRequirement {
   readonly text: string;
   /** True if task networking cannot work without this requirement. */
@@ -101,7 +101,7 @@ export const probeScript = [
   "lacks=",
   `try() { lack=$1; shift; said=$("$@" 2>&1 >/dev/null) || { lacks=1; echo "$lack${tab}"$said; }; }`,
   ...Object.entries({ ...commands, ...links }).map(([name, { probe }]) => `try ${name} ${probe}`),
-  // Tests all nftables rules in one call first. Only if that call fails is each rule tested separately.
+  // First test all nftables rules in one call. If that call fails, test each rule separately.
   `nft '${Object.values(rules)
     .map(({ table }) => table)
     .join("; ")}' 2>/dev/null || {`,

@@ -42,8 +42,8 @@ export class AttachmentClient {
       const portCount = request.Phase === "start" ? (request.Bindings?.length ?? 0) : 0;
       const expectedAttachment = request.Id === undefined ? undefined : { targets, portCount };
       const { task, networking } = await worker.attachedTask(taskId, expectedAttachment, signal);
-      // Detect a leader that runs an older version. Such a leader treats a request to change an existing container as a
-      // request for a new container.
+      // Check whether the leader runs an older version. An older leader misreads a request to change an existing
+      // container as a request for a new container.
       const isSupported =
         request.Id === undefined ? getConnectedContainerId(task.spec) === request.Container : request.Id === id;
       if (isSupported) return { id, taskId, networking };
@@ -57,8 +57,8 @@ export class AttachmentClient {
   }
 
   /**
-   * Releases an attachment's addresses and DNS names. If there is no leader, the managers release them later, when the
-   * node reports that the container does not exist.
+   * Releases an attachment's addresses and DNS names. If there is no leader, the managers release them later, after the
+   * node has reported that the container no longer exists.
    */
   async detach(id: ServiceId): Promise<void> {
     const { leaderCall, log } = this.#options;

@@ -98,9 +98,7 @@ async function createIdentity(id: string, role: Role, signedAt: Instant = realCl
   return { ...subject, ...own, ...addresses };
 }
 
-/**
- * Starts a worker node. Returns the callbacks through which the test delivers the leader's role and root CA updates.
- */
+/** Starts a worker node. Returns callbacks that let the test deliver role and root CA updates as the leader would. */
 async function startMember(identity: Identity): Promise<WorkerContext> {
   const { promise, resolve } = Promise.withResolvers<WorkerContext>();
   const noop = () => Promise.resolve();

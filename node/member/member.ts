@@ -133,24 +133,25 @@ export class Member {
   }
 
   /**
-   * Stops the components in reverse order. Containers and their traffic keep running. If `handOver` is set and this
-   * node is the leader, it first transfers leadership.
+   * Stops the components in reverse order. Containers keep running and keep receiving traffic. If `handOver` is set and
+   * this node is the leader, the node first transfers leadership.
    */
   async stop({ handOver = false } = {}): Promise<void> {
     this.#stopped.abort(new Error("the node is shutting down"));
     const worker = this.#worker;
-    // Stop the worker before transferring leadership, so that the next leader also treats this node as restarting.
+    // Stop the worker before transferring leadership, so that the next leader, like the current leader, treats this
+    // node as restarting.
     await worker?.stop();
     await this.#roles.idle();
     await this.#autolock.stop();
-    if (this.#worker !== worker) await this.#worker?.stop(); // If the worker instance has changed, an autolock change restarted the worker concurrently. Stop the new instance too.
+    if (this.#worker !== worker) await this.#worker?.stop(); // A concurrent autolock change may have restarted the worker. In that case, stop the new worker instance too.
     if (handOver) await this.#manager?.transferLeadership();
     await this.#manager?.stop();
     // Wait for pending identity writes, because the caller may write or remove the identity file next.
     await this.#identity.idle();
   }
 
-  /** Permanently stops and removes this node's containers. The node's role no longer changes afterwards. */
+  /** Permanently stops and removes this node's containers. After this call, the node no longer changes its role. */
   async removeContainers(): Promise<void> {
     this.#stopped.abort(new Error("the node is leaving the swarm"));
     await this.#roles.idle();
@@ -159,7 +160,7 @@ export class Member {
     this.#worker = undefined;
   }
 
-  /** Starts the manager. With `bootstrap`, it becomes the only member of a new cluster. */
+  /** Starts the manager. If `bootstrap` is set, the manager becomes the only member of a new cluster. */
   async startManager({ bootstrap }: { readonly bootstrap: boolean }): Promise<Manager> {
     const { clock, random, log, handle, onFatal, onCommit, stateDir } = this.#options;
     const { nodeId, clusterId, advertiseAddress, listenAddress, raft } = this.identity;
@@ -212,7 +213,7 @@ export class Member {
     const { advertiseAddress, raft } = this.identity;
     const isRejoining = (this.#manager?.raft.status().members.length ?? 0) > 0;
     const request = { address: advertiseAddress, raftId: raft?.id ?? 0, returns: isRejoining };
-    // This manager's own address is included last, because it may be the leader itself.
+    // Add this manager's own address at the end, because this manager may be the leader.
     const addresses = [...new Set([...this.#otherManagers(), advertiseAddress])];
     const { removed } = await callLeader(managersRpc.join, request, {
       ...this.#getLeaderCallSettings(signal),
@@ -221,15 +222,15 @@ export class Member {
     this.#roles.record({ kind: removed ? "removedFromRaft" : "joinedRaft" });
   }
 
-  /** Asks the leader to remove this manager from Raft, so that quorum no longer depends on its vote. */
+  /** Asks the leader to remove this manager from Raft, so that quorum no longer depends on this manager's vote. */
   async leaveManagers(signal: AbortSignal): Promise<void> {
     const settings = { ...this.#getLeaderCallSettings(signal), addresses: this.#otherManagers(), leaderWaitMs: 3_000 };
     await callLeader(managersRpc.leave, { raftId: this.identity.raft?.id ?? 0 }, settings);
   }
 
   /**
-   * Returns the manager addresses to try, most likely first. This includes the addresses that the worker received from
-   * leaders, which are stored across restarts.
+   * Returns the manager addresses to try, with the most promising address first. The list includes the addresses that
+   * the worker has received from leaders. The worker keeps those addresses across restarts.
    */
   managerAddresses(): readonly string[] {
     const { advertiseAddress, managers } = this.identity;
@@ -239,7 +240,7 @@ export class Member {
     return [...new Set([...local, ...(this.#worker?.managers() ?? []), ...managers])];
   }
 
-  /** Stores a new leader address, and moves the worker's session to it. */
+  /** Stores the address of a new leader, and moves the worker's session to that leader. */
   async useLeader(address: string): Promise<void> {
     this.#stopped.signal.throwIfAborted();
     await this.#identity.update((identity) => ({
@@ -251,15 +252,15 @@ export class Member {
   }
 
   /**
-   * Encrypts this manager's secrets on disk with the first unlock key, or stores them unencrypted if there is none. A
-   * failed call can be retried.
+   * Encrypts this manager's secrets on disk with the first unlock key. Without an unlock key, the secrets are stored
+   * unencrypted. A failed call can be retried.
    */
   async lockWith(lock: DiskLock, managers: readonly string[]): Promise<void> {
     let isEnablingAutolock = false;
     await this.#identity.update((identity) => {
       isEnablingAutolock = lock.unlockKeys.length > 0 && !hasUnlockKey(identity);
-      // When autolock is enabled, replace the keys that were stored unencrypted, because they may have been copied. The
-      // Raft log key is replaced now. The node's private key is replaced when the next certificate is issued.
+      // When autolock is turned on, replace the keys that were stored unencrypted, because someone may have copied
+      // them. The Raft log key is replaced now. The node's private key is replaced when the next certificate is issued.
       const raft = isEnablingAutolock && identity.raft ? { raft: withNewRaftKey(identity.raft) } : {};
       const exposedCertificate = isEnablingAutolock ? identity.certificate : identity.lock?.exposedCertificate;
       const exposedCertificateField = exposedCertificate === undefined ? {} : { exposedCertificate };
@@ -325,8 +326,8 @@ export class Member {
   }
 
   /**
-   * Switches the running Raft log to the encryption key in the identity. The next start will use that key to read the
-   * log.
+   * Switches the open Raft log to the encryption key that is stored in the identity. This is necessary because the next
+   * start uses that key to read the log.
    */
   async #applyRaftKey(): Promise<void> {
     const { raft } = this.identity;

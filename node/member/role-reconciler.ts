@@ -17,7 +17,10 @@ import {
 export interface RoleReconcilerOptions {
   readonly certificates: CertificateManager;
   readonly currentRole: () => CurrentRole;
-  /** Whether the worker is running. Role changes wait for the worker, because it has the latest manager addresses. */
+  /**
+   * Whether the worker is running. Role changes wait for the worker to start, because the worker has the latest manager
+   * addresses.
+   */
   readonly isWorkerRunning: () => boolean;
   readonly joinRaft: (signal: AbortSignal) => Promise<void>;
   readonly promote: (issued: IssuedIdentity) => Promise<void>;
@@ -48,7 +51,7 @@ export class RoleReconciler {
     this.#state = applyRoleEvent(this.#state, event);
   }
 
-  /** Sets the desired role, and starts working towards it unless that is already in progress. */
+  /** Sets the desired role, and starts the role change unless a change is already in progress. */
   reconcile(role: Role = this.#state.desired): void {
     this.record({ kind: "assigned", role });
     if (!this.#options.isWorkerRunning() || this.#isRunning || this.#nextAction() === "none") return;
@@ -69,7 +72,7 @@ export class RoleReconciler {
     return nextRoleAction(this.#state, this.#options.currentRole());
   }
 
-  /** Retries indefinitely, because an attempt that fails now, for example without quorum, may succeed later. */
+  /** Retries indefinitely, because a failure (such as loss of quorum) may be temporary. */
   async #run(): Promise<void> {
     const { certificates, joinRaft, log, signal } = this.#options;
     this.#isRunning = true;

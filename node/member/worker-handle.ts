@@ -11,13 +11,13 @@ interface WorkerContext {
   readonly identity: () => PublicIdentity;
   /** Addresses of managers to try. */
   readonly managers: () => readonly string[];
-  /** The last known leader's address. A node that has just joined the swarm already has this address. */
+  /** The address of the last known leader. A node that has just joined the swarm knows this address from the join. */
   readonly leader: string | undefined;
   /** Called for every connection, because certificates are renewed while the process runs. */
   readonly credentials: () => grpc.ChannelCredentials;
   /**
-   * Opens a connection to the manager at this address, for use as a node-to-node channel. Absent while the local
-   * manager is locked.
+   * Opens a connection to the manager at this address. The connection carries a node-to-node channel. Absent while the
+   * local manager is locked.
    */
   readonly connectChannel?: (address: string) => Socket;
   /** Called with the node's desired role, as assigned by the leader. */
@@ -33,11 +33,11 @@ export interface WorkerHandle
   extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts" | "keepBlobCopy"> {
   /** The manager addresses last received from a leader. */
   managers(): readonly string[];
-  /** Moves the worker's session to the given leader, which this node's Raft instance has just detected. */
+  /** Moves the worker's session to the given leader. Called when this node's Raft instance detects a new leader. */
   switchLeader(leader: string): void;
   /** Stops without affecting containers or their traffic. */
   stop(): Promise<void>;
-  /** Stops and removes all of the swarm's containers on this node. Throws if some cannot be removed. */
+  /** Stops and removes all of the swarm's containers on this node. Throws if a container cannot be removed. */
   leave(): Promise<void>;
 }
 
@@ -52,7 +52,7 @@ export interface ContainerNetworkKeeper {
   readonly managers: readonly string[];
   /** Stops without affecting containers or their traffic. */
   stop(): Promise<void>;
-  /** Stops and removes all of the swarm's containers on this node. Throws if some cannot be removed. */
+  /** Stops and removes all of the swarm's containers on this node. Throws if a container cannot be removed. */
   leave(): Promise<void>;
 }
 

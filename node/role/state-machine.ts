@@ -3,9 +3,9 @@ import type { Role } from "../../model/node/node.ts";
 /** A node's progress towards the role that the leader has assigned to it. */
 export interface RoleState {
   readonly desired: Role;
-  /** The role that the leader assigned after the last certificate request was sent, if any. */
+  /** Set if the leader assigned a role after this node sent its last certificate request. */
   readonly assignedSinceRequest: Role | undefined;
-  /** Whether Raft has removed this manager. It can then only rejoin with a new Raft ID. */
+  /** Whether Raft has removed this manager. A removed manager can rejoin only with a new Raft ID. */
   readonly isRemoved: boolean;
   /** Whether the leader has confirmed the Raft membership of the running manager. */
   readonly hasJoined: boolean;
@@ -28,7 +28,7 @@ export type RoleEvent =
 
 /**
  * A restarted manager is initially treated as not having joined Raft, because its log may be outdated. Only the leader
- * can confirm its membership.
+ * can confirm that the manager is still a member.
  */
 export function initialRoleState(role: Role): RoleState {
   return { desired: role, assignedSinceRequest: undefined, isRemoved: false, hasJoined: false };
@@ -60,7 +60,7 @@ export function nextRoleAction(state: RoleState, current: CurrentRole): "none" |
   return current.role === "manager" && !state.hasJoined ? "joinRaft" : "none";
 }
 
-/** Chooses the transition for a newly issued certificate. It is "none" if the role change has been reverted. */
+/** Chooses the role transition for a newly issued certificate. Returns "none" if the role change has been reverted. */
 export function chooseTransition(state: RoleState, current: CurrentRole, issued: Role): "none" | "promote" | "demote" {
   if (issued === current.role && componentsMatchRole(state, current)) return "none";
   return issued === "manager" ? "promote" : "demote";

@@ -10,7 +10,10 @@ export class IdentityStore {
   /** Resolves when the last queued update has finished. Never rejects. */
   #queue: Promise<void> = Promise.resolve();
 
-  /** If the node has just joined, `initial` is not written to disk until the first update. */
+  /**
+   * If the node has just joined the swarm, the `initial` identity is not on disk yet. It is written with the first
+   * update.
+   */
   constructor(stateDir: string, initial: Identity) {
     this.#stateDir = stateDir;
     this.#current = initial;

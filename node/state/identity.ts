@@ -16,7 +16,8 @@ export interface RaftIdentity {
   /** Previous keys that may still be needed to decrypt Raft log files. */
   readonly olderKeys?: readonly string[];
   /**
-   * The Raft IDs of the previous cluster's members. Set when this manager forces a new cluster after loss of quorum.
+   * The Raft IDs of the previous cluster's members. Set when `--force-new-cluster` is run on this manager after loss of
+   * quorum.
    */
   readonly formerIds?: readonly number[];
 }
@@ -29,7 +30,7 @@ export interface Identity {
   readonly nodeId: NodeId;
   readonly clusterId: ClusterId;
   readonly role: Role;
-  /** PEM-encoded, like `key` and `root`. */
+  /** `certificate`, `key` and `root` are all PEM-encoded. */
   readonly certificate: string;
   readonly key: string;
   readonly root: string;
@@ -53,8 +54,8 @@ export interface DiskLock {
    */
   readonly unlockKeys: readonly string[];
   /**
-   * The version of the cluster object that the keys came from. Older versions of the object are ignored when the Raft
-   * log is replayed after a restart.
+   * The version of the cluster object that the keys came from. It is used to ignore older versions of that object when
+   * the Raft log is replayed after a restart.
    */
   readonly version: number;
   /** The certificate whose private key was stored unencrypted before autolock was enabled. */
@@ -79,7 +80,7 @@ export function isLocked(identity: Identity | LockedIdentity): identity is Locke
   return "locked" in identity;
 }
 
-/** Decrypts the identity. Returns undefined if it is locked with a different key. */
+/** Decrypts the identity. Returns undefined if the identity was encrypted with a different key. */
 export function unlockIdentity({ locked, ...publicFields }: LockedIdentity, unlockKey: string): Identity | undefined {
   const text = unseal(locked.sealed, unlockKey, "a manager's disk");
   // The cast is safe because toStoredIdentity() wrote this JSON.
@@ -125,7 +126,7 @@ export function statePaths(stateDir: string): {
 export async function readIdentity(stateDir: string): Promise<Identity | LockedIdentity | undefined> {
   const path = statePaths(stateDir).identity;
   try {
-    // The cast reflects what writeIdentity writes. The required fields are checked below.
+    // The cast matches the format that `writeIdentity` writes. The required fields are checked below.
     const identity = JSON.parse(await readFile(path, "utf8")) as Identity | LockedIdentity;
     const requiredFields = [
       identity.nodeId,
@@ -145,8 +146,8 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
 }
 
 /**
- * Replaces the identity file atomically and syncs it to disk. Only the file's owner can read it. With autolock, the
- * secret fields are also encrypted with the unlock key. Calls must not overlap.
+ * Replaces the identity file atomically and syncs it to disk. Only the file's owner can read the file. With autolock,
+ * the secret fields are also encrypted with the unlock key. Calls must not overlap.
  */
 export async function writeIdentity(stateDir: string, identity: Identity): Promise<void> {
   const path = statePaths(stateDir).identity;
@@ -167,7 +168,10 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
   return names.some((name) => name.endsWith(".seg"));
 }
 
-/** Durably removes all membership state. The identity is removed last, so that an interrupted leave can be repeated. */
+/**
+ * Removes all swarm membership state, and syncs the removal to disk. The identity is removed last, so that an
+ * interrupted `swarm leave` can be repeated.
+ */
 export async function removeState(stateDir: string): Promise<void> {
   const { identity, raft, worker, formerWorker, images, quorumAlert } = statePaths(stateDir);
   const workerPaths = [
@@ -184,8 +188,8 @@ export async function removeState(stateDir: string): Promise<void> {
   await rm(removedRaft, { recursive: true, force: true });
   await rename(raft, removedRaft)
     .then(() => syncDirectory(stateDir))
-    .catch(() => undefined); // The rename fails if there is no log or no disk space for the new name. The log is then deleted in place.
-  // Also remove the temporary identity file that a crash may have left behind, because it contains a private key.
+    .catch(() => undefined); // The rename fails if the log does not exist, or if the disk has no space for the new name. In that case, the log is deleted under its original name.
+  // A crash may have left a temporary identity file behind. Remove that file too, because it contains a private key.
   for (const path of [removedRaft, raft, quorumAlert, ...workerPaths, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
   // The directory may be missing, or may be the mount point of a separate disk.

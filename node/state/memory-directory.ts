@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 
 /**
- * Returns a directory under /run, which is usually a tmpfs, for data that must not be written to disk. The name
- * includes a hash of the state directory so that several nodes can run on one host, as in tests.
+ * Returns a directory for data that must not be written to disk. The directory is under /run, which is usually a tmpfs.
+ * Its name includes a hash of the state directory, so that several nodes can run on one host (for example in tests).
  */
 export function memoryDirectory(
   stateDir: string,

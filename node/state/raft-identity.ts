@@ -7,7 +7,7 @@ import type { RaftIdentity } from "./identity.ts";
  */
 const maxOlderKeys = 4;
 
-/** A Raft ID must never be reused, so it consists of 48 random bits. */
+/** Generates a Raft ID from 48 random bits, because an ID must never be reused. */
 export function newRaftIdentity(): RaftIdentity {
   return { id: randomBytes(6).readUIntBE(0, 6) || 1, key: newRaftKey() };
 }

@@ -11,7 +11,7 @@ export type WorkerStorage = "disk" | "memory";
 /**
  * Moves the worker's state directory to disk or to memory. Managers with autolock keep the directory in memory, because
  * it holds unencrypted task specs and configs. The path does not change, because containers mount files from the
- * directory. A reboot empties the in-memory directory, which is harmless because a reboot also stops all tasks.
+ * directory. A reboot empties the in-memory directory. This is harmless, because a reboot also stops all tasks.
  *
  * The worker must be stopped during the move. A failure is only logged, so that containers and DNS keep running. The
  * next start retries the move.
@@ -63,8 +63,8 @@ async function detectStorage(path: string): Promise<WorkerStorage | undefined> {
 }
 
 /**
- * Copies a directory, preserving the file owners and modes that containers rely on. A missing source yields an empty
- * directory.
+ * Copies a directory. File owners and modes are preserved, because containers rely on them. If the source does not
+ * exist, creates an empty directory.
  */
 async function copy(from: string, to: string): Promise<void> {
   const { mode = 0o700, uid = 0, gid = 0 } = (await ignoreMissingFile(lstat(from))) ?? {};

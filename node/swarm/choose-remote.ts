@@ -6,7 +6,7 @@ const connectTimeoutMs = 5_000;
 
 /**
  * Returns the first manager address that accepts a connection. If no manager accepts, returns the first address in the
- * list. Joining through that address then fails with an error that names the cause.
+ * list, so that the join fails with an error that names the cause.
  */
 export async function chooseManagerAddress(addresses: readonly string[], abortSignal: AbortSignal): Promise<string> {
   const [first = ""] = addresses;

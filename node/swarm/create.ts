@@ -64,7 +64,10 @@ async function buildSeedCommand(
   };
 }
 
-/** Builds the join command for the first manager of a new or restored swarm, which has signed its own certificate. */
+/**
+ * Builds the join command for the first manager of a new or restored swarm. That manager has signed its own
+ * certificate.
+ */
 export async function describeFirstManager(
   identity: Identity,
   availability: InitRequest["availability"],

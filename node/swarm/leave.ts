@@ -13,11 +13,11 @@ export function managerLeaveError(manager: Manager | undefined): SkeinError {
     return unavailable(`${intro}${noLeader}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
-  // A follower cannot tell from Raft that another manager's disk is full, so check the node objects.
+  // Check the node objects for full disks, because Raft does not show a follower that another manager's disk is full.
   const nodesWithFullDisk = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
   const hasFullDisk = (id: number): boolean => nodesWithFullDisk.some((node) => node.manager?.raftId === id);
-  // Count the leaving manager as reachable, because `formatLeaveWarning` assumes this when it calculates the remaining
-  // quorum.
+  // Count the leaving manager as reachable, because `formatLeaveWarning` expects that manager to be included when it
+  // calculates the remaining quorum.
   const reachable = voters.filter(
     (member) => member.id === manager.options.raftId || (member.reachable !== false && !hasFullDisk(member.id)),
   ).length;

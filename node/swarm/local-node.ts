@@ -50,14 +50,14 @@ export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
 
 type Membership =
   | { readonly kind: "outside"; readonly error?: string }
-  /** The node is creating, joining or leaving a swarm. `done` settles when that has finished. */
+  /** The node is creating, joining or leaving a swarm. `done` settles when the operation has finished. */
   | { readonly kind: "changing"; readonly done: Promise<unknown>; readonly abort: AbortController }
   /** A restarted manager that is waiting for its unlock key. */
   | { readonly kind: "locked"; readonly identity: LockedIdentity; readonly containers: ContainerNetworkKeeper }
   /** `ready` is false while the components are starting after a restart. */
   | { readonly kind: "member"; readonly member: Member; readonly ready: boolean };
 
-/** The local node, whether or not it is in a swarm. Creates, joins and leaves swarms. */
+/** The local node. It exists even while the node is not in a swarm, and it creates, joins and leaves swarms. */
 export class SwarmNode implements NodeBackend {
   readonly memory: MemoryCredentials;
   readonly #options: SwarmNodeOptions & NodeOptions;
@@ -83,7 +83,9 @@ export class SwarmNode implements NodeBackend {
     this.#settled = this.#waitForFirstLeader();
   }
 
-  /** Starts the node from the identity on disk. If there is none, removes any state left by an interrupted join. */
+  /**
+   * Starts the node from the identity on disk. If no identity exists, removes any state left by an interrupted join.
+   */
   async resume(): Promise<void> {
     this.#resumed.resolve(this.#resume());
     await this.#resumed.promise;
@@ -159,7 +161,7 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * Whether this node's manager is receiving and storing changes from a leader. Only then does it learn about changes
+   * Whether this node's manager is receiving and storing changes from a leader. If not, the manager may miss changes
    * such as revoked access. False while the manager's disk is full.
    */
   get hasLeader(): boolean {
@@ -173,7 +175,7 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * The managers to which API connections are relayed while this node cannot sign a server certificate. Undefined
+   * The managers that receive this node's API connections while the node cannot sign a server certificate. Undefined
    * outside a swarm.
    */
   get apiRelayTarget(): ApiRelayTarget | undefined {
@@ -268,7 +270,10 @@ export class SwarmNode implements NodeBackend {
     if (identity.role === "manager") throw managerLeaveError(manager);
   }
 
-  /** Handles a failure that leaves only some components running. Only a restart can recover from that. */
+  /**
+   * Handles a failure that leaves only some components running. The process must restart to recover from such a
+   * failure.
+   */
   #failFatally(error: unknown): never {
     this.#options.onFatal(error);
     throw error;
@@ -393,7 +398,10 @@ export class SwarmNode implements NodeBackend {
     if (this.#membership.kind === "member") await this.#membership.member.stop({ handOver });
   }
 
-  /** Runs an init or join. The operation continues if the caller stops waiting, and cleans up if it fails. */
+  /**
+   * Runs a swarm init or join. The operation continues even if the caller stops waiting. A failed operation is cleaned
+   * up.
+   */
   async #changeMembership(signal: AbortSignal, work: (abortSignal: AbortSignal) => Promise<Member>): Promise<Member> {
     const abort = new AbortController();
     const done = this.#runMembershipChange(work, abort.signal);
@@ -440,8 +448,8 @@ export class SwarmNode implements NodeBackend {
       // then crashed without a saved identity, the swarm could lose quorum.
       await member.save();
       await member.joinManagers(abortSignal).catch(async (error: unknown) => {
-        // Leave Raft after a failed join, because the leader may already have added this manager as a member. In a
-        // swarm with only one other manager, leaving this manager registered but offline would cause loss of quorum.
+        // Leave Raft after a failed join, because the leader may already have added this manager as a member. If the
+        // swarm has only one other manager, an offline second member would cause loss of quorum.
         await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftTimeoutMs));
         throw error;
       });
@@ -449,8 +457,8 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * Implements `--force-new-cluster` after permanent loss of quorum. This manager becomes the only manager, with its
-   * local copy of the state.
+   * Implements `--force-new-cluster` after permanent loss of quorum. This manager becomes the only manager, and
+   * continues from its local copy of the cluster state.
    */
   async #recover(membership: Membership & { kind: "member" }, request: InitRequest): Promise<NodeId> {
     const { member } = membership;

@@ -7,8 +7,8 @@ import type { Member } from "../member/member.ts";
 const pingTimeoutMs = 5_000;
 
 /**
- * Connects this node to a manager whose address has changed after a restore or `--force-new-cluster`. Mutual TLS proves
- * that the node and the manager belong to the same swarm. On failure, throws SkeinError and changes nothing.
+ * Connects this node to a manager at a new address, after a restore or `--force-new-cluster`. Mutual TLS proves that
+ * the node and the manager belong to the same swarm. On failure, throws SkeinError and changes nothing.
  */
 export async function reconnect(member: Member, address: string, signal: AbortSignal): Promise<void> {
   const fetchLeaderAddress = async (manager: string): Promise<string> => {

@@ -17,7 +17,7 @@ import { type NodeOptions, toAddressFields } from "./start-member.ts";
 
 const recoveryTimeoutMs = 30_000;
 
-/** The changes to a manager's identity when it forces a new cluster. */
+/** The changes that `--force-new-cluster` makes to a manager's identity. */
 export interface Recovery {
   readonly addresses: ReturnType<typeof toAddressFields> & Pick<Identity, "managers">;
   readonly raft: Required<Pick<RaftIdentity, "id" | "formerIds">>;
@@ -54,7 +54,7 @@ export async function prepareRecovery(
   return {
     addresses: { ...toAddressFields(addresses), managers: [addresses.advertise] },
     raft: { id: newRaftIdentity().id, formerIds },
-    // Signs with the new settings, because the external CA may have been lost along with the other managers.
+    // Sign with the new CA settings, because the previous external CA may have failed together with the other managers.
     signed: await signOwnCertificate(
       { nodeId, clusterId, role },
       { ...cluster, spec: settings.spec },
@@ -66,14 +66,14 @@ export async function prepareRecovery(
   };
 }
 
-/** Restarts this node as the only manager, with its local copy of the cluster state. Containers keep running. */
+/** Restarts this node as the only manager, using its local copy of the cluster state. Containers keep running. */
 export async function recover(
   member: Member,
   { addresses, raft, signed, replaces }: Recovery,
   options: NodeOptions,
 ): Promise<Member> {
   await member.stop();
-  // Read the identity only after the node has stopped, because until then autolock may rotate the Raft key and the
+  // Read the identity only after the node has stopped. While the node runs, autolock may rotate the Raft key and the
   // certificate may be renewed.
   const last = member.identity;
   const certificateFields = last.certificate === replaces ? signed : {};
@@ -91,8 +91,8 @@ export async function recover(
 }
 
 /**
- * Returns the node's previous addresses as defaults. They apply only if the user specified no addresses and this host
- * still has the previous addresses.
+ * Returns the node's previous addresses for use as defaults. The defaults apply only if the user specified no addresses
+ * and this host still has the previous addresses.
  */
 export function getPreviousAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;

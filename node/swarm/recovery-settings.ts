@@ -9,7 +9,7 @@ import type { Availability } from "../../model/node/node.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 
-/** The settings that are passed together with `swarm init --force-new-cluster` and applied to the recovered swarm. */
+/** The settings that a user passes to `swarm init --force-new-cluster`. They are applied to the recovered swarm. */
 export interface RecoverySettings {
   readonly spec: SwarmSpec;
   readonly availability: Availability | undefined;
@@ -45,8 +45,8 @@ export async function prepareSettings(
 }
 
 /**
- * Throws if a flag would change a fixed setting. These settings cannot change because running containers and other
- * nodes depend on them.
+ * Throws if a flag would change an immutable setting. A setting is immutable if running containers or other nodes
+ * depend on it.
  */
 function requireUnchanged<Value>(flag: string, requested: Value | undefined, current: Value): void {
   if (requested === undefined || isSame(requested, current)) return;
@@ -55,8 +55,8 @@ function requireUnchanged<Value>(flag: string, requested: Value | undefined, cur
 }
 
 /**
- * Commits the recovery settings that differ from `before`, which is the swarm spec from before the recovery. The
- * recovered manager must be the leader. Throws UNAVAILABLE.
+ * Commits the settings that differ from the swarm spec before the recovery (`before`). The recovered manager must be
+ * the leader. Throws UNAVAILABLE.
  */
 export async function applySettings(
   manager: Manager,

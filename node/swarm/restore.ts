@@ -27,7 +27,7 @@ import { describeFirstManager } from "./create.ts";
 import { type NodeOptions, newId, startMember, toAddressFields } from "./start-member.ts";
 
 /**
- * The restored cluster starts this many Raft indexes after the backup's index. Object versions are Raft indexes, and
+ * The restored cluster's Raft index starts this far above the backup's index. Object versions are Raft indexes, and
  * clients and nodes may still hold versions that were issued after the backup was taken. The gap ensures that those
  * versions are lower than all new versions.
  */
@@ -40,8 +40,8 @@ export interface PreparedRestore {
 }
 
 /**
- * Reads the whole backup and builds, in memory, a cluster state with this node as the only manager. Changes nothing on
- * disk. Throws SkeinError.
+ * Reads the whole backup, and builds an in-memory cluster state in which this node is the only manager. Changes nothing
+ * on disk. Throws SkeinError.
  */
 export async function prepareRestore(
   request: RestoreRequest,
@@ -77,7 +77,10 @@ export async function prepareRestore(
   return { identity, store, result };
 }
 
-/** The identity is written last. If the process crashes before that, the next start removes the Raft directory. */
+/**
+ * Writes the identity last. If the process crashes before the identity is written, the next start removes the Raft
+ * directory.
+ */
 export async function startRestored({ identity, store }: PreparedRestore, options: NodeOptions): Promise<Member> {
   const { id, key } = assertPresent(identity.raft, "a manager's Raft ID");
   await importSnapshot({

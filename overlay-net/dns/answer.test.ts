@@ -11,7 +11,7 @@ const many = Array.from({ length: 10_000 }, (_, index) => `10.1.${index >> 8}.${
 const addresses = new Map([
   ["web", ["10.0.1.100"]],
   ["tasks.web", ["10.0.1.10", "10.0.1.11"]],
-  ["some", many.slice(0, 31)], // The name "many" has one more address than fits in a UDP response.
+  ["some", many.slice(0, 31)], // The DNS name "many" has too many addresses for a UDP response, by exactly one.
   ["many", many],
 ]);
 const pointers = new Map([["10.0.1.100", "web.app"]]);

@@ -48,8 +48,8 @@ export function resolveClusterName(
 }
 
 /**
- * Returns the response for a client whose external queries must not be forwarded, or undefined if forwarding is
- * allowed. The callback reports whether a container is also on a non-Skein network.
+ * If the client's external queries must not be forwarded, returns the response to send instead. Otherwise returns
+ * undefined. The callback reports whether a container is also on a non-Skein network.
  */
 export function getForwardingDenial(
   zone: Zone,
@@ -61,14 +61,14 @@ export function getForwardingDenial(
   // If the service has custom DNS servers, respond with REFUSED. The engine then queries those servers from inside the
   // container.
   if (task === undefined || task.hasNameservers) return { code: "refused" };
-  // Do not forward queries from an internal network, because they could leak data. Respond with NXDOMAIN, because musl
-  // (Alpine) ignores REFUSED and waits five seconds.
+  // Do not forward queries from an internal network, because they could leak data. Respond with NXDOMAIN instead of
+  // REFUSED, because musl (Alpine) ignores REFUSED and waits five seconds.
   return task.confined && !hasOtherEgress(client) ? { code: "unknownName" } : undefined;
 }
 
 /**
- * Encodes a response with as many addresses as fit. A truncated UDP response has the TC flag, so that clients can retry
- * over TCP.
+ * Encodes a response with as many addresses as fit in the message. A truncated UDP response has the TC flag, so that
+ * clients can retry over TCP.
  */
 export function encodeResponse(
   { head, datagramMax }: DnsQuery,
@@ -109,8 +109,8 @@ export function encodeResponse(
 }
 
 /**
- * Maps consecutive counter values to positions that are far apart (Fibonacci hashing), so that consecutive truncated
- * responses contain mostly different addresses.
+ * Maps consecutive counter values to positions that are far apart (Fibonacci hashing). As a result, consecutive
+ * truncated responses contain mostly different addresses.
  */
 function scatterIndex(rotation: number, length: number): number {
   return Math.floor(((Math.imul(rotation, 0x9e3779b1) >>> 0) / 2 ** 32) * length);

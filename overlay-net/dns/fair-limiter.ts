@@ -46,8 +46,8 @@ export class FairLimiter {
   }
 
   /**
-   * Tries to free a slot for the requesting client. This always succeeds if the client has no slots. Otherwise a slot
-   * is evicted only if that distributes the slots more evenly.
+   * Tries to free a slot for the requesting client. This always succeeds if that client has no slots. Otherwise the
+   * function evicts a slot only if the eviction distributes the slots more evenly.
    */
   #evictFromBusiestClient(clientSlotCount: number): boolean {
     let [largest, busiest] = [clientSlotCount === 0 ? 0 : clientSlotCount + 1, ""];

@@ -54,7 +54,8 @@ test("never returns a mismatched response to arbitrary input", () => {
         if (answer === undefined) continue;
         expect([...answer.subarray(0, 2)]).toEqual([...message.subarray(0, 2)]);
         expect(question === undefined || isResponseTo(question, answer)).toBe(true);
-        // A DNS response must never trigger another response, or two resolvers could respond to each other forever.
+        // A DNS response must never trigger another response. Otherwise two resolvers could respond to each other
+        // forever.
         expect(parseQuery(answer)).toBeUndefined();
         expect(() => decode(Buffer.from(answer))).not.toThrow();
       }
@@ -98,7 +99,7 @@ test("quickly parses a large message with long compression pointer chains", () =
   message.writeUInt16BE(1_000, 10);
   for (let at = 17; at < 4_000; at += 2) message.writeUInt16BE(0xc000 | Math.max(12, at - 2), at);
   for (let at = 4_000; at + 12 <= message.length; at += 12) message.writeUInt16BE(0xc000 | 3_998, at);
-  // Following every pointer would take minutes.
+  // A parser that followed every compression pointer would need minutes for this loop.
   for (let times = 0; times < 20_000; times += 1) parseQuery(message);
   expect(parseQuery(message)?.name).toBe("");
 });

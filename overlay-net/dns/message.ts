@@ -1,11 +1,14 @@
 export interface DnsQuery {
-  /** The dot-separated name. A label that contains a literal dot is altered so that it matches no name. */
+  /**
+   * The dot-separated name. If a label contains a literal dot, that dot is replaced, so that the name matches no DNS
+   * record.
+   */
   readonly name: string;
   /** The numeric record type. See `recordTypes`. */
   readonly type: number;
   /**
-   * The message up to the end of the question section. It is echoed unchanged, because clients compare it with their
-   * query.
+   * The start of the message, up to the end of the question section. The response repeats the question unchanged,
+   * because clients compare it with their query.
    */
   readonly head: Uint8Array;
   /** The largest UDP datagram that the client accepts. */
@@ -34,9 +37,9 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 const datagramBytes = { least: 512, most: 4_096 } as const;
 
 /**
- * Parses a query. Returns undefined for a response, or for a malformed, oversized or multi-question message.
- * Compression pointers are not followed, because they can form long chains. Following them is also unnecessary: the
- * parser needs only the name in the question, which is never compressed.
+ * Parses a query. Returns undefined for a response, and for a message that is malformed, is too large or has several
+ * questions. The parser does not follow compression pointers, because they can form long chains. It needs only the name
+ * in the question, and that name is never compressed.
  */
 export function parseQuery(message: Uint8Array): DnsQuery | undefined {
   const view = toDataView(message);
@@ -62,8 +65,8 @@ export function isQuery(message: Uint8Array): boolean {
 }
 
 /**
- * Returns whether the message is the response to this query: it has the same id and echoes the question. Some servers
- * omit the question in error responses.
+ * Returns whether the message is the response to this query. A response must have the same ID and repeat the question.
+ * The exception is error responses, in which some servers omit the question.
  */
 export function isResponseTo({ head }: Pick<DnsQuery, "head">, message: Uint8Array): boolean {
   if (message.length < headerBytes || isQuery(message)) return false;

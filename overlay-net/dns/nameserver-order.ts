@@ -5,8 +5,8 @@
 export type DnsOutcome = "answer" | "denial" | "failure";
 
 /**
- * The nameservers to query now, and when to check again if no response arrives. `isOver` means that there is no point
- * in waiting for further responses.
+ * The nameservers to query now, and the time to check again if no response arrives. `isOver` is true if no further
+ * response is worth waiting for.
  */
 export interface QueryStep {
   readonly ask: readonly string[];
@@ -17,8 +17,8 @@ export interface QueryStep {
 /** How long to wait for one nameserver before also querying the next. Recursive resolution rarely takes longer. */
 const hedgeDelayMs = 1_000;
 /**
- * How long to keep waiting after a nameserver responds with NXDOMAIN. This grace period applies to the nameservers that
- * are listed after it in resolv.conf.
+ * After a nameserver responds with NXDOMAIN, how long to keep waiting for the nameservers that follow it in
+ * resolv.conf.
  */
 const nxdomainGraceMs = 1_000;
 /**
@@ -26,7 +26,10 @@ const nxdomainGraceMs = 1_000;
  * considered unresponsive after it leaves one query unanswered for `silentMs`.
  */
 const thresholds = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
-/** How long a nameserver stays penalized. It is then treated normally again, because it may have recovered. */
+/**
+ * How long a nameserver stays marked as slow or unresponsive. After this time it is treated normally again, because it
+ * may have recovered.
+ */
 const penaltyMs = 60_000;
 
 interface Penalty {
@@ -36,7 +39,8 @@ interface Penalty {
 }
 
 /**
- * Tracks which nameservers fail to respond to queries that other nameservers answer. Times are monotonic milliseconds.
+ * Tracks the nameservers that fail to respond while other nameservers do respond. Times are in milliseconds on the
+ * monotonic clock.
  */
 export class NameserverHealth {
   readonly #penalties = new Map<string, Penalty>();
@@ -55,7 +59,7 @@ export class NameserverHealth {
     this.#penalties.delete(server);
   }
 
-  /** Records that another nameserver answered first, after `server` had not responded for `waitedMs`. */
+  /** Records that another nameserver answered first. `waitedMs` is how long `server` had been silent at that point. */
   recordOvertaken(server: string, waitedMs: number, now: number): void {
     const before = this.#getPenalty(server, now);
     this.#penalties.set(server, {
@@ -83,9 +87,9 @@ interface Attempt {
 }
 
 /**
- * Schedules one query across the nameservers. The next server is queried when the previous servers have failed, or in
- * parallel when they are slow. The first answer is used. An NXDOMAIN response is accepted only when no other server is
- * still expected to resolve the name.
+ * Schedules one query across the nameservers. The next server is queried when the previous servers have failed. It is
+ * also queried in parallel if they are slow. The first answer is used. An NXDOMAIN response is accepted only when no
+ * other server is still expected to resolve the name.
  */
 export class QueryScheduler {
   /** In resolv.conf order. */
@@ -129,8 +133,8 @@ export class QueryScheduler {
 
   /** Call this once when the query finishes, regardless of the outcome. */
   end(now: number): void {
-    // If no server responded, do not penalize any of them, because this host's network connection is the more likely
-    // cause.
+    // If no server responded, do not mark any server as slow, because the likely cause is this host's own network
+    // connection.
     if (!this.#attempts.some(({ outcome }) => outcome === "answer" || outcome === "denial")) return;
     for (const { server, sentAt = now, outcome } of this.#attempts) {
       if (outcome === undefined && now - sentAt >= thresholds.lateMs)

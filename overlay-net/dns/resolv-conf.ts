@@ -14,14 +14,14 @@ export interface ResolvConf {
 /** The C library and Docker use at most three nameservers. */
 const maxNameservers = 3;
 /**
- * The default retry timeout is shorter than the C library's five seconds, because the Docker Engine abandons a query
- * before five seconds have passed.
+ * The default retry timeout is shorter than the C library's five seconds, because the Docker Engine abandons a query in
+ * less than five seconds.
  */
 const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
 const optionLimits = { attempts: 5, timeoutS: 30 } as const;
 const systemdStub = "127.0.0.53";
 
-/** Docker's default nameservers for containers when the host has none. */
+/** The nameservers that Docker gives to containers if the host has no nameservers. */
 export const dockerFallback = ["8.8.8.8", "8.8.4.4"] as const;
 
 /** Accepts any syntax that the C library or Docker accepts, including trailing comments and arbitrary whitespace. */
@@ -49,7 +49,8 @@ export function parseResolvConf(text: string): ResolvConf {
 }
 
 /**
- * Returns whether the only nameserver is systemd-resolved's stub, whose upstream servers are listed in a separate file.
+ * Returns whether the only nameserver is the stub resolver of systemd-resolved. In that case, a separate file lists the
+ * upstream servers.
  */
 export function isSystemdStub({ nameservers }: ResolvConf): boolean {
   return nameservers.length === 1 && nameservers[0] === systemdStub;
@@ -59,10 +60,7 @@ export interface NameserverChoice {
   readonly host: ResolvConf;
   /** The parsed file with systemd-resolved's upstream servers. Set if `host` lists only the stub resolver. */
   readonly systemd?: ResolvConf | undefined;
-  /**
-   * Returns whether an IPv4 address belongs to one of Skein's own resolvers. Querying such an address would create a
-   * loop.
-   */
+  /** Returns whether an IPv4 address belongs to a Skein resolver. Querying such an address would create a loop. */
   readonly isSkeinResolver: (address: string) => boolean;
   /** Used if the host's file lists no nameservers. */
   readonly fallback: readonly string[];
@@ -84,8 +82,8 @@ export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: 
 }
 
 /**
- * Normalizes an IP address for use with sockets. Returns undefined if the string is not an IP address, because a socket
- * would try to resolve it as a hostname.
+ * Normalizes an IP address for use with sockets. Returns undefined for any other string, because a socket would try to
+ * resolve that string as a hostname.
  */
 function normalizeAddress(text: string): string | undefined {
   const [, address = "", zone = ""] = /^([^%]*)(%[^%/]{1,15})?$/.exec(text) ?? [];

@@ -6,10 +6,10 @@ import type { DesiredNetwork } from "../desired-state.ts";
 import { createIpv6Mapper } from "../ipam/dual-stack.ts";
 
 /*
- * Lets a task resolve its own address before the leader has distributed its DNS record. That record arrives only after
- * the container has started, so an application that resolves `tasks.NAME` at startup would find no address and might
- * exit. A query from a task proves that the task has started, so the resolver adds the task's own address to the
- * response.
+ * Lets a task resolve its own address before the leader has distributed the task's DNS record. That record arrives only
+ * after the container has started. An application that resolves `tasks.NAME` at startup would therefore find no
+ * address, and might exit. A query from a task proves that the task has started, so the resolver adds the task's own
+ * address to the response.
  */
 
 export interface SelfRecord {
@@ -26,7 +26,7 @@ export function getSelfRecord({ serviceId, spec, desiredState, attachments }: Ta
   return { serviceId, addresses: Object.fromEntries(addresses) };
 }
 
-/** Returns the task's own address on the network, if `name` is a DNS name that resolves to the tasks of its service. */
+/** Returns the task's own address on the network if `name` resolves to the tasks of the task's service. */
 export function findOwnAddress(
   { serviceId, addresses }: SelfRecord,
   network: DesiredNetwork,

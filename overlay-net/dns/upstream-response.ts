@@ -5,7 +5,7 @@ const flag = { authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0
 const nxdomain = 3;
 
 /**
- * Classifies an upstream nameserver's response by the same rules as the C library and Docker. NXDOMAIN is a separate
+ * Classifies an upstream nameserver's response by the same rules as the C library and Docker. NXDOMAIN gets its own
  * outcome, because older Docker Engines try the next server after an NXDOMAIN response.
  */
 export function classifyResponse(reply: Uint8Array, protocol: "udp" | "tcp"): DnsOutcome {
@@ -21,8 +21,9 @@ export function classifyResponse(reply: Uint8Array, protocol: "udp" | "tcp"): Dn
 }
 
 /**
- * Truncates a response to the client's UDP payload size. Some nameservers exceed that size, and engines before version
- * 24 drop such responses. The records that fit are kept for clients that do not retry over TCP.
+ * Truncates a response to the client's UDP payload size. Some nameservers exceed that size, and Docker Engines before
+ * version 24 drop oversized responses. The result keeps the records that fit, because some clients do not retry over
+ * TCP.
  */
 export function truncateResponse(
   reply: Uint8Array,

@@ -2,7 +2,10 @@ import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { lookUpAddresses, type Zone } from "./zone.ts";
 
-/** Builds a zone with a client on two networks, on which the name `db` has the given addresses. */
+/**
+ * Builds a zone with a client that is on two networks. The arguments are the addresses of the name `db` on each
+ * network.
+ */
 function buildTestZone(...addresses: readonly [first: string[], second: string[]]): Zone {
   const networks = addresses.map((list, index) => {
     const names = { name: `net${index}`, addresses: new Map([["db", list]]), pointers: new Map() };

@@ -7,11 +7,11 @@ import { getIpv6Services } from "../ipam/ipv6-services.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
 import { findOwnAddress } from "./self-record.ts";
 
-/** The DNS names that this node can resolve, by network, and the networks of each local task. */
+/** The DNS names that this node can resolve, grouped by network. Also lists the networks of each local task. */
 export interface Zone {
   /** The source address of the node's own queries. */
   readonly self: string;
-  /** The local tasks by mesh address, which is the source address of their queries. */
+  /** The local tasks, keyed by mesh address. A task's DNS queries come from its mesh address. */
   readonly tasks: ReadonlyMap<string, DesiredDataPlane["tasks"][number]>;
   readonly networks: ReadonlyMap<NetworkId, NetworkNames>;
 }
@@ -22,7 +22,7 @@ interface NetworkNames {
   readonly addresses: ReadonlyMap<string, readonly string[]>;
   /** Maps each address to its fully qualified name, for reverse lookups. */
   readonly pointers: ReadonlyMap<string, string>;
-  /** The same names with their IPv6 addresses, on a dual-stack network. */
+  /** On a dual-stack network, the same names with their IPv6 addresses. */
   readonly ipv6?: NetworkNames;
   /** The network from which these names were built. */
   readonly source?: DesiredNetwork;
@@ -37,7 +37,8 @@ export function buildZone({ self, tasks, networks }: DesiredDataPlane): Zone {
 }
 
 /**
- * Resolves a name for `client`. Returns [] for a known name without started tasks, and undefined for an unknown name.
+ * Resolves a name for `client`. Returns [] if the name exists but its service has no started tasks. Returns undefined
+ * for an unknown name.
  */
 export function lookUpAddresses(
   zone: Zone,
@@ -59,7 +60,7 @@ export function lookUpAddresses(
     ...visibleNetworks.map((network) => ({ network, key: name })),
     ...networksMatchingSuffix.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
   ].filter(({ network, key }) => network.addresses.has(key));
-  // IPv4 and IPv6 addresses are taken from the same network, because the name may refer to a different service on
+  // Take the IPv4 and IPv6 addresses from the same network, because the name may refer to a different service on
   // another network. As in Docker, a service without running tasks does not hide a service with the same name on
   // another network.
   const match = candidates.find(({ network, key }) => getNetworkAddresses(network, key, 4).length > 0) ?? candidates[0];

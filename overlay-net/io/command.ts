@@ -23,7 +23,7 @@ export function run(argv: readonly string[], input = ""): Promise<string> {
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       stderr += text;
     });
-    // Write errors are ignored, because a command that exits before reading its input reports the reason on stderr.
+    // Ignore write errors. If the command exits before reading its input, it reports the reason on stderr.
     child.stdin.on("error", () => {});
     child.on("error", reject);
     child.on("close", (code) => (code === 0 ? resolve(stdout) : reject(new CommandError(argv, code, stderr))));

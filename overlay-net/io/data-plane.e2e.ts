@@ -6,9 +6,9 @@ import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/lab-clust
 import { startUdpClient, startUdpEcho } from "./test/udp.ts";
 
 /*
- * Tests with real packets on three hosts whose engines use Skein's network driver. Host w3 runs no task. Host w2 has
- * nftables 0.9.8, so it uses no kernel feature newer than Linux 5.10. Each test builds on the previous tests, and in
- * the last test a node leaves the swarm.
+ * Sends real packets between three hosts whose Docker Engines use Skein's network driver. Host w3 runs no task. Host w2
+ * has nftables 0.9.8, so it uses no kernel feature newer than Linux 5.10. Each test builds on the previous tests. In
+ * the last test, a node leaves the swarm.
  */
 
 const client = "10.99.0.250";
@@ -25,8 +25,8 @@ const serve = [
   "exec httpd -f -p 80 -h /w",
 ].join("; ");
 /**
- * Returns a command that sends `times` requests and prints the server name and client address for each. It uses nc,
- * because the busybox image lacks libraries that its wget needs.
+ * Returns a command that sends `times` requests and prints the server name and client address of each request. The
+ * command uses nc, because wget does not work in the busybox image due to missing libraries.
  */
 const requestCommand = (host: string, port: number, times: number): string =>
   repeat(times, `printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | nc -w 3 ${host} ${port} | tail -1`);
@@ -69,7 +69,7 @@ let cluster: LabCluster;
 beforeAll(async () => {
   cluster = await LabCluster.open(lab.name, { w2: await prepareOlderNftables() });
   await cluster.apply(base);
-  // Starts all containers at once like a worker does, so that the engine calls the driver concurrently.
+  // Start all containers at once, as a worker does, so that the Docker Engine calls the driver concurrently.
   await Promise.all(base.tasks.map((task) => cluster.startContainer(task.name, serve)));
 });
 
@@ -187,7 +187,7 @@ test("sends a task's external DNS queries to its custom nameservers", async () =
 });
 
 test("resolves names over TCP", async () => {
-  // The fields are: length, id 1, "recursion desired", and one question (web.app, type A, class IN).
+  // The fields are the length, the ID (1), the "recursion desired" flag, and one question (web.app, type A, class IN).
   const header = "\\000\\031\\000\\001\\001\\000\\000\\001\\000\\000\\000\\000\\000\\000";
   const question = "\\003web\\003app\\000\\000\\001\\000\\001";
   const bytes = "od -An -tu1 | tr -s ' \\n' ' '";
@@ -267,7 +267,7 @@ test("moves an active UDP flow from an exited task to its replacement", async ()
 
 test("drops no requests when the node agents restart under load", async () => {
   const load = startLoad();
-  // Also sends requests by service name. A DNS query that is lost while the resolver is down is retried.
+  // Also send requests by service name. If a DNS query is lost while the resolver is down, the client retries it.
   const loop = `until [ -e /stop ]; do x=$(${requestCommand("web", 80, 1)}); echo "got $x" >>/answers; done`;
   const named = cluster.inTask("rr1", `rm -f /stop; : >/answers; ${loop}`);
   const answered = (count: number): Promise<string[]> =>

@@ -147,7 +147,7 @@ test("delays a DNS response until the starting container's rules are written", a
 test.each([
   [300, "10.201.44.7", 32],
   [3, "10.200.3.7", 32],
-  [3, "10.201.44.7", 24], // No node uses this block of the mesh pool, so the address may belong to an overlay network.
+  [3, "10.201.44.7", 24], // No node uses this block of the mesh pool, so an overlay network is allowed to use the address.
 ])(
   "uses a /32 prefix only for mesh addresses (node index %d, address %s, prefix /%d)",
   async (slice, address, prefix) => {

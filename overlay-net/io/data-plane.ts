@@ -50,13 +50,16 @@ import { awaitAll, runInParallel } from "./parallel.ts";
 import { Encryption } from "./wireguard/encryption.ts";
 
 export interface DataPlaneOptions {
-  /** The directory for network and endpoint records and for network namespace mounts. */
+  /** The directory that holds the network records, the endpoint records and the network namespace mounts. */
   readonly stateDir: string;
-  /** The directory for the WireGuard private key, which should be on a tmpfs. Defaults to a directory in `stateDir`. */
+  /**
+   * The directory for the WireGuard private key. The directory should be on a tmpfs. Defaults to a directory in
+   * `stateDir`.
+   */
   readonly keyDir?: string;
   /** The engine's plugin directory, usually "/run/docker/plugins". */
   readonly pluginDir: string;
-  /** The Docker Engine socket, used to recover endpoints and to remove Skein's networks in teardown(). */
+  /** The Docker Engine socket. It is used to recover endpoints, and by teardown() to remove Skein's networks. */
   readonly engineSocket?: string;
   /** The file that lists the nameservers for external names. Defaults to "/etc/resolv.conf". */
   readonly resolvConf?: string;
@@ -72,8 +75,8 @@ export interface DataPlane {
   /** Starts the `skein` network and IPAM drivers. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
-   * Reconciles the kernel and the DNS resolver with the assignments, and resolves when they match. If calls overlap,
-   * the latest assignments are applied. Failures are retried automatically.
+   * Updates the kernel and the DNS resolver to match the assignments, and resolves when the update is complete. If
+   * calls overlap, the latest assignments are applied. Failures are retried automatically.
    */
   apply(assignments: Assignments): Promise<void>;
   /** Calls the listener after each successful reconcile, including automatic retries. */
@@ -83,9 +86,9 @@ export interface DataPlane {
   /** Runs one step of `skein doctor`. */
   diagnose(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
-   * Calls the listener with the reason when the data plane has been broken for a while and cannot be repaired, and with
-   * undefined when it recovers. The listener is called only for assignments that were applied successfully before.
-   * apply() reports failures of new assignments.
+   * Registers a listener for loss of connectivity. The listener receives the reason when the data plane has been broken
+   * for a while and cannot be repaired. It receives undefined when the data plane recovers. This covers only
+   * assignments that were once applied successfully; apply() reports failures of new assignments.
    */
   onConnectivityChange(listener: (reason: string | undefined) => void): void;
   /** Stops managing the data plane. Kernel state stays in place, so traffic keeps flowing. */
@@ -139,7 +142,7 @@ class KernelDataPlane implements DataPlane {
     | undefined;
   readonly #firstZone = Promise.withResolvers<Zone>();
   #zone: Promise<Zone> = this.#firstZone.promise;
-  /** The invalid items in the last assignments, kept so that each is logged only once. */
+  /** The invalid items in the last assignments. They are remembered so that each item is logged only once. */
   #invalidItems: ReadonlySet<string> = new Set();
   #hasRemovedStaleEndpoints = false;
   #hasRecoveredEndpoints = false;
@@ -232,7 +235,8 @@ class KernelDataPlane implements DataPlane {
   apply(assignments: Assignments): Promise<void> {
     this.#assignments = withKnownEncryption(assignments, this.#store.self);
     return this.#reconciler.request().catch((error: unknown) => {
-      // The caller relies on the drift monitor to retry, even if the failure came before any change to the kernel.
+      // Make the drift monitor retry even if the failure happened before any change to the kernel. The caller relies on
+      // that retry.
       this.#drift.markApplying();
       throw error;
     });
@@ -307,8 +311,8 @@ class KernelDataPlane implements DataPlane {
   }
 
   /**
-   * Starts the resolver before the first assignments arrive, because running tasks keep sending queries across a
-   * restart.
+   * Starts the resolver before the first assignments arrive, because running tasks keep sending queries while skeind
+   * restarts.
    */
   async #resumeResolver(): Promise<void> {
     const self = this.#store.self;
@@ -327,7 +331,7 @@ class KernelDataPlane implements DataPlane {
     this.#drift.markApplying();
     const reachable = this.#prober.filterUnresponsive(withOtherRoutes(assigned, this.#store));
     const { self } = reachable;
-    // Updates DNS first, because tasks are already sending queries after a restart and DNS needs no kernel changes.
+    // Update DNS first. It needs no kernel changes, and after a restart the tasks are already sending queries.
     this.#zone = Promise.resolve(buildZone(reachable));
     this.#firstZone.resolve(this.#zone);
     await this.#store.setSelf(self);
@@ -384,7 +388,7 @@ class KernelDataPlane implements DataPlane {
 
   async #removeUnusedOverlays(): Promise<void> {
     const desired = this.#desired;
-    if (desired === undefined) return; // Before the first assignments, it is unknown which overlays are unused.
+    if (desired === undefined) return; // Unused overlays cannot be identified until the first assignments have arrived.
     const attached = new Set(
       [...this.#store.endpoints.values()].map(({ network }) => this.#store.getOverlayId(network)),
     );
@@ -456,8 +460,8 @@ class KernelDataPlane implements DataPlane {
   }
 
   /**
-   * Waits until the nftables rules of the container with the mesh address `client` are in place. Also adds the
-   * container's subnet routes, because a DNS query usually precedes a connection.
+   * Waits until the nftables rules exist in the container whose mesh address is `client`. Also adds the container's
+   * subnet routes, because a DNS query usually precedes a connection.
    */
   async #waitForRules(client: string): Promise<void> {
     const sandbox = this.#store.findSandbox(client);

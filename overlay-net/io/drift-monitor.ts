@@ -4,11 +4,14 @@ import { wait } from "../../base/io/wait.ts";
 import type { Assignments } from "../../model/task/assignment.ts";
 import type { HostChanges } from "./kernel/change-watch.ts";
 
-/** How often to poll for changes made by other processes. Also the retry delay after a failure. */
+/**
+ * The interval at which to poll for changes that other processes have made. The same value is the retry delay after a
+ * failure.
+ */
 const pollMs = 1_000;
-/** A longer poll interval for idle nodes, because wakeups account for most of their CPU time. */
+/** Idle nodes poll less often, because wakeups account for most of their CPU time. */
 const idle = { afterMs: 30_000, pollMs: 2_000 } as const;
-/** The interval of full checks when no changes are detected. */
+/** The interval between full checks while no changes are detected. */
 const fullCheckMs = 60_000;
 /** How long repairs may keep failing before the node reports loss of connectivity. */
 const connectivityLossMs = 20_000;
@@ -30,8 +33,8 @@ export interface DriftTarget {
 }
 
 /**
- * Keeps the data plane in sync with its assignments. It retries failed reconciles, and repairs changes made by other
- * processes, such as a firewall reload or a late engine start.
+ * Keeps the data plane in sync with its assignments. The monitor retries failed reconciles. It also repairs changes
+ * that other processes make, for example when the firewall is reloaded or the Docker Engine starts late.
  */
 export class DriftMonitor {
   readonly #target: DriftTarget;
@@ -40,9 +43,12 @@ export class DriftMonitor {
   /** The last assignments that were applied successfully. */
   #lastApplied: Assignments | undefined;
   #lastReconcileAt = 0;
-  /** When the last full check succeeded. Undefined if a full check is needed. */
+  /** The time of the last successful full check. Undefined if a full check is needed. */
   #lastFullCheckAt: number | undefined;
-  /** When repairs started failing. Only failures to reapply previously applied assignments are tracked here. */
+  /**
+   * The time when repairs started to fail. A repair reapplies assignments that were applied successfully before.
+   * Failures of new assignments do not set this field.
+   */
   #failingSince: number | undefined;
   #onApplied: () => void = () => {};
   #onConnectivityChange: (reason: string | undefined) => void = () => {};
@@ -52,7 +58,10 @@ export class DriftMonitor {
     this.#log = log;
   }
 
-  /** Calls the listener with the reason when repairs have been failing for a while, and with undefined on recovery. */
+  /**
+   * Registers a listener. It receives the reason when repairs have been failing for a while, and receives undefined
+   * when they succeed again.
+   */
   onConnectivityChange(listener: (reason: string | undefined) => void): void {
     this.#onConnectivityChange = listener;
   }
@@ -61,7 +70,7 @@ export class DriftMonitor {
     this.#onApplied = listener;
   }
 
-  /** Records the start of a reconcile, which ends the idle state. */
+  /** Records the start of a reconcile. The monitor then no longer treats the node as idle. */
   markActive(): void {
     this.#lastReconcileAt = performance.now();
   }
@@ -83,7 +92,7 @@ export class DriftMonitor {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const isIdle = performance.now() - this.#lastReconcileAt >= idle.afterMs;
-      // The wait rejects only when aborted, which ends the loop.
+      // Ignore a rejection. The wait rejects only if the signal aborts, and the loop then ends.
       await (isIdle ? waitCoalesced(idle.pollMs, signal) : wait(pollMs, signal)).catch(() => {});
       if (signal.aborted) break;
       await (this.#needsReconcile ? this.#target.reconcile() : this.#checkForDrift()).catch((error: unknown) =>

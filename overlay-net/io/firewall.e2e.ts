@@ -3,7 +3,7 @@ import { Lab } from "../../deploy/lab/lab.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { hosts, LabCluster, type Plan } from "./test/lab-cluster.ts";
 
-/* Tests the data plane together with the host's firewall as an administrator adds, flushes and reloads rules. */
+/* Tests the data plane while an administrator adds, flushes and reloads the host's firewall rules. */
 
 const [allowedClient, blockedClient] = ["10.99.0.250", "10.99.0.251"];
 const address = { w1: "10.99.0.101", w2: "10.99.0.102", w3: "10.99.0.103" } as const;

@@ -7,7 +7,7 @@ import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-clu
 const isRoot = process.getuid?.() === 0;
 const pollOptions = { timeout: 15_000 };
 
-/** Listens on port 53 of all addresses like dnsmasq, and responds with bytes that are not valid DNS. */
+/** Listens on port 53 of all addresses, as dnsmasq does. Responds with bytes that are not a valid DNS message. */
 const dnsServer = `
   const socket = require("dgram").createSocket("udp4").on("message", (_, from) => socket.send("host", from.port, from.address));
   socket.bind(53, () => require("net").createServer((stream) => stream.end("host")).listen(53, "0.0.0.0", () => console.log("up")))`;

@@ -1,5 +1,6 @@
 /**
- * Runs the job for each item, at most `limit` at a time. After all jobs finish, rejects with the first failure, if any.
+ * Runs the job for each item, with at most `limit` jobs at a time. If any job fails, rejects with the first failure
+ * after all jobs have finished.
  */
 export async function runInParallel<Item>(
   items: readonly Item[],

@@ -6,8 +6,8 @@ import { resolverPorts } from "../nft/resolver-rules.ts";
 import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/lab-cluster.ts";
 
 /*
- * Uses real packets to test which senders a node accepts VXLAN traffic from. The lab's client is on the same network as
- * the nodes but is not a node.
+ * Sends real packets to test that a node accepts VXLAN traffic only from the right senders. The lab's client is on the
+ * same network as the nodes, but is not a node.
  */
 
 const client = "10.99.0.250";
@@ -55,8 +55,8 @@ test("drops VXLAN frames from hosts outside the cluster", async () => {
     ]);
   }
   /**
-   * Sends one ping over each of the client's routes and then one from a node, and counts how many the task receives.
-   * Replies cannot be counted, because they have no route back to the client.
+   * Sends one ping over each of the client's routes, and then one ping from a node. Returns the number of pings that
+   * the task received. Replies cannot be counted, because they have no route back to the client.
    */
   const countArrivals = async (): Promise<number> => {
     const before = await countEchoes("near");

@@ -15,7 +15,10 @@ import { type Addressing, getIpv4Pools, minIpv6Mtu } from "../../model/network/a
  * 10.0.1.0/24 maps to fd00:1::5.
  */
 
-/** Returns a function that maps the network's IPv4 addresses to their IPv6 counterparts, if any. */
+/**
+ * Returns a function that maps an IPv4 address of the network to its IPv6 counterpart. That function returns undefined
+ * if there is no counterpart.
+ */
 export function createIpv6Mapper(network: Addressing): (address: string) => string | undefined {
   if (network.ipv6 === undefined) return () => undefined;
   const first = parseAddress6(network.ipv6.first);
@@ -44,16 +47,16 @@ export function mapToIpv4(network: Addressing, address: string): string | undefi
 }
 
 /**
- * Raises an overlay's MTU to the IPv6 minimum if the network is dual-stack. VXLAN packets that then exceed the underlay
- * MTU are fragmented.
+ * Raises an overlay's MTU to the IPv6 minimum if the network is dual-stack. If VXLAN packets then exceed the underlay
+ * MTU, they are fragmented.
  */
 export function raiseMtuForIpv6({ ipv6 }: { readonly ipv6?: object }, mtu: number): number {
   return ipv6 === undefined ? mtu : Math.max(mtu, minIpv6Mtu);
 }
 
 /**
- * The mesh's IPv6 addresses embed its IPv4 addresses. They never leave the cluster, so all clusters use the same
- * prefix.
+ * Each IPv6 mesh address embeds the corresponding IPv4 mesh address. These addresses never leave the cluster, so all
+ * clusters use the same prefix.
  */
 export const meshSubnet6 = "fd73:6b65:696e::/96";
 const meshBase = parseAddress6(stripPrefixLength(meshSubnet6));

@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { formatAddress, overlaps, parseSubnet } from "../../base/ip/ipv4.ts";
 
-/** The exclusive upper bound for node indexes, which must fit in thirteen bits of a connection mark. */
+/** The exclusive upper bound for node indexes. An index must fit in thirteen bits of a connection mark. */
 const nodeIndexLimit = 8_192;
 const nodesPerBlock = 256;
 const blocks = nodeIndexLimit / nodesPerBlock;
@@ -12,7 +12,10 @@ const blocks = nodeIndexLimit / nodesPerBlock;
  */
 const meshPools = ["10.200.0.0/16", "10.168.0.0/16", "10.136.0.0/16", "100.96.0.0/16"] as const;
 
-/** Chooses the first mesh pool that does not overlap any subnet of the host that initializes the swarm. */
+/**
+ * Chooses the first mesh pool that does not overlap any of the given subnets. These are the subnets of the host that
+ * initializes the swarm.
+ */
 export function chooseMeshPool(networks: readonly string[]): string {
   const ranges = networks.map(parseSubnet);
   const isFree = (pool: string): boolean => !ranges.some((range) => overlaps(range, parseSubnet(pool)));
@@ -28,7 +31,8 @@ export function chooseMeshPool(networks: readonly string[]): string {
 export function allocateNodeIndex(isTaken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
     let upperBound = (block + 1) * nodesPerBlock - 1;
-    // Skip this block if its last index is taken. Gaps in the block are used only after all other blocks are full.
+    // Skip this block if its last index is taken. Free indexes earlier in the block are used only after all other
+    // blocks are full.
     if (isTaken(upperBound)) continue;
     let lowerBound = block * nodesPerBlock - (block === 0 ? 0 : 1);
     while (upperBound - lowerBound > 1) {
@@ -91,16 +95,16 @@ export function getNodeSubnet(meshPool: string, nodeIndex: number): string {
 }
 
 /**
- * Returns the first address of a node's mesh subnet. It is the node's mesh address, and the gateway and DNS server for
- * its tasks.
+ * Returns the first address of a node's mesh subnet. This is the node's own mesh address. The node's tasks use it as
+ * their gateway and DNS server.
  */
 export function getNodeGateway(meshPool: string, nodeIndex: number): string {
   return formatAddress(parseSubnet(meshPool).base + nodeIndex * 256 + 1);
 }
 
 /**
- * Returns the last byte (2 to 254) of a free mesh address on a node, or undefined if all 253 are in use. The search
- * starts at `nextHost`, which callers advance so that a freed address is not reused immediately.
+ * Returns the last byte (2 to 254) of a free mesh address on a node, or undefined if all 253 addresses are in use. The
+ * search starts at `nextHost`. Callers advance that value, so that a freed address is not reused immediately.
  */
 export function findFreeMeshHost(isTaken: (host: number) => boolean, nextHost: number): number | undefined {
   const start = nextHost >= 2 && nextHost <= 254 ? nextHost : 2;
@@ -115,7 +119,7 @@ function getBlockSubnet(meshPool: string, block: number): string {
   return `${formatAddress(parseSubnet(meshPool).base + block * nodesPerBlock * 256)}/16`;
 }
 
-/** A linear fallback for when the mesh is almost full and the binary search finds nothing. */
+/** A linear search. It is the fallback when the mesh is almost full and the binary search finds no free index. */
 function findFirstFreeIndex(isTaken: (nodeIndex: number) => boolean): number {
   for (let nodeIndex = 1; nodeIndex < nodeIndexLimit; nodeIndex += 1) if (!isTaken(nodeIndex)) return nodeIndex;
   throw new SkeinError("PRECONDITION", {

@@ -12,7 +12,7 @@ import {
   subnetSize,
 } from "../../base/ip/ipv4.ts";
 
-/** The smallest subnet that fits a gateway, a virtual IP and a task. */
+/** The prefix length of the smallest subnet that has room for a gateway, a virtual IP and a task. */
 const maxPrefixLength = 29;
 
 export interface SubnetRequest {
@@ -20,11 +20,11 @@ export interface SubnetRequest {
   readonly pools: readonly string[];
   /** The prefix length of the subnets allocated from the pools, such as 24. */
   readonly size: number;
-  /** The subnets that the result must not overlap: all other networks and the mesh pool. */
+  /** The result must not overlap these subnets. They include all other networks and the mesh pool. */
   readonly taken: readonly string[];
   /**
-   * The hosts' own subnets. They are used only if no other subnet is free, because tasks cannot reach hosts whose
-   * subnet overlaps their network.
+   * The hosts' own subnets. The result overlaps them only if no other subnet is free, because tasks cannot reach a host
+   * whose subnet overlaps the tasks' network.
    */
   readonly avoided?: readonly string[];
   /** The subnet requested by the user. It may be outside the pools. */
@@ -49,7 +49,10 @@ export function allocateSubnet({ pools, size, taken, avoided = [], requested }: 
   throw new SkeinError("PRECONDITION", { reason });
 }
 
-/** The gateway of a network: the requested address, which must be in the subnet, or else the subnet's first address. */
+/**
+ * Returns the gateway address of a network. This is the requested address, which must be in the subnet. If no address
+ * was requested, it is the subnet's first address.
+ */
 export function chooseGateway(subnet: string, requested?: string): string {
   if (requested === undefined || requested === "") return formatAddress(parseSubnet(subnet).base + 1);
   return requireHostAddress(subnet, requested, "gateway");
@@ -132,8 +135,8 @@ function findFirstFreeSubnet(pool: Subnet, prefix: number, existing: readonly Su
   const step = 2 ** (32 - prefix);
   const end = pool.base + subnetSize(pool);
   let { base } = pool;
-  // Makes a single pass over the existing subnets in address order. Comparing each candidate with each of thousands of
-  // networks would block the leader for seconds.
+  // Make a single pass over the existing subnets in address order. Comparing every candidate with thousands of networks
+  // would block the leader for seconds.
   for (const other of existing.toSorted((left, right) => left.base - right.base)) {
     if (other.base >= base + step) break;
     // Skips the entire overlapping subnet, which may be much larger than the requested size.

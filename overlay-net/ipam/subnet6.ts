@@ -17,7 +17,7 @@ export interface Ipv6Request {
   readonly clusterId: string;
   /** The user's IPAM configuration. */
   readonly config: NetworkSpec["IPAM"]["Config"][number];
-  /** The total number of addresses in the network's IPv4 subnets. Each needs an IPv6 counterpart. */
+  /** The total number of addresses in the network's IPv4 subnets. Each address needs an IPv6 counterpart. */
   readonly size: number;
   /** The IPv6 subnets of all other networks. */
   readonly taken: readonly string[];
@@ -47,7 +47,10 @@ export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request
   return { subnet, gateway: formatAddress6(gateway), first: formatAddress6(range.base) };
 }
 
-/** Ranges with a special meaning: loopback and embedded IPv4, link-local and site-local, multicast. */
+/**
+ * Ranges with a special meaning. In order, they cover loopback and embedded IPv4 addresses, link-local and site-local
+ * addresses, and multicast addresses.
+ */
 const reservedSubnets = ["::/8", "fe80::/9", "ff00::/8"];
 
 function validateRequestedSubnet(text: string, existing: readonly Subnet6[]): Subnet6 {

@@ -1,8 +1,11 @@
 import { type Script, script, token } from "../nft/script.ts";
 
-/** The names of the interfaces that Skein creates. A restarted skeind recognises them by their prefixes. Linux allows 15 characters. */
+/**
+ * The names of the interfaces that Skein creates. After a restart, skeind recognises its interfaces by these name
+ * prefixes. Linux limits interface names to 15 characters.
+ */
 export const linkNames = {
-  /** The VXLAN between all nodes that carries published ports. */
+  /** The VXLAN interface that connects all nodes and carries the traffic for published ports. */
   mesh: script`mesh0`,
   bridge: script`br0`,
   vxlan: script`vx0`,
@@ -12,19 +15,19 @@ export const linkNames = {
   port: (endpointId: string): string => `skp${endpointId.slice(0, 12)}`,
   /** The host end of the veth pair that connects an overlay's namespace to the host. */
   uplink: (vni: number): string => `sku${vni}`,
-  /** The name of the interface that connects an overlay's namespace to the host, as seen inside that namespace. */
+  /** The other end of the `uplink` veth pair, inside the overlay's namespace. */
   exit: script`up0`,
   /** The veth end that the engine moves into the container. */
   container: (endpointId: string): string => `skc${endpointId.slice(0, 12)}`,
 } as const;
 
-/** The interface group of all gateway endpoints, so that one match in a rule covers every local task. */
+/** The interface group of all gateway endpoints. A rule can use this group to match every local task at once. */
 export const gatewayGroup = 77;
 
 /**
  * Returns the locally administered MAC address of an overlay's bridge on a node. Without an explicit address, the
- * bridge would inherit the MAC address of one of its ports. The bridge would then lose its neighbour entries whenever
- * the inherited address changed.
+ * bridge would inherit the MAC address of one of its ports. It would then lose its neighbour entries whenever the
+ * inherited address changed.
  */
 export function getBridgeMac(vni: number, nodeIndex: number): Script {
   // Node indexes up to 255 use the prefix 02:ff. Higher indexes use 06 followed by the index's high byte.

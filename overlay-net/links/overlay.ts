@@ -14,9 +14,9 @@ export interface OverlaySetup {
   /** Changes to apply in the overlay's namespace. */
   readonly before: readonly KernelChange[];
   /**
-   * Changes to apply in the host's namespace. The VXLAN must be created there, because only the host can reach the
-   * underlay network and a VXLAN's UDP socket stays in the namespace where the VXLAN was created. Encrypted networks
-   * use the WireGuard namespace instead.
+   * Changes to apply in the host's namespace. The VXLAN must be created in that namespace, because only the host can
+   * reach the underlay network. The VXLAN's UDP socket stays there after the interface is moved. Encrypted networks use
+   * the WireGuard namespace instead of the host's.
    */
   readonly host: readonly KernelChange[];
   /** Changes to apply in the overlay's namespace. */
@@ -63,7 +63,7 @@ export function planOverlaySetup(
   };
 }
 
-/** The tasks on other nodes, as peers of the overlay's VXLAN. */
+/** Converts the tasks on other nodes to peers of the overlay's VXLAN. */
 export function getOverlayPeers(remotes: readonly RemoteEndpoint[]): readonly Peer[] {
   return remotes.flatMap(({ address, ipv6Address, dataPathAddress }) => {
     const peer = { address, mac: deriveMac(address), tunnel: dataPathAddress };

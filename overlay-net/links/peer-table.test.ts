@@ -75,7 +75,7 @@ test("ignores entries that the kernel created", () => {
   const neighbour = { ...row, link: 1, isStatic: false, isOfMaster: false };
   const neighbours = [
     { ...neighbour, address: one.address, mac: one.mac, isPermanent: true },
-    { ...neighbour, address: "10.0.1.9", mac: "02:42:0a:00:01:09" }, // A local task, learned through ARP.
+    { ...neighbour, address: "10.0.1.9", mac: "02:42:0a:00:01:09" }, // The entry of a local task. The kernel learned it through ARP.
   ];
   const links = [bridge, vxlan, port].flatMap((link) => link ?? []);
   expect(observePeerTable({ links, neighbours, forwarding }, overlayLinks)).toEqual(

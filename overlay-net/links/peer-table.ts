@@ -22,13 +22,16 @@ export interface PeerTable {
 export interface PeerLinks {
   readonly vxlan: string;
   /**
-   * Set if the VXLAN is a bridge port. The neighbour entries then belong to the bridge, which also needs its own
-   * forwarding entries.
+   * Set if the VXLAN is a bridge port. In that case, the neighbour entries belong to the bridge, and the bridge also
+   * needs its own forwarding entries.
    */
   readonly bridge?: string;
 }
 
-/** Returns the changes that reconcile the observed tables with the desired peers. Only existing entries are deleted. */
+/**
+ * Returns the changes that make the observed tables match the desired peers. The changes never delete an entry that
+ * does not exist.
+ */
 export function diffPeerTable(observed: PeerTable, peers: readonly Peer[], links: PeerLinks): readonly KernelChange[] {
   const next = buildPeerTable(peers, links);
   const link = links.vxlan;
@@ -51,7 +54,7 @@ export function diffPeerTable(observed: PeerTable, peers: readonly Peer[], links
   ];
 }
 
-/** The table contents that make exactly these peers reachable. */
+/** Returns the table contents that make these peers, and no others, reachable. */
 export function buildPeerTable(peers: readonly Peer[], links: PeerLinks): PeerTable {
   const tunnelEntries = peers.flatMap(({ mac, tunnel }) => (tunnel === undefined ? [] : [[mac, tunnel] as const]));
   return {
@@ -77,8 +80,8 @@ export function observePeerTable(
   const [vxlanIndex, neighbourIndex] = [indexOf(vxlan), indexOf(bridge ?? vxlan)];
   const vxlanEntries = forwarding.filter(({ link }) => link === vxlanIndex);
   const tunnels = vxlanEntries.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
-  // Select only static entries, which are the entries that Skein added. The bridge itself adds a permanent entry for
-  // the VXLAN's own MAC address.
+  // Select only static entries, because Skein added those. This excludes the permanent entry that the bridge itself
+  // adds for the VXLAN's MAC address.
   const bridgeEntries = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
   const permanentNeighbours = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
   return {

@@ -28,8 +28,8 @@ import { linkNames } from "./names.ts";
 export const minContainersForRouting = 32;
 
 /**
- * Returns the routes for a container's interface. Each subnet is added as two halves, because these more specific
- * routes take precedence over the existing subnet route.
+ * Returns the routes for a container's interface. Each subnet is split into two halves, because routes for the halves
+ * are more specific and so take precedence over the existing subnet route.
  */
 export function planContainerRoutes(
   link: string,
@@ -44,15 +44,16 @@ export function planContainerRoutes(
     return prefix >= 30 ? [] : [half, { ...half, base: base + subnetSize(half) }];
   });
   return [
-    // Docker Engine sets a default route only if the gateway is directly reachable.
+    // Keep a direct route to the gateway, because the Docker Engine sets a default route only if the gateway is
+    // directly reachable.
     { do: "replaceRoute", to: `${via}/32`, link },
     ...halves.map((half) => ({ do: "replaceRoute", to: formatSubnet(half), via, link }) as const),
   ];
 }
 
 /**
- * Builds the nft script that exempts routed packets from connection tracking in the overlay's namespace. That namespace
- * sees only one direction of each routed connection.
+ * Builds the nft script that exempts routed packets from connection tracking in the overlay's namespace. Tracking would
+ * not work, because that namespace sees only one direction of each routed connection.
  */
 export function buildNotrackRules(gateways: readonly string[]): Script {
   const subnets = joinScripts(

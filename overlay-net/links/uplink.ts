@@ -19,7 +19,7 @@ import { planMtuChange } from "./vxlan.ts";
 export interface UplinkNetwork {
   readonly vni: number;
   readonly mtu: number;
-  /** The gateway's address with its prefix length: the next hop of the tasks. */
+  /** The gateway's address with its prefix length. The tasks use this address as their next hop. */
   readonly gateway: string;
   /** The gateways of the additional IPv4 subnets and the IPv6 subnet. */
   readonly moreGateways?: readonly string[];
@@ -43,7 +43,10 @@ export function withIpv6Mappings(mappings: readonly AddressMapping[]): readonly 
   ];
 }
 
-/** Returns the changes that connect an overlay's namespace to the host, first on the host and then in the namespace. */
+/**
+ * Returns the changes that connect an overlay's namespace to the host. The changes on the host come first, followed by
+ * the changes in the namespace.
+ */
 export function planUplinkSetup(
   { vni, mtu, gateway, moreGateways = [] }: UplinkNetwork,
   self: Pick<SelfItem, "meshPool" | "slice">,
@@ -92,7 +95,7 @@ export function planUplinkSetup6(gateway: string, nodeIndex: number): readonly K
   ];
 }
 
-/** Returns the host changes that route to a task's mesh address. */
+/** Returns the changes that add a route from the host to a task's mesh address. */
 export function planTaskRoute(mesh: string, vni: number, nodeIndex: number): readonly KernelChange[] {
   const link = linkNames.uplink(vni);
   return [
@@ -119,8 +122,8 @@ function getTableName(family: IpFamily): Script {
 }
 
 /**
- * Builds the nft script for the overlay's namespace that applies NAT between the mesh and overlay addresses of all
- * local tasks.
+ * Builds the nft script for the overlay's namespace. The script applies NAT between the mesh address and the overlay
+ * address of each local task.
  */
 export function buildNatRules(all: readonly AddressMapping[], family: IpFamily = 4): Script {
   const { ip, type } = familyKeywords[family];
@@ -131,16 +134,17 @@ export function buildNatRules(all: readonly AddressMapping[], family: IpFamily =
     script`map outward { type ${type} : ${type}; ${formatElements(mappings.map(formatOutboundElement))} }`,
     script`chain arriving { type nat hook prerouting priority -100; iifname ${uplinkInterface} dnat to ${ip} daddr map @inward; }`,
     script`chain leaving { type nat hook postrouting priority 100; oifname ${uplinkInterface} snat to ${ip} saddr map @outward; }`,
-    // Drops packets that would go straight back to the host, which happens when their destination task has just exited.
+    // Drop packets that would be routed straight back to the host. Such packets occur when their destination task has
+    // just exited.
     script`chain returned { type filter hook forward priority 0; iifname ${uplinkInterface} oifname ${uplinkInterface} drop; }`,
     ...(family === 4 ? suppressDnsUnreachable : []),
   ]);
 }
 
 const suppressDnsUnreachable = [
-  // Suppresses ICMP "port unreachable" errors for DNS, because clients retry a lost query but not a refused query. Such
-  // errors occur while this process exits, because its sockets close before the DNS redirect is removed. The offset in
-  // the rule selects the destination port of the original packet, which is embedded in the ICMP error.
+  // Suppress ICMP "port unreachable" errors for DNS, because clients retry a lost query but not a refused query. Such
+  // errors occur while this process exits, because the sockets close before the DNS redirect is removed. An ICMP error
+  // embeds the original packet, and the offset in the rule selects that packet's destination port.
   script`chain patient {`,
   script`  type filter hook output priority 0;`,
   script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,

@@ -17,7 +17,10 @@ export function matchesVxlanSettings(link: Link | undefined, { vni, local, port 
   return data?.vni === vni && data.local === reportedLocalAddress && data.port === port;
 }
 
-/** Returns the change that sets an existing interface's MTU, if it differs. Traffic is not interrupted. */
+/**
+ * Returns the change that sets the MTU of an existing interface, or no change if the MTU is already correct. Changing
+ * the MTU does not interrupt traffic.
+ */
 export function planMtuChange(link: Link | undefined, mtu: number): readonly KernelChange[] {
   return link === undefined || link.mtu === mtu ? [] : [{ do: "setMtu", link: link.name, mtu }];
 }

@@ -16,7 +16,7 @@ import { planReplyRouting, planReplyRulesRemoval } from "./reply-routes.ts";
  * from the corresponding IPv4 address.
  */
 
-/** Whether this node has to route IPv6: for its own tasks, or for published ports. */
+/** Whether this node has to route IPv6, either for its own tasks or for published ports. */
 export function needsIpv6Routing({ networks, ports }: Pick<DesiredDataPlane, "networks" | "ports">): boolean {
   return ports.some(({ ipv6 }) => ipv6 === "direct") || [...networks.values()].some(({ ipv6 }) => ipv6?.isRouted);
 }
@@ -50,7 +50,8 @@ export interface ObservedMesh6 extends ObservedMesh {
 }
 
 /**
- * Returns the host namespace changes that create any missing IPv6 mesh state and remove the routes to departed nodes.
+ * Returns the changes for the host's namespace that create any missing IPv6 mesh state. The changes also remove the
+ * routes to nodes that have left.
  */
 export function planMeshSetup6({ self, peers }: DesiredDataPlane, observed: ObservedMesh6): readonly KernelChange[] {
   const macs = new Map(peers.map(({ slice }) => [getNextHop6(slice), getMeshMac(slice)]));
@@ -68,7 +69,7 @@ export function planMeshSetup6({ self, peers }: DesiredDataPlane, observed: Obse
   for (const [address, mac] of macs)
     if (!neighbours.has(address)) changes.push({ do: "replaceNeighbour", link, address, mac });
   for (const [to, via] of hops) if (!routes.has(to)) changes.push({ do: "replaceRoute", to, via, link });
-  // Packets to unused mesh addresses must not leave through the default route.
+  // Add a blackhole route, so that packets to unused mesh addresses do not leave through the default route.
   if (!observed.blackholes.some(({ to }) => to === meshSubnet6)) changes.push({ do: "addBlackhole", to: meshSubnet6 });
   const replyHops = peers.map(({ slice }) => ({ slice, via: getNextHop6(slice) }));
   return [...changes, ...planReplyRouting(replyHops, observed, 6)];

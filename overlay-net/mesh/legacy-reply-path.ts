@@ -12,9 +12,9 @@ import { hasRule } from "./reply-routes.ts";
  * Removes the reply routing that older versions set up. Those versions route all mesh replies to one placeholder
  * neighbour, and an nftables egress hook then rewrites the destination MAC address.
  *
- * The old configuration is kept until reply-routes.ts has set up its replacement, so that no packets are lost during an
- * upgrade. After a downgrade, the rules from reply-routes.ts have no effect, because the old routing rule has a higher
- * priority.
+ * The old configuration is kept until reply-routes.ts has set up the new configuration, so that no packets are lost
+ * during an upgrade. After a downgrade, the rules from reply-routes.ts have no effect, because the old routing rule has
+ * a higher priority.
  */
 
 export const legacyTable = script`netdev skein`;
@@ -23,7 +23,7 @@ export const legacyMac = "02:ee:ff:ff:ff:ff";
 const table = 5_077;
 const rule: MarkRule = { priority: 5_077, mark: replyMarkBits.tag, mask: replyMarkBits.tagMask, table };
 
-/** Returns the address of the placeholder neighbour. It is derived from node index 0, which no node has. */
+/** Returns the address of the placeholder neighbour. The address is derived from the unused node index 0. */
 export function getLegacyHop(meshPool: string, family: IpFamily): string {
   return family === 4 ? formatAddress(parseSubnet(meshPool).base) : getNextHop6(0);
 }

@@ -40,8 +40,8 @@ export function observeMesh(
 }
 
 /**
- * Returns the host namespace changes that create any missing mesh state: mesh0, its address, the routes to other nodes'
- * subnets, and reply routing.
+ * Returns the changes for the host's namespace that create any missing mesh state. That state consists of mesh0, its
+ * address, the routes to other nodes' subnets, and reply routing.
  */
 export function planMeshSetup(
   { self, peers }: DesiredDataPlane,
@@ -78,7 +78,8 @@ export function planMeshSetup(
     // The link must be up before routes are added.
     ...(isConfigured && observed.link?.isUp ? [] : [{ do: "up", link } as const]),
     ...staleBlackholes.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
-    // Packets to unused addresses in this node's mesh subnet must not leave through the default route.
+    // Add a blackhole route, so that packets to unused addresses in this node's mesh subnet do not leave through the
+    // default route.
     ...(observed.blackholes.some(({ to }) => to === localSubnet)
       ? []
       : [{ do: "addBlackhole", to: localSubnet } as const]),
@@ -90,7 +91,7 @@ export function planMeshSetup(
   ];
 }
 
-/** The other nodes as neighbours on mesh0. */
+/** Returns the other nodes as neighbours on mesh0. */
 export function getMeshPeers({ self, peers }: DesiredDataPlane): readonly Peer[] {
   return peers.map((peer) => ({
     address: getNodeGateway(self.meshPool, peer.slice),
@@ -99,7 +100,7 @@ export function getMeshPeers({ self, peers }: DesiredDataPlane): readonly Peer[]
   }));
 }
 
-/** Returns the changes that remove the mesh, including state that outlives mesh0. */
+/** Returns the changes that remove the mesh. They also remove the state that would remain after mesh0 is deleted. */
 export function planMeshRemoval(observed: ObservedMesh, meshPool: string | undefined): readonly KernelChange[] {
   const blackholes = observed.blackholes.filter(({ to }) => meshPool !== undefined && isNodeSubnet(to, meshPool));
   return [

@@ -43,7 +43,10 @@ export class LivenessTracker {
     );
   }
 
-  /** When the next probe is due. Undefined if that depends on the results of in-flight probes. */
+  /**
+   * The time when the next probe is due. Undefined if that time depends on the results of probes that are still in
+   * flight.
+   */
   get wakeAt(): MonotonicTime | undefined {
     const idle = [...this.#nodes.values()].filter(({ isInFlight }) => !isInFlight);
     const isFull = this.#nodes.size - idle.length >= inFlightProbesMax;
@@ -53,7 +56,7 @@ export class LivenessTracker {
   /** Returns the nodes to probe now. The caller must report each result with `answered`, `missed` or `failed`. */
   takeDueProbes(now: MonotonicTime): readonly number[] {
     const open = [...this.#nodes.values()].filter(({ isInFlight }) => isInFlight).length;
-    // Includes nodes that are due soon, so that the process wakes up once for all of them.
+    // Also include nodes whose probe is due soon, so that the process wakes up only once for all of them.
     const due = [...this.#nodes].filter(([, node]) => !node.isInFlight && node.dueAt <= now + times.silentMs / 2);
     const next = due.sort(([, left], [, right]) => left.dueAt - right.dueAt).slice(0, inFlightProbesMax - open);
     for (const [, node] of next) node.isInFlight = true;
@@ -70,7 +73,7 @@ export class LivenessTracker {
     this.#recordResult(nodeIndex, { misses, dueAt: misses < maxMissedProbes ? now : now + times.silentMs });
   }
 
-  /** Records that the probe could not be sent, which says nothing about the node's health. */
+  /** Records that a probe could not be sent. Such a failure does not affect the node's health status. */
   failed(nodeIndex: number, now: MonotonicTime): void {
     this.#recordResult(nodeIndex, { dueAt: now + times.silentMs });
   }
@@ -86,14 +89,16 @@ export class LivenessTracker {
 }
 
 /**
- * Returns an address in a node's mesh subnet that is never given to a task. The node's nftables rules (the "dead"
- * chain) reject connections to it, even if skeind is not running.
+ * Returns an address in a node's mesh subnet that is never assigned to a task. The node's nftables rules (the "dead"
+ * chain) reject connections to this address, even if skeind is not running.
  */
 export function getProbeAddress(meshPool: string, nodeIndex: number): string {
   return formatAddress(parseAddress(getNodeGateway(meshPool, nodeIndex)) + 254);
 }
 
-/** Returns the indexes of the other nodes that host backends for this node's rules, proxy and DNS records. */
+/**
+ * Returns the indexes of the other nodes that run backends used by this node's nftables rules, proxy or DNS records.
+ */
 export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<number> {
   const nodes = createNodeLookups(desired);
   const ports = desired.ports.flatMap(({ backends }) => backends.map(({ address }) => nodes.onMesh(address)));
@@ -116,8 +121,8 @@ export function findUnresponsiveProxyBackends(
 }
 
 /**
- * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS records. If all of a service's
- * tasks would be removed, they are kept instead, because the fault may be on this node.
+ * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS records. If that would remove all
+ * tasks of a service, the function keeps them all, because the fault may be on this node.
  */
 export function withoutUnresponsiveBackends(desired: DesiredDataPlane, silent: ReadonlySet<number>): DesiredDataPlane {
   if (silent.size === 0) return desired;
@@ -140,12 +145,15 @@ function filterBackends<Item extends { readonly backends: readonly { readonly ad
   getNodeIndex: NodeIndexLookup,
   silent: ReadonlySet<number>,
 ): Item {
-  // Local addresses map to index 0, which no node has, so they are never removed.
+  // Local addresses are never removed, because they map to the unused node index 0.
   const backends = item.backends.filter(({ address }) => !silent.has(getNodeIndex(address) ?? 0));
   return backends.length === 0 || backends.length === item.backends.length ? item : { ...item, backends };
 }
 
-/** Returns functions that map an address to the index of its remote node. They return undefined for local addresses. */
+/**
+ * Returns functions that map an address to the index of the remote node that has the address. These functions return
+ * undefined for local addresses.
+ */
 function createNodeLookups({ self, peers }: DesiredDataPlane): {
   readonly onMesh: NodeIndexLookup;
   readonly onNetwork: (network: Pick<DesiredNetwork, "remotes">) => NodeIndexLookup;

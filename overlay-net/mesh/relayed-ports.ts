@@ -4,15 +4,18 @@ import type { PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { isOnMesh6 } from "../ipam/dual-stack.ts";
 
-/** A published port on one of this node's IPv6 addresses, where skeind proxies clients to a task over IPv4. */
+/**
+ * A published port on one of this node's IPv6 addresses. skeind accepts clients on this port and proxies them to a task
+ * over IPv4.
+ */
 export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort" | "backends" | "isSticky"> {
   readonly address: string;
 }
 
 /**
- * Returns the ports that need the relay because the kernel cannot forward them: IPv6 traffic to IPv4-only tasks, and
- * traffic to ::1. The relay hides the client's address and bypasses the FORWARD chain, so it is used only if IPv6 was
- * explicitly configured for the service or the node.
+ * Returns the ports that need the relay because the kernel cannot forward their traffic. This applies to IPv6 traffic
+ * for IPv4-only tasks, and to traffic for ::1. The relay hides the client's address and bypasses the FORWARD chain, so
+ * it is used only if IPv6 was explicitly configured for the service or the node.
  */
 export function getRelayedPorts(
   { self, ports }: Pick<DesiredDataPlane, "self" | "ports">,

@@ -1,14 +1,14 @@
 import { type Script, script, token } from "../nft/script.ts";
 
 /*
- * A connection that arrives over the mesh is marked with its ingress node, and the mark routes the replies back through
- * that node. The top three bits identify Skein's marks, and the next thirteen hold the node index. Other software
- * (kube-proxy, Tailscale, Cilium) uses different bits.
+ * A connection that arrives over the mesh gets a mark that identifies its ingress node. The mark is used to route the
+ * replies back through that node. The top three bits identify Skein's marks, and the next thirteen bits hold the node
+ * index. Other software (kube-proxy, Tailscale, Cilium) uses different bits.
  */
 const tag = 0x40000000;
 /**
- * For the first 256 nodes, the value of the top five bits of the node index field in a mark. With this value, marks
- * start with 0x5c in most clusters.
+ * The top five bits of a mark's node index field have this value for the first 256 nodes. In most clusters, marks
+ * therefore start with 0x5c.
  */
 const firstBlock = 0x1c;
 
@@ -28,7 +28,7 @@ export function getNodeMark(nodeIndex: number): number {
   return tag + block * 0x1000000 + (nodeIndex & 255) * 0x10000;
 }
 
-/** Formats `getNodeMark` for nft. */
+/** Formats the result of `getNodeMark` for nft. */
 export function formatReplyMark(nodeIndex: number): Script {
   return token.mark(getNodeMark(nodeIndex));
 }

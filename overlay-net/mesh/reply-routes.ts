@@ -69,7 +69,10 @@ export function planReplyRouting(
   return changes;
 }
 
-/** Returns the changes that remove the rules. The routes disappear when mesh0 is deleted or its IPv6 is disabled. */
+/**
+ * Returns the changes that remove the routing rules. The routes need no such changes, because they disappear when mesh0
+ * is deleted or IPv6 is disabled on it.
+ */
 export function planReplyRulesRemoval(rules: readonly RuleEntry[], family: IpFamily): readonly KernelChange[] {
   const fixedRules = [skipRule, reversePathRule, endRule].filter((rule) => hasRule(rules, rule));
   return [...fixedRules, ...findPeerTables(rules).map(buildPeerRule)].map((rule) => ({

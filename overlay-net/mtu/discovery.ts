@@ -2,7 +2,9 @@ import type { PeerItem } from "../../model/task/assignment.ts";
 
 /** The minimum MTU of IPv6 paths and common tunnels. Smaller sizes are not probed. */
 export const minPathMtu = 1_280;
-/** The minimum datagram size that every IPv4 host accepts. Lower values reported by peers are raised to it. */
+/**
+ * The minimum datagram size that every IPv4 host accepts. If a peer reports a lower MTU, this value is used instead.
+ */
 const minReportedMtu = 576;
 const maxProbePeers = 16;
 /**
@@ -27,8 +29,9 @@ export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pa
 }
 
 /**
- * Returns the peers to probe. A small swarm probes all peers. In a large swarm, each node probes an evenly spaced
- * sample that starts at the next node index after its own. Every node is therefore probed by at least one peer.
+ * Returns the peers to probe. In a small swarm, each node probes all peers. In a large swarm, each node probes an
+ * evenly spaced sample of peers, starting with the node that has the next higher index. Every node is therefore probed
+ * by at least one peer.
  */
 export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
   ownNodeIndex: number,

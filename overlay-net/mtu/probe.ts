@@ -7,9 +7,9 @@ import { bigEndian16, concatBytes, toDataView } from "../netlink/wire.ts";
 
 /*
  * A path MTU probe is a mesh VXLAN packet that is built in user space, so no interface MTU limits its size. The packet
- * contains a padded TCP SYN. The peer's nftables rules reject the SYN's destination address with a TCP reset, which
- * acknowledges the probe. The probe follows the same path as task traffic, and needs no ICMP, extra port or process on
- * the peer.
+ * contains a padded TCP SYN. The peer's nftables rules respond to the SYN with a TCP reset, and that reset acknowledges
+ * the probe. The probe follows the same path as task traffic. It needs no ICMP, no extra port and no process on the
+ * peer.
  */
 
 /** The probe fields that the TCP reset echoes back. */
@@ -45,7 +45,7 @@ export function encodeProbe(
   return concatBytes([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
 }
 
-/** Parses the probe fields from an IPv4 response packet. Returns undefined if it is not TCP. */
+/** Parses the probe fields from an IPv4 response packet. Returns undefined if the packet is not a TCP packet. */
 export function parseProbeResponse(packet: Uint8Array): Probe | undefined {
   if (packet.length < 2 * headerLength || packet[9] !== tcp) return undefined;
   const segment = toDataView(packet.subarray(headerLength));

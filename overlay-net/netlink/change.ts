@@ -43,7 +43,7 @@ export type KernelChange =
   /** A permanent neighbour entry. */
   | { readonly do: "replaceNeighbour"; readonly link: string; readonly address: string; readonly mac: string }
   | { readonly do: "deleteNeighbour"; readonly link: string; readonly address: string }
-  /** The tunnel endpoint to which a VXLAN sends frames for a MAC address. */
+  /** Sets or deletes the tunnel endpoint that receives a VXLAN's frames for a MAC address. */
   | { readonly do: "replaceTunnel" | "deleteTunnel"; readonly link: string; readonly mac: string; readonly to: string }
   /** A bridge forwarding entry, which maps a MAC address to a bridge port. */
   | { readonly do: "replaceForwarding" | "deleteForwarding"; readonly link: string; readonly mac: string };
@@ -64,14 +64,17 @@ interface NewVxlan {
   readonly mtu: number;
   readonly mac?: string;
   /**
-   * The network namespace in which the interface is created. Its UDP socket stays in the namespace where the change is
-   * applied.
+   * The network namespace in which to create the interface. The interface's UDP socket stays in the namespace that
+   * applies the change.
    */
   readonly namespace?: string;
 }
 
 interface Route {
-  /** A subnet such as "10.0.1.0/24", or "default". A default route uses the family of `via`, or IPv4. */
+  /**
+   * A subnet such as "10.0.1.0/24", or "default". A default route has the same IP family as `via`, or IPv4 if `via` is
+   * absent.
+   */
   readonly to: string;
   readonly link: string;
   /** The next hop. It is treated as on-link regardless of the link's addresses. */
@@ -294,7 +297,10 @@ function kind(name: string, data: readonly Attribute[]): readonly Attribute[] {
   ];
 }
 
-/** Encodes a single attribute. Needed for veth peers, where attributes follow a struct inside another attribute. */
+/**
+ * Encodes a single attribute. This is needed for a veth peer, whose attribute contains a struct followed by further
+ * attributes.
+ */
 function encodeSingleAttribute(attribute: Attribute): Uint8Array {
   return encodeMessage({ type: 0, flags: 0, sequence: 0 }, new Uint8Array(), [attribute]).subarray(16);
 }
@@ -370,8 +376,8 @@ const ruleAction = { lookup: 1, goto: 2, blackhole: 6 } as const;
 const invertMatchFlag = 2;
 const ruleAttribute = { from: 3, goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
 /**
- * Routing rules are marked as created by the kernel, because systemd-networkd removes the rules of other programs when
- * it starts.
+ * Skein marks its routing rules as created by the kernel, because systemd-networkd removes the rules of other programs
+ * when it starts.
  */
 const kernelProtocol = 2;
 

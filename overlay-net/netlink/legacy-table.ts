@@ -27,7 +27,7 @@ export function buildEntriesRequest(info: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Zeroes the packet counters, so that the result changes only when the rules do. */
+/** Zeroes the packet counters, so that the result changes only when the rules change. */
 export function withoutCounters(response: Uint8Array): Uint8Array {
   const bytes = response.slice();
   const view = toDataView(bytes);

@@ -24,7 +24,8 @@ const generationMessageType = 0xa10;
 const idAttribute = 1;
 
 /**
- * Builds the request for the ruleset generation, which the kernel increments on each nft or iptables-nft transaction.
+ * Builds the request for the ruleset's generation number. The kernel increments this number on each nft or iptables-nft
+ * transaction.
  */
 export function buildGenerationRequest(sequence: number): Uint8Array {
   return encodeMessage({ type: generationMessageType, flags: 1, sequence }, new Uint8Array(4), []);

@@ -20,8 +20,8 @@ const types = {
   deleteSetting: 81,
 } as const;
 /**
- * The protocol of routes that the kernel manages automatically, such as a bridge's route when its first container
- * starts.
+ * The protocol number of routes that the kernel manages automatically. An example is the route that a bridge gets when
+ * its first container starts.
  */
 const kernelProtocol = 2;
 const routerAdvertisementProtocol = 9;
@@ -65,8 +65,8 @@ export function mayAffectDataPlane(message: Message, ownPort: number | undefined
 }
 
 /**
- * Returns whether an interface's reverse-path filter was changed from Skein's value. The kernel sends no notifications
- * for the other sysctls that Skein sets.
+ * Returns whether an interface's `rp_filter` sysctl no longer has the value that Skein set. The kernel sends no
+ * notifications for the other sysctls that Skein sets.
  */
 export function isRpFilterChange({ type, body }: Message): boolean {
   if (type !== types.newSetting) return false;

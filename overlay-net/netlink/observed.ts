@@ -44,7 +44,10 @@ export interface NeighbourEntry {
   /** The neighbour's address, or the tunnel endpoint. */
   readonly address: string | undefined;
   readonly isPermanent: boolean;
-  /** The entry was added explicitly, as opposed to being learned or being the interface's own address. */
+  /**
+   * True if the entry was added explicitly. False for a learned entry, and for the entry with the interface's own
+   * address.
+   */
   readonly isStatic: boolean;
   /** True if the entry belongs to the interface's bridge instead of the interface itself. */
   readonly isOfMaster: boolean;

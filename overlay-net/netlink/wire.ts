@@ -1,6 +1,6 @@
 /*
- * The netlink wire format. Messages consist of kernel structs and attributes in host byte order, which is little endian
- * on every CPU architecture that Skein supports.
+ * The netlink wire format. Messages consist of kernel structs and attributes in host byte order. Every CPU architecture
+ * that Skein supports is little endian.
  */
 
 /** An attribute's type and value. The value may be a list of nested attributes. */

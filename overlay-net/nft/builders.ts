@@ -16,12 +16,17 @@ export function defineTable(table: Script, body: readonly Script[]): readonly Sc
   return [script`table ${table} {`, ...body.map((line) => script`  ${line}`), script`}`];
 }
 
-/** Deletes a table. The first line creates it if it does not exist, because nft cannot delete a missing table. */
+/**
+ * Deletes a table. The first line creates the table if it does not exist, because nft cannot delete a missing table.
+ */
 export function deleteTable(table: Script): readonly Script[] {
   return [script`table ${table}`, script`delete table ${table}`];
 }
 
-/** Builds the `elements` clause of a set or map. Returns an empty script for an empty list, which nft would reject. */
+/**
+ * Builds the `elements` clause of a set or map. Returns an empty script for an empty list, because nft rejects an empty
+ * clause.
+ */
 export function formatElements(list: readonly Script[]): Script {
   return list.length === 0 ? script`` : script`elements = { ${joinScripts(list, ", ")} };`;
 }
@@ -33,15 +38,16 @@ export interface Backend {
 }
 
 /**
- * Builds a DNAT statement that balances across a non-empty list of backends. The backend is chosen at random per
- * connection or, if `isSticky`, by the client's address.
+ * Builds a DNAT statement that balances across a non-empty list of backends. Each connection goes to a random backend.
+ * If `isSticky` is set, the client's address selects the backend instead.
  */
 export function buildDnat(backends: readonly Backend[], isSticky = false): Script {
   const [first, second] = backends;
   if (first !== undefined && second === undefined) return script`dnat to ${formatSingleTarget(first)}`;
   const targets = backends.map(formatTarget);
   const { ip } = familyKeywords[getFamily(first?.address ?? "")];
-  // nftables 0.9.8 does not infer that a map's values are an address and a port.
+  // State the value type explicitly, because nftables 0.9.8 does not infer that a map's values are an address and a
+  // port.
   const dnat = first?.port === undefined ? script`dnat` : script`dnat ${ip} addr . port`;
   if (!isSticky)
     return script`${dnat} to numgen random mod ${token.number(targets.length)} map { ${formatIndexedMap(targets)} }`;
@@ -66,7 +72,7 @@ function formatSingleTarget({ address, port }: Backend): Script {
   return script`${host}:${token.port(port)}`;
 }
 
-/** Returns the low 32 bits of the backend's address, which are unique within a network for both IPv4 and IPv6. */
+/** Returns the low 32 bits of the backend's address. These bits are unique within a network for both IPv4 and IPv6. */
 function getBackendKey({ address }: Backend): number {
   return getFamily(address) === 4 ? parseAddress(address) : Number(parseAddress6(address) & 0xffffffffn);
 }

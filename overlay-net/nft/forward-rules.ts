@@ -17,9 +17,9 @@ const acceptRules: readonly string[] = [
   `-m devgroup --dst-group ${group} -j ACCEPT`,
 ];
 /**
- * Replacements for Docker's default bridge rules, used after another process has flushed Docker's rules. They are
- * needed because tasks without a network use the default bridge, and Docker restores its rules only on startup or when
- * firewalld reloads. Docker's other bridges remain isolated from the default bridge.
+ * Replacements for Docker's rules for the default bridge. Skein adds them if another process has flushed Docker's
+ * rules. Tasks without a network depend on the default bridge, and Docker restores its rules only when it starts or
+ * when firewalld reloads. Docker's other bridges remain isolated from the default bridge.
  */
 const bridgeAcceptRules: readonly string[] = [
   "-o docker0 -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT",
@@ -28,8 +28,8 @@ const bridgeAcceptRules: readonly string[] = [
 const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`];
 
 /**
- * Returns the `iptables-restore --noflush` input that makes the filter table forward Skein's packets, or undefined if
- * no change is needed. `rules` is the output of `iptables -S`.
+ * Returns the input for `iptables-restore --noflush` that makes the filter table forward Skein's packets. Returns
+ * undefined if no change is needed. `rules` is the output of `iptables -S`.
  */
 export function planForwardRules(rules: readonly string[], family: IpFamily = 4): string | undefined {
   const forwardRules = rules.filter((rule) => rule.startsWith("-A FORWARD "));
@@ -40,8 +40,8 @@ export function planForwardRules(rules: readonly string[], family: IpFamily = 4)
   // still contain the administrator's drop rules.
   const isUserJumpMissing = hasUserChain && !otherRules.includes(userJump);
   const target = isUserJumpMissing ? [userJump, ...otherRules] : otherRules;
-  // If Docker's chains do not exist, all existing rules belong to the administrator. Skein's chain then goes last, so
-  // that it overrides only the default policy.
+  // If Docker's chains do not exist, all existing rules belong to the administrator. In that case, put Skein's chain
+  // last, so that it overrides only the default policy.
   const at = hasUserChain ? target.lastIndexOf(userJump) + 1 : target.length;
   const isJumpInPlace =
     acceptsEverything ||

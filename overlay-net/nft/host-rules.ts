@@ -17,16 +17,16 @@ const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
 const group = token.number(gatewayGroup);
 
 /**
- * Builds the nft script for the host's tables: allowed VXLAN senders, published ports, reply routing and outbound
- * traffic. The script replaces the tables in one transaction. See Tunnels for `attached`.
+ * Builds the nft script for the host's tables. The tables cover allowed VXLAN senders, published ports, reply routing
+ * and outbound traffic. The script replaces the tables in one transaction. See `Tunnels` for `attached`.
  */
 export function buildHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"] = []): Script {
   return buildHostTables(desired, attached, buildTaskSets(desired));
 }
 
 /**
- * Builds the host rules that cannot be updated incrementally, that is, everything not covered by `diffPortRules` and
- * `diffTaskSets`.
+ * Builds the host rules that cannot be updated incrementally. These are all rules that `diffPortRules` and
+ * `diffTaskSets` do not cover.
  */
 export function buildFixedHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"]): Script {
   const emptySets = buildTaskSets(desired).map((set) => ({ ...set, members: [] }));
@@ -58,8 +58,8 @@ function buildHostTables(
 }
 
 /**
- * Builds an incremental update of the published port rules, which is much faster than replacing the tables. Returns
- * undefined if a port's address restriction is added or removed.
+ * Builds an incremental update of the published port rules. Such an update is much faster than replacing the tables.
+ * Returns undefined if a port's address restriction is added or removed.
  */
 export function diffPortRules(before: readonly PortItem[], next: readonly PortItem[]): Script | undefined {
   const remaining = new Map(before.filter(hasBackends).map((port) => [getPortChainName(port), port]));
@@ -121,8 +121,8 @@ function buildTaskSets(desired: DesiredDataPlane): readonly TaskSet[] {
   const type = script`ipv4_addr`;
   const pairs = desired.tasks.map(toMeshAddressToken).map((address) => script`${address} . ${address}`);
   return [
-    // nft cannot compare the source address with the destination address, so hairpin packets are matched against a set
-    // of identical address pairs.
+    // Match hairpin packets against a set that pairs each address with itself, because nft cannot compare the source
+    // address with the destination address.
     { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
     { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(toMeshAddressToken) },
     ...groupTasksByNetwork(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
@@ -164,9 +164,9 @@ function buildSets(desired: DesiredDataPlane): readonly Script[] {
   return [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
-    // This set pairs each node's host address with its mesh subnet. It matches a request that came from another node
-    // and is being forwarded back to a task on that node. Such requests are masqueraded, because otherwise that node
-    // would receive a mesh packet with its own address as the source.
+    // This set pairs each node's host address with its mesh subnet. It matches a request that another node sent and
+    // that is being forwarded back to a task on the same node. Such requests are masqueraded. Otherwise the sending
+    // node would receive a mesh packet with its own address as the source.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${formatElements(nodeSubnets)} }`,
   ];
 }
@@ -178,11 +178,11 @@ function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
   const port = token.port(self.dataPathPort);
   const mesh = script`iifname "${linkNames.mesh}"`;
   return [
-    // Excludes outer VXLAN packets from connection tracking. Each inner flow uses a different outer source port, so
-    // tracking would need three entries per connection.
+    // Exclude outer VXLAN packets from connection tracking. Each inner flow uses a different outer source port, so
+    // tracking would need three conntrack entries per connection.
     script`chain untracked_in { type filter hook prerouting priority -300; udp dport ${port} notrack; }`,
     script`chain untracked_out { type filter hook output priority -300; udp dport ${port} notrack; }`,
-    // Publishing ports on 127.0.0.1 requires route_localnet. This chain stops that setting from exposing the host's
+    // Publishing ports on 127.0.0.1 requires route_localnet. Without this chain, that setting would expose the host's
     // loopback addresses to tasks and other nodes.
     script`chain guard {`,
     script`  type filter hook prerouting priority -300;`,
@@ -226,12 +226,13 @@ export function buildConnectionChains(
     script`  ${mesh} ct state new ${ip} daddr != ${slice} drop`,
     script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
     // Update the mark on every UDP packet, because a UDP client may switch to another ingress node while using the same
-    // socket. Its packets then still match the existing conntrack entry, whose mark refers to the old ingress node.
+    // socket. The client's packets then still match the existing conntrack entry, and that entry has the mark of the
+    // old ingress node.
     script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
     script`  iifgroup ${group} ct direction reply ${replyMarkMatch} meta mark set ct mark`,
     script`}`,
-    // Clear the mark once it has selected the route. Otherwise the mark would also route the outer VXLAN packet back
-    // into the mesh.
+    // Clear the mark after it has been used to select the route. Otherwise the mark would also route the outer VXLAN
+    // packet back into the mesh.
     script`chain unmark {`,
     script`  type filter hook postrouting priority 300;`,
     script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${toAddressToken(getLegacyHop(meshPool, family))} meta mark set meta mark and ${unusedMarkBitsMask}`,
@@ -260,9 +261,9 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
   const peerSubnets = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
   return [
     script`set others { type ipv4_addr; flags interval; ${formatElements(peerSubnets)} }`,
-    // The first rule matches all traffic to other nodes' subnets, including relay traffic, which is not NATed. The
-    // second rule covers the whole mesh pool. It matches only DNATed traffic, because pool addresses that are not
-    // assigned to a node may belong to unrelated hosts.
+    // The first rule matches all traffic to other nodes' subnets. This includes relay traffic, which is not NATed. The
+    // second rule covers the whole mesh pool, but matches only DNATed traffic, because unrelated hosts may use the pool
+    // addresses that are not assigned to a node.
     ...buildMeshOnlyChain([
       script`ip daddr @others`,
       script`ip daddr ${formatMeshSubnets(desired)} ct direction original ct status dnat`,
@@ -271,8 +272,8 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
 }
 
 /**
- * Drops mesh requests and replies while mesh0 or its routes are missing. Otherwise these packets would leave
- * unencrypted over the default route.
+ * Builds the chain that drops mesh requests and replies while mesh0 or its routes are missing. Otherwise these packets
+ * would leave unencrypted over the default route.
  */
 export function buildMeshOnlyChain(requests: readonly Script[]): readonly Script[] {
   const leavesMeshMatch = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
@@ -291,7 +292,7 @@ function formatMeshSubnets(desired: DesiredDataPlane): Script {
   return subnets.length === 1 ? token.subnet(desired.self.meshPool) : script`{ ${joinScripts(subnets, ", ")} }`;
 }
 
-/** Returns the mesh addresses of the local tasks on each network that has more than one local task. */
+/** Groups the mesh addresses of local tasks by network. Networks with only one local task are omitted. */
 function groupTasksByNetwork({
   networks,
   tasks,
@@ -325,7 +326,7 @@ function buildNatChains({ self, tasks }: DesiredDataPlane): readonly Script[] {
   ];
 }
 
-/** Builds the map element that sends a published port to its chain. */
+/** Builds the map element that sends the traffic for a published port to that port's chain. */
 export function buildPublishedElement(table: Script, port: PortItem): Script {
   const entry = script`${token.protocol(port.protocol)} . ${token.port(port.publishedPort)} : goto ${getPortChainName(port)}`;
   return script`add element ${table} published { ${entry} }`;
@@ -336,7 +337,7 @@ export function buildPortChains(port: PortItem, family: IpFamily): readonly Scri
   const backends = port.backends.map(({ address, port: target }) => ({ address, port: target }));
   const dnat = script`meta l4proto ${token.protocol(port.protocol)} ${buildDnat(backends, port.isSticky)};`;
   if (port.on === undefined) return [script`chain ${getPortChainName(port)} { ${dnat} }`];
-  // Uses one rule per subnet, because nft does not allow overlapping subnets in a set. On addresses outside these
+  // Use one rule per subnet, because nft does not allow overlapping subnets in a set. On addresses outside these
   // subnets, the port behaves as if it were not published.
   const restrictedChain = getRestrictedChainName(port);
   const { ip, subnet } = familyKeywords[family];

@@ -20,9 +20,12 @@ export const hostTable6 = script`ip6 skein-mesh`;
 const group = token.number(gatewayGroup);
 const mesh = script`"${linkNames.mesh}"`;
 
-/** Present if IPv6 forwarding is enabled on the host only because Skein needs it. */
+/** Present if Skein is the only reason why IPv6 forwarding is enabled on the host. */
 export interface ForwardingGuard {
-  /** The interface indexes of the host's bridges. Bridged packets pass through the same hook as routed packets. */
+  /**
+   * The interface indexes of the host's bridges. They are needed because bridged packets pass through the same
+   * netfilter hook as routed packets.
+   */
   readonly bridges: readonly number[];
 }
 
@@ -47,10 +50,10 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     script`set itself { type ipv6_addr . ipv6_addr; ${formatElements(addresses.map((address) => script`${address} . ${address}`))} }`,
     script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
     ...buildConnectionChains(6, { slice, gateway, meshPool: self.meshPool }),
-    // Handles a request that this host sent to another node, and that was forwarded back to a task on this host. The
-    // other node cannot masquerade the request, because it does not know this host's IPv6 addresses. The reply must
-    // still go back through that node to undo the NAT. The kernel never forwards a packet that is addressed to the host
-    // itself, so the rule sends a duplicate of the reply and drops the original.
+    // Handles a request that this host sent to another node, which then forwarded the request back to a task on this
+    // host. The other node cannot masquerade the request, because it does not have a list of this host's IPv6
+    // addresses. The reply must still go back through that node to undo the NAT. The kernel never forwards a packet
+    // that is addressed to the host itself, so the rule sends a duplicate of the reply and drops the original.
     script`map address_by_node { type mark : ipv6_addr; ${formatElements(peerAddresses)} }`,
     script`chain own_replies {`,
     script`  type filter hook input priority -300;`,

@@ -4,8 +4,9 @@ import { type Script, script, token } from "./script.ts";
 const clamp = script`tcp option maxseg size set rt mtu`;
 
 /**
- * An MSS clamping chain for the host's IPv4 and IPv6 tables. It limits the segment size of task TCP connections to the
- * route MTU in both directions, because the ICMP errors needed for path MTU discovery are often dropped.
+ * An MSS clamping chain for the host's IPv4 and IPv6 tables. It limits the segment size of the tasks' TCP connections
+ * to the route MTU, in both directions. Path MTU discovery is not enough, because it relies on ICMP errors that are
+ * often dropped.
  */
 export const mssClamp: readonly Script[] = [
   script`chain clamp {`,

@@ -12,8 +12,8 @@ import { joinScripts, type Script, script, token } from "./script.ts";
  */
 
 /**
- * The resolver listens on the first free port in this list. The ports are above the kernel's ephemeral range. They are
- * fixed so that a restart does not change any nftables rules.
+ * The resolver listens on the first free port in this list. The ports are above the kernel's ephemeral range. The list
+ * is fixed, so that a restart does not change any nftables rules.
  */
 export const resolverPorts = [61_053, 61_153, 61_253, 61_353, 61_453] as const;
 
@@ -24,8 +24,8 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
   const protocols = [script`udp`, script`tcp`];
   const toResolver = script`iifgroup ${group} ip daddr ${gateway}`;
   return [
-    // This no-op DNAT stops a container that publishes port 53 on all addresses from capturing the DNS queries. It
-    // works because only the first NAT rule that matches a connection takes effect.
+    // A container that publishes port 53 on all addresses would capture the DNS queries. This no-op DNAT rule prevents
+    // that, because only the first NAT rule that matches a connection takes effect.
     script`chain dns_keep {`,
     script`  type nat hook prerouting priority -110;`,
     script`  ${toResolver} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}:53`,
@@ -49,7 +49,10 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
   ];
 }
 
-/** The ports for the standby resolver. Two standby resolvers overlap if a rollback quickly follows an upgrade. */
+/**
+ * The ports for the standby resolver. Several ports are needed because two standby resolvers run at once if a rollback
+ * quickly follows an upgrade.
+ */
 export const standbyPorts = [61_553, 61_653, 61_753, 61_853] as const;
 
 export function getStandbyTable(port: number): Script {

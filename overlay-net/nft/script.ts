@@ -2,8 +2,8 @@ import { invalid } from "../../base/error.ts";
 import { getFamily, isHostAddress, isIpv4, isIpv4Block, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
 
 /**
- * Script text for nft, `ip -batch` and `bridge -batch`. A script contains only source literals and values validated by
- * `token`. This prevents input from a node, a user or old state from injecting tokens or lines.
+ * Script text for nft, `ip -batch` and `bridge -batch`. A script contains only string literals from the source code and
+ * values that `token` has validated. Input from a node, a user or old state therefore cannot inject tokens or lines.
  */
 export type Script = string & { readonly __kind: "script" };
 
@@ -42,7 +42,7 @@ export const token = {
     requireValid(`0x${value.toString(16).padStart(8, "0")}`, isWithin(value, 0, 2 ** 32 - 1), "a packet's mark"),
 } as const;
 
-/** The MTUs that the kernel accepts for Skein's interfaces. */
+/** Whether the kernel accepts this MTU for Skein's interfaces. */
 export function isMtu(value: number): boolean {
   return isWithin(value, 68, 65_535);
 }

@@ -7,7 +7,7 @@ import { joinScripts, type Script, script, token } from "./script.ts";
 /*
  * A VXLAN interface accepts frames from any sender on every host address, so these rules drop frames that do not come
  * from cluster nodes. Other software may use VXLANs on the same UDP port, so the rules match only Skein's VXLAN
- * identifiers. The kernel ensures that no other VXLAN on the port has the same identifier.
+ * identifiers. The kernel ensures that each identifier is unique on a port.
  */
 
 export interface Tunnels extends Pick<DesiredDataPlane, "self" | "peers" | "networks"> {
@@ -21,13 +21,13 @@ export function buildTunnelRules(tunnels: Tunnels): readonly Script[] {
 }
 
 /**
- * Builds the equivalent of `buildTunnelRules` as a separate table for nodes whose data path address is IPv6. A VXLAN
- * listens only on the IP family of its local address.
+ * The equivalent of `buildTunnelRules` for nodes whose data path address is IPv6. The rules need a separate IPv6 table,
+ * because a VXLAN listens only on the IP family of its local address.
  */
 export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
   if (!isOverIpv6(tunnels)) return [];
-  // VXLAN packets are excluded from connection tracking, as in the IPv4 table. The `ct state` match is there to make
-  // the kernel reassemble IPv6 fragments before the filter sees them.
+  // As in the IPv4 table, VXLAN packets are excluded from connection tracking. The `ct state` match only serves to make
+  // the kernel reassemble IPv6 fragments before they reach the filter.
   const notrackRule = script`udp dport ${token.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
   return [
     replaceTable(script`ip6 skein`, [
@@ -51,9 +51,9 @@ function getNftFamily(tunnels: Pick<Tunnels, "self">): Script {
 }
 
 /**
- * Builds a standalone script for the rules that accept VXLAN packets only from cluster nodes. The script runs before a
- * VXLAN is created or a node is added, so that packets from the new node are accepted immediately. It only adds nodes.
- * The full table update that follows removes nodes that left or changed their address.
+ * Builds a standalone script with the rules that accept VXLAN packets only from cluster nodes. The script runs before a
+ * VXLAN is created or a node is added, so that packets from the new node are accepted immediately. The script only adds
+ * nodes. A full table update follows, and removes the nodes that have left or changed their address.
  */
 export function buildEarlyTunnelRules(tunnels: Tunnels): Script {
   const table = script`${getNftFamily(tunnels)} skein`;

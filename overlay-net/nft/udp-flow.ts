@@ -7,7 +7,7 @@ import type { VirtualService } from "./vip-rules.ts";
 /**
  * A group of UDP flows with the same NAT mapping. NAT rules are evaluated only for the first packet of a flow, and a
  * UDP flow never expires while its client keeps sending. A flow therefore keeps its original mapping until its
- * conntrack entry is deleted. That mapping may point to a removed backend, or to no backend at all.
+ * conntrack entry is deleted. The mapping may point to a backend that has been removed, or to no backend at all.
  */
 export interface UdpFlow {
   /** The address that clients send to. */
@@ -19,8 +19,8 @@ export interface UdpFlow {
 }
 
 /**
- * Returns a predicate that matches stale UDP flows on the host: flows whose backend was removed, or that started when
- * no backend was ready.
+ * Returns a predicate that matches stale UDP flows on the host. A flow is stale if its backend was removed, or if it
+ * started when no backend was ready.
  */
 export function createStaleHostFlowFilter(
   desired: Pick<DesiredDataPlane, "self" | "peers" | "ports">,
@@ -56,13 +56,16 @@ function createStalePredicate(
     const backends = backendsByKey.get(port);
     if (backend === address) return backends !== undefined && hostAddresses.has(address);
     if (backends?.has(`${backend}:${backendPort}`)) return false;
-    // A flow that is NATed to an address outside the mesh belongs to other software, such as Docker's own published
-    // ports, and is left alone.
+    // Ignore a flow that is NATed to an address outside the mesh. Such a flow belongs to other software, such as
+    // Docker's own port publishing.
     return isMesh(backend);
   };
 }
 
-/** Returns a predicate for flows in a container whose backend was removed from the virtual IP. */
+/**
+ * Returns a predicate that matches stale UDP flows in a container. A flow is stale if its backend was removed from the
+ * virtual IP.
+ */
 export function createStaleContainerFlowFilter(
   services: readonly VirtualService[],
 ): (flow: Pick<UdpFlow, "address" | "backend">) => boolean {

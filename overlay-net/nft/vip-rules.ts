@@ -9,7 +9,8 @@ import { familyKeywords, joinScripts, type Script, script, toAddressToken, token
 /**
  * Builds the nft rules that DNAT virtual IPs to ready tasks inside one container. The rules are in the container's
  * namespace instead of on the host, so that a task can reach itself through its service and replies need no special
- * route. `isNew` skips deleting the old table, which avoids waiting for the kernel to release the old rules.
+ * route. If `isNew` is set, the script does not delete the old table, and so does not wait for the kernel to release
+ * old rules.
  *
  * This layout has a chain per service and works with every supported nftables version. Containers use the layout in
  * vip-table.ts where possible.
@@ -50,7 +51,7 @@ function buildTable(family: IpFamily, services: readonly VirtualService[], isNew
   return joinScripts([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...serviceChainLines], "\n");
 }
 
-/** The chains that consult the map `services` and the set `empty`. */
+/** Builds the chains that look up packets in the map `services` and the set `empty`. */
 export function buildBaseChains(family: IpFamily): readonly Script[] {
   const { ip } = familyKeywords[family];
   return [

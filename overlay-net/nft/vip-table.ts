@@ -4,9 +4,9 @@ import { familyKeywords, joinScripts, type Script, script, toAddressToken, token
 import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
 
 /*
- * The nftables table that load-balances virtual IPs inside a container. It is designed so that an update changes only
- * map elements, and it avoids having one chain per service. Changing a rule would get slower with each added service,
- * because libnftables first reads all chains and sets from the kernel.
+ * The nftables table that load-balances virtual IPs inside a container. An update changes only map elements, and there
+ * is no chain per service. This matters because libnftables reads all chains and sets from the kernel before it changes
+ * a rule, so rule changes would get slower with each added service.
  *
  * Each service's backends are numbered, and these numbers are called slots. The `services` map sends a virtual IP to a
  * chain that picks a slot. All services with the same number of slots share that chain. The `backends` map then
@@ -17,7 +17,7 @@ import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
 export type VipTable = ReadonlyMap<string, VipEntry>;
 
 interface VipEntry {
-  /** The assigned backend addresses, used to detect an unchanged service. */
+  /** The backend addresses from the assignment. They are used to detect that a service is unchanged. */
   readonly backends: string;
   readonly isSticky: boolean;
   /** The backend's address for each slot number. */
@@ -69,8 +69,8 @@ export function writeVipTable(table: VipTable, isNew: boolean): Script {
 }
 
 /**
- * Returns the nft script that turns `before` into `after`. The script is empty if the tables are equal, and undefined
- * if IPv6 is added or removed.
+ * Returns the nft script that turns `before` into `after`. The script is empty if the tables are equal. Returns
+ * undefined if IPv6 is added or removed.
  */
 export function diffVipTable(before: VipTable, after: VipTable): Script | undefined {
   const families = getFamilies(after);
@@ -157,7 +157,7 @@ function buildSelectionChain(family: IpFamily, entry: VipEntry): Script {
   const count = token.number(entry.slots.length);
   const slot = entry.isSticky ? script`jhash ${ip} saddr mod ${count} seed 0x1` : script`numgen random mod ${count}`;
   const dnat = (pick: Script): Script => script`dnat to ${ip} daddr . ${pick} map @backends;`;
-  // The second rule falls back to the first backend (slot 0) if an update removes the randomly chosen backend while the
-  // packet is being processed.
+  // The second rule is a fallback to the first backend (slot 0). It applies if an update removes the randomly chosen
+  // backend while the packet is being processed.
   return script`chain ${getSelectionChainName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
 }

@@ -48,8 +48,8 @@ export function buildWireguardPeers(nodes: readonly PeerItem[], local: LocalPeer
 }
 
 /**
- * Returns a peer's initial endpoint, used until WireGuard learns the real endpoint. Nodes behind the same router
- * connect directly.
+ * Returns a peer's initial endpoint. WireGuard uses this endpoint until it learns the real endpoint. Nodes behind the
+ * same router connect directly.
  */
 function getInitialEndpoint({ wireguard, dataPathAddress }: PeerItem, local: LocalPeerSettings): string {
   const publicAddress = wireguard?.translatedTo;
@@ -69,7 +69,7 @@ export function parseDump(dump: string): WireguardConfig {
 }
 
 export interface ConfigChange {
-  /** The input for `wg addconf`, or an empty string if there is nothing to set. */
+  /** The input for `wg addconf`. Empty if no setting has to change. */
   readonly text: string;
   /** The public keys of the peers to remove afterwards. */
   readonly removedKeys: readonly string[];

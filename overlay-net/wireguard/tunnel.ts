@@ -13,8 +13,8 @@ export const wireguardLink = "skein-wg";
 export const wireguardOverhead = 80;
 
 /**
- * Returns a node's address inside the WireGuard tunnel. The address is in a reserved range, so the local address of a
- * VXLAN shows whether that VXLAN is encrypted.
+ * Returns a node's address inside the WireGuard tunnel. Tunnel addresses are in a reserved range, so a VXLAN is
+ * encrypted exactly if its local address is in that range.
  */
 export function getTunnelAddress(slice: number): string {
   return `240.0.${slice >>> 8}.${slice & 255}`;
@@ -28,13 +28,16 @@ export function getVxlanEndpoint(
   return isEncrypted === true ? getTunnelAddress(node.slice) : node.dataPathAddress;
 }
 
-/** This node as the sender of VXLAN packets. */
+/** This node's settings for sending VXLAN packets. */
 export interface VxlanSender extends SelfItem {
   /** True if the data path address is not assigned to any of the host's interfaces. */
   readonly isBehindNat?: boolean;
 }
 
-/** The source address of this node's VXLAN packets. With the wildcard address, the routing table chooses the source. */
+/**
+ * Returns the source address of this node's VXLAN packets. If the result is the wildcard address, the routing table
+ * chooses the source.
+ */
 export function getVxlanSource(self: VxlanSender, isEncrypted: boolean | undefined): string {
   if (isEncrypted === true || self.isBehindNat !== true) return getVxlanEndpoint(self, isEncrypted);
   return getFamily(self.dataPathAddress) === 6 ? "::" : "0.0.0.0";
@@ -59,8 +62,8 @@ export function isNextToRotate(slice: number, peers: readonly PeerItem[], genera
 }
 
 /**
- * Keeps the last known encryption settings if the leader runs an older version and sends none, so that the mesh does
- * not fall back to plaintext.
+ * Keeps the last known encryption settings if an older leader sends no such settings. This prevents the mesh from
+ * falling back to plaintext.
  */
 export function withKnownEncryption(assignments: Assignments, known: SelfItem | undefined): Assignments {
   const self = assignments.get("self");

@@ -144,7 +144,7 @@ describe.runIf(isRoot)("over TCP", () => {
     const streams = [await tcp(task), await tcp(task), await tcp(task)];
     for (const stream of streams) stream.write(questions);
     const otherClient = await udp(neighbour);
-    // These queries take long enough for the resolver to stop reading from the stream.
+    // These queries give the resolver enough time to stop reading from the stream.
     for (let count = 0; count < 2_000; count += 1) await queryResponseCode(otherClient, "web");
     expect(process.memoryUsage().rss - before).toBeLessThan(100_000_000);
     for (const stream of streams) {
@@ -206,8 +206,8 @@ describe.runIf(isRoot)("malformed input", () => {
 
   test("survives a query from source port 0, which cannot receive a response", async () => {
     assigned.resolve(zone);
-    // Perl can send raw packets and is installed on every Debian system. This is a UDP header from port 0 to port 53,
-    // without a checksum.
+    // Use Perl, because it can send raw packets and is installed on every Debian system. The packet is a UDP header
+    // from port 0 to port 53, without a checksum.
     const script = `use Socket; socket(my $s, PF_INET, SOCK_RAW, 17) or die $!;
       bind($s, sockaddr_in(0, inet_aton("${task}"))) or die $!; my $m = pack("H*", "${encodeQuery("web").toString("hex")}");
       send($s, pack("n4", 0, 53, 8 + length($m), 0) . $m, 0, sockaddr_in(0, inet_aton("${resolverAddress}"))) or die $!;`;

@@ -24,9 +24,11 @@ const zoneTimeoutMs = 4_000;
 const rulesTimeoutMs = 2_000;
 
 export interface ResolverOptions extends UpstreamOptions {
-  /** Resolves once the first assignments arrive, so that queries received during startup can wait. */
+  /** Resolves when the first assignments arrive. Queries that are received during startup wait for this promise. */
   readonly zone: () => Promise<Zone>;
-  /** Resolves when the client's nftables rules are in place, so that it can connect to a virtual IP. */
+  /**
+   * Resolves when the client's nftables rules are in place. The client needs these rules to connect to a virtual IP.
+   */
   readonly ready: (client: string) => Promise<void>;
   /** Returns whether the client's container also has egress through a non-Skein network. */
   readonly hasOtherEgress: (client: string) => boolean;
@@ -36,7 +38,10 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-/** The DNS server for this node's tasks. The client's address determines which networks' names it can resolve. */
+/**
+ * The DNS server for this node's tasks. It identifies each client by address, and resolves only the names on that
+ * client's networks.
+ */
 export class Resolver {
   readonly #options: ResolverOptions;
   readonly #queries = new FairLimiter({
@@ -81,7 +86,7 @@ export class Resolver {
   }
 
   /**
-   * Serves DNS on port 53 of all addresses in a network namespace until the listener is closed. The callback maps a
+   * Serves DNS in a network namespace, on port 53 of all addresses, until the listener is closed. The callback maps a
    * sender's address to the client's mesh address.
    */
   async listenIn(namespace: string, getClient: (sender: string) => string | undefined): Promise<Listener> {
@@ -188,7 +193,7 @@ export class Resolver {
    */
   async #waitForRules(client: string, signal: AbortSignal): Promise<void> {
     const ready = this.#options.ready(client);
-    // On timeout the response is sent anyway, because the rules may be in place by the time the task connects.
+    // After a timeout, send the response anyway, because the rules may be in place by the time the task connects.
     await withTimeout(rulesTimeoutMs, signal, (deadline) => abortable(ready, deadline)).catch(() => {});
   }
 
@@ -226,7 +231,7 @@ async function waitForAnyAbort(...signals: readonly AbortSignal[]): Promise<void
   for (const signal of signals) signal.removeEventListener("abort", end);
 }
 
-/** Either a host address to bind, or sockets that are already bound. */
+/** Either a host address to bind to, or sockets that are already bound. */
 type BindTarget =
   | { readonly address: string; readonly port: number }
   | { readonly datagrams: number; readonly streams: number };

@@ -15,7 +15,7 @@ import { createProcessTable } from "../nft/process-table.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 import { serveStream } from "./tcp-stream.ts";
 
-/** The addresses of Docker's embedded DNS server and of this resolver inside the container. */
+/** The addresses that Docker's embedded DNS server and this resolver have inside the container. */
 const [engineAddress, resolverAddress] = ["127.0.0.11", "127.0.0.12"];
 /** Long enough for the Docker Engine to try up to three nameservers for four seconds each. */
 const queryTimeoutMs = 13_000;
@@ -76,7 +76,7 @@ export class SandboxResolver {
   }
 
   /**
-   * Deletes the conntrack entries for DNS. Otherwise a client that reuses its socket, such as nginx, would keep
+   * Deletes the conntrack entries for DNS. Otherwise a client that reuses its socket (such as nginx) would keep
    * reaching the previous resolver.
    */
   #deleteDnsFlows(): Promise<void> {
@@ -163,8 +163,8 @@ export class SandboxResolver {
 const table = script`ip skein-names`;
 
 /**
- * Redirects DNS queries to this resolver. The kernel removes the nftables table when this process exits, so queries
- * then go to Docker's embedded DNS server again.
+ * Builds the rules that redirect DNS queries to this resolver. The kernel removes their nftables table when this
+ * process exits. Queries then go to Docker's embedded DNS server again.
  */
 function buildRedirectChain(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
   const match = script`ip saddr != ${token.address(resolverAddress)} ip daddr ${token.address(engineAddress)}`;

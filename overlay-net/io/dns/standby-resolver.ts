@@ -15,20 +15,20 @@ import { Resolver } from "./resolver.ts";
 
 /** Answers the UDP DNS queries of this node's tasks from a separate process, while skeind restarts. */
 export interface StandbyResolver {
-  /** Replaces the DNS records. The set of tasks whose queries are redirected does not change. */
+  /** Replaces the DNS records. Queries are still redirected for the same set of tasks. */
   update(assignments: Assignments): void;
   /** Sends new queries to skeind again. Queries that this process has already received are still answered. */
   stopRedirecting(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** DNS records do not depend on the MTU. */
+/** Any MTU will do here, because DNS records do not depend on it. */
 const placeholderMtu = 1_500;
 
 /**
- * Redirects the queries of the tasks in `assignments` to this process. Tasks that start later keep using skeind's
- * resolver, which delays its response until their nftables rules exist. Returns undefined if the node has no tasks.
- * `stateDir` is the data plane's state directory, which is only read.
+ * Redirects DNS queries from the tasks in `assignments` to this process. Tasks that start later keep using skeind's
+ * resolver, because that resolver delays its response until the task's nftables rules exist. Returns undefined if the
+ * node has no tasks. `stateDir` is the data plane's state directory; this function only reads it.
  */
 export async function startStandbyResolver(
   stateDir: string,
@@ -56,8 +56,8 @@ export async function startStandbyResolver(
     await host.close();
   };
   try {
-    // Use a table that the kernel removes when this process exits. skeind does not manage the table, so if it survived
-    // a crash, the tasks would have no DNS until a reboot.
+    // Use a table that the kernel removes when this process exits. skeind does not manage this table. If the table
+    // survived a crash of this process, the tasks would have no DNS until a reboot.
     await createOwnedTable(host, getStandbyTable(port), buildStandbyRules(zone.self, port, clients));
   } catch (error) {
     await close();
@@ -77,8 +77,8 @@ export async function startStandbyResolver(
 }
 
 /**
- * Returns the path of the plugin socket. Every version of skeind recreates this socket when it starts, which lets the
- * standby process detect the restart.
+ * Returns the path of the plugin socket. Every version of skeind recreates this socket when it starts. The standby
+ * process watches the socket to detect a restart.
  */
 export function getPluginSocketPath(pluginDir: string): string {
   return `${pluginDir}/${driverName}.sock`;

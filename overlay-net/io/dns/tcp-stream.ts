@@ -9,15 +9,16 @@ const idleTimeoutMs = 10_000;
 type QueryHandler = (message: Uint8Array) => Promise<Uint8Array | undefined>;
 
 /**
- * Serves a client's DNS queries over TCP sequentially: the next query is read only after the previous response is
- * written. If the handler returns undefined, the message is not DNS and the connection is closed. Never rejects.
+ * Serves a client's DNS queries over TCP, one at a time. The next query is read only after the previous response is
+ * written. If the handler returns undefined, the message is not a DNS query, and the connection is closed. Never
+ * rejects.
  */
 export async function serveStream(stream: Stream, handleQuery: QueryHandler): Promise<void> {
   stream.setTimeout(idleTimeoutMs, () => stream.destroy());
   stream.on("error", () => {}); // The client disconnected.
   try {
     await serveQueries(stream, handleQuery);
-    // Close gracefully, because the client may still be reading responses. Further queries are read and discarded,
+    // Close gracefully, because the client may still be reading responses. Read and discard any further queries,
     // because closing a socket with unread data would drop the responses in flight.
     stream.end();
     stream.resume();

@@ -166,7 +166,7 @@ test.runIf(isRoot).each(["udp", "tcp"] as const)(
     await expect(queried).rejects.toThrow("aborted by the test");
     silent.close();
     server.close();
-    // The server does not close while a connection is open.
+    // `server` closes only after all of its connections have closed.
     await Promise.all([once(silent, "close"), once(server, "close")]);
   },
 );

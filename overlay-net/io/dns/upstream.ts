@@ -10,21 +10,24 @@ import { isSystemdStub, parseResolvConf, type ResolvConf, selectNameservers } fr
 import { classifyResponse, truncateResponse } from "../../dns/upstream-response.ts";
 
 /**
- * The total timeout across all nameservers. It is just below the four-second timeout of the Docker Engine, which
- * forwards the tasks' queries.
+ * The total timeout across all nameservers. The Docker Engine forwards the tasks' queries and waits four seconds, so
+ * this timeout is slightly shorter.
  */
 const totalTimeoutMs = 3_800;
 
 export interface UpstreamOptions {
   readonly resolvConf: string;
-  /** systemd-resolved's upstream nameserver file, used if `resolvConf` lists only the stub resolver. */
-  readonly systemdResolvConf?: string;
   /**
-   * Returns whether an IPv4 address belongs to one of Skein's own resolvers. Querying such an address would create a
-   * loop.
+   * The file in which systemd-resolved lists its upstream nameservers. Used if `resolvConf` lists only the stub
+   * resolver.
    */
+  readonly systemdResolvConf?: string;
+  /** Returns whether an IPv4 address belongs to a Skein resolver. Querying such an address would create a loop. */
   readonly isSkeinResolver: (address: string) => boolean;
-  /** The nameservers to use if the host has none. Without a fallback, such a host resolves no names. */
+  /**
+   * The nameservers to use if the host has no nameservers. Without this fallback, such a host cannot resolve external
+   * names.
+   */
   readonly fallback?: readonly string[];
   /** Nameserver health learned from earlier queries. */
   readonly health?: NameserverHealth;
@@ -62,7 +65,7 @@ export async function queryUpstream(
 }
 
 export function readNameservers(options: UpstreamOptions): { host: ResolvConf; servers: readonly string[] } {
-  // The files are small and are read for every query, because DHCP clients and VPNs rewrite them.
+  // Read the files for every query, because DHCP clients and VPNs rewrite them. The files are small, so this is cheap.
   const host = parseResolvConf(readOptionalFile(options.resolvConf));
   const systemd = isSystemdStub(host)
     ? parseResolvConf(readOptionalFile(options.systemdResolvConf ?? "/run/systemd/resolve/resolv.conf"))
@@ -79,11 +82,11 @@ export function readNameservers(options: UpstreamOptions): { host: ResolvConf; s
 interface QueryContext {
   readonly host: ResolvConf;
   readonly scheduler: QueryScheduler;
-  /** The first response for each outcome. */
+  /** For each outcome, the first response that had this outcome. */
   readonly replies: Map<DnsOutcome, Uint8Array>;
 }
 
-/** Sends the queries that the scheduler selects, until it finishes or the signal aborts. Never rejects. */
+/** Sends the queries that the scheduler selects, until the scheduler finishes or the signal aborts. Never rejects. */
 async function runQueries(
   request: DnsRequest,
   { host, scheduler, replies }: QueryContext,
@@ -143,8 +146,8 @@ async function queryOverUdp(
     if (attemptsLeft === 0) clearInterval(retransmitTimer);
   };
   let retransmitTimer: NodeJS.Timeout | undefined;
-  // The socket is connected so that the kernel drops packets from other senders. If there is no route to the server,
-  // connect() fails, and calling send() afterwards would throw.
+  // Connect the socket, so that the kernel drops packets from other senders. connect() fails if there is no route to
+  // the server. In that case, do not call send(), because it would throw.
   socket.connect(53, server, (error?: Error) => {
     if (error !== undefined) return reject(error);
     if (signal.aborted) return;
@@ -160,8 +163,8 @@ async function queryOverUdp(
 }
 
 /**
- * Queries over TCP and falls back to UDP on failure. Some nameservers do not support TCP but can send a complete long
- * response over UDP.
+ * Queries over TCP, and falls back to UDP on failure. Some nameservers do not support TCP, but can send a long response
+ * over UDP without truncating it.
  */
 async function queryOverTcp(
   request: DnsRequest,

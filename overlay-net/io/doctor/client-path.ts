@@ -24,8 +24,8 @@ export function getPublishedEndpoint(meshPool: string, nodeIndex: number): Desti
 }
 
 /**
- * Adds DNAT rules through which this node's test endpoint reaches the peers' test endpoints, as if they were published
- * ports. The rules are removed when `cleanup` is disposed.
+ * Adds DNAT rules that make the peers' test endpoints look like published ports to this node's test endpoint. The rules
+ * are removed when `cleanup` is disposed.
  */
 export async function publishTestEndpoints(
   { meshPool, slice: nodeIndex, dataPathAddress }: SelfItem,
@@ -43,7 +43,7 @@ export async function publishTestEndpoints(
     ", ",
   );
   // Use the same source address as real IPv4 requests. If the node's data path address is IPv6, those requests come
-  // from the relay, whose source address is the node's mesh address.
+  // from the IPv6-to-IPv4 relay, and the relay uses the node's mesh address.
   const source = token.address(isIpv4(dataPathAddress) ? dataPathAddress : getNodeGateway(meshPool, nodeIndex));
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const table = await createProcessTable(stack, script`ip skein-doctor-client`, [

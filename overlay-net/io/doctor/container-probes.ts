@@ -19,7 +19,7 @@ export async function probeContainers(
           runProbe({ kind: "serviceName", subject: `the name ${name} (queried from task ${task})` }, async () => {
             if ((await countAddresses(name, engineResolver, sandbox)) === 0) throw new Error("no address");
           }),
-          // Tries several connections, because one may be sent to a task that is shutting down.
+          // Try several connections, because a single connection may reach a task that is shutting down.
           runProbe(
             { kind: "virtualIp", subject: `the virtual IP ${virtualIp} of ${name} (probed from task ${task})` },
             () =>

@@ -10,8 +10,9 @@ import { connectTo, countAddresses, runProbe } from "./probes.ts";
 const lookupTimeoutMs = 10_000;
 
 /**
- * Probes the node's nameservers, then tests outbound connectivity from `namespace`. The destination is the user's
- * target if given, and otherwise a working nameserver. No other host is contacted. `family` is the node's IP family.
+ * Probes the node's nameservers, and then tests outbound connectivity from `namespace`. The test connects to the target
+ * that the user specified, or to a working nameserver if there is no target. No other host is contacted. `family` is
+ * the node's IP family.
  */
 export async function probeEgress(
   nameservers: readonly string[],
@@ -43,8 +44,8 @@ async function probeTarget(target: Destination, namespace: string, family: IpFam
         host = await resolveAddress(name, 4);
         await connectTo({ host, port });
       });
-  // An IPv6 node may have no IPv4 connectivity. IPv4 and IPv6 are tried in parallel to stay within the leader's
-  // timeout.
+  // Also probe IPv6, because an IPv6 node may have no IPv4 connectivity. Both probes run in parallel to stay within the
+  // leader's timeout.
   const ipv6Probe =
     isIpv6(name) || (family === 6 && !isIpv4(name))
       ? runProbe({ kind: "hostEgress", subject }, async () => connectTo({ host: await resolveAddress(name, 6), port }))

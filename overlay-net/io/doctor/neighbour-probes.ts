@@ -18,7 +18,10 @@ interface NeighbourTable {
   readonly table_fulls?: number;
 }
 
-/** Checks the limits of the kernel's neighbour tables. Uses netlink, because /proc/sys shows them only in the initial namespace. */
+/**
+ * Checks the limits of the kernel's neighbour tables. Uses netlink, because /proc/sys shows these limits only in the
+ * initial network namespace.
+ */
 export async function probeNeighbourTables(): Promise<readonly ProbeResult[]> {
   try {
     return checkNeighbourTables(await run(["ip", "-json", "-statistics", "ntable", "show"]));

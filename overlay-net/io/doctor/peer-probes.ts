@@ -92,7 +92,7 @@ async function probePacketSize(endpoint: Destination, mtu: number): Promise<void
     if (await canSendSize(bytes, 700)) passed = bytes;
     else lost = bytes;
   }
-  // A full-size packet can get through on a retry, because the kernel may have learned the path MTU from the first
-  // packet. A task's traffic would behave the same way.
+  // A full-size packet may get through only on a retry, after the kernel has learned the path MTU from the first
+  // packet. This is acceptable, because a task's traffic would behave the same way.
   if (passed < mtu) throw new Error(`only packets of up to ${passed} bytes arrive`);
 }

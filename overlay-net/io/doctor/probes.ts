@@ -6,7 +6,10 @@ import { type Destination, type ProbeResult, probeFailures } from "../../../mode
 import { headerBytes, recordTypes } from "../../dns/message.ts";
 import { openBoundSocket, runInNamespace } from "../kernel/ffi.ts";
 
-/* Individual probes that send real packets, either from the host or over IPv4 from a given network namespace. */
+/*
+ * Individual probes that send real packets. A probe runs either on the host or in a given network namespace. Probes in
+ * a namespace use IPv4.
+ */
 
 /** Long enough for the kernel to send three SYNs. */
 const probeTimeoutMs = 3_500;
@@ -39,8 +42,8 @@ export async function connectTo({ host, port }: Destination, namespace?: string)
       : { fd: runInNamespace(namespace, () => openBoundSocket("stream", 0)), readable: false },
   );
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  // After an event loop stall, timers fire before pending I/O. `setImmediate` lets a response that has already arrived
-  // be read before the probe times out.
+  // After an event loop stall, timers fire before pending I/O is handled. `setImmediate` delays the timeout, so that
+  // the probe can still read a response that has already arrived.
   const timer = setTimeout(() => setImmediate(reject, new Error(probeFailures.silent)), probeTimeoutMs);
   try {
     socket.on("error", reject).connect({ host, port }, resolve);

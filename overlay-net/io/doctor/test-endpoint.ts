@@ -25,7 +25,8 @@ export interface TestEndpoint {
 const endpointId = "doctor";
 
 /**
- * Returns the address of a node's test endpoint: the lowest address of its mesh subnet, which is never given to a task.
+ * Returns the address of a node's test endpoint. It is the lowest address in the node's mesh subnet, and is never
+ * assigned to a task.
  */
 export function getTestEndpoint(meshPool: string, slice: number): Destination {
   return { host: stripPrefixLength(getNodeSubnet(meshPool, slice)), port: 7 };
@@ -74,8 +75,8 @@ export async function openTestEndpoint(
 }
 
 /**
- * Creates a namespace that only this process holds open, so that the kernel removes it and its interfaces if the
- * process is killed.
+ * Creates a network namespace that only this process holds open. If the process is killed, the kernel therefore removes
+ * the namespace and its interfaces.
  */
 async function createAnonymousNamespace(directory: string, cleanup: AsyncDisposableStack): Promise<string> {
   const path = await ensureNamespace(directory, endpointId);

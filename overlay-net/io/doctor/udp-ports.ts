@@ -9,11 +9,11 @@ import { createProcessTable } from "../nft/process-table.ts";
 
 /*
  * VXLAN and WireGuard ports do not respond to probes. Instead, nftables rules on the receiving node record the senders
- * of probe datagrams, both before and after the host's firewalls. The records show which direction is blocked, and
- * whether the host's own firewall is the cause.
+ * of probe datagrams. The rules run both before and after the host's firewalls. The records show which direction is
+ * blocked, and whether the host's own firewall is the cause.
  */
 
-/** The first four bytes of a probe datagram. Both VXLAN and WireGuard discard datagrams that start with them. */
+/** The first four bytes of a probe datagram. Both VXLAN and WireGuard discard datagrams that start with these bytes. */
 const marker = 0x73646f63;
 const table = script`inet skein-doctor`;
 const [copies, delayMs] = [5, 100];

@@ -33,14 +33,11 @@ export interface EndpointRecord {
   /** The container's mesh address. Set only on the overlay that provides the default route. */
   readonly mesh?: string;
   /**
-   * Set if the container's default route is on another network, so this endpoint is used only to reach Skein's
+   * Set if the container's default route is on another network. This endpoint is then used only to reach Skein's
    * resolver.
    */
   readonly isAside?: boolean;
-  /**
-   * Set for a gateway endpoint that replaces the container's default route, which would otherwise use Docker's default
-   * bridge.
-   */
+  /** Set for a gateway endpoint that takes over the container's default route from Docker's default bridge. */
   readonly isOverride?: boolean;
   /** Set if the endpoint was added after the container was created. */
   readonly isConnected?: boolean;
@@ -61,13 +58,15 @@ interface Content {
 }
 
 /**
- * Persists the networks and endpoints that the engine announces to the network driver. The engine announces them only
- * once and expects the driver to remember them across restarts. Files are replaced atomically.
+ * Persists the networks and endpoints that the Docker Engine announces to the network driver. The engine announces them
+ * only once, and expects the driver to remember them across restarts. Files are replaced atomically.
  *
- * attachments.json contains everything but is not fsynced, because endpoints change often and end with their
- * containers. After a crash it may list stale endpoints, which are detected by their missing interfaces. Engine
- * networks survive a power loss, so they are also written to networks.json, which is fsynced. Older versions use only
- * attachments.json and may have written it last.
+ * attachments.json contains all records. It is not fsynced, because endpoints change often and disappear with their
+ * containers. After a crash, the file may list stale endpoints. A stale endpoint is easy to detect, because its
+ * interface is missing.
+ *
+ * Engine networks survive a power loss, so they are also written to networks.json, and that file is fsynced. Older
+ * versions use only attachments.json, so that file may be the newer of the two.
  */
 export class AttachmentStore {
   readonly #directory: string;
@@ -130,7 +129,7 @@ export class AttachmentStore {
     return undefined;
   }
 
-  /** Whether the container with this mesh address has its default route on a network that Skein does not manage. */
+  /** Whether the container with this mesh address uses a non-Skein network for its default route. */
   hasOtherEgress(meshAddress: string): boolean {
     return [...this.#endpoints.values()].some(
       ({ address, mesh = address, isAside = false }) => isAside && mesh === meshAddress,
@@ -191,7 +190,8 @@ export class AttachmentStore {
     try {
       if (this.#isDirty) this.#write();
     } catch {
-      // The disk may be full. Stale endpoints in the file are detected at the next start, as after a crash.
+      // Ignore the error, because the disk may be full. The next start detects stale endpoints in the file, as it does
+      // after a crash.
     }
   }
 

@@ -8,12 +8,12 @@ import { AttachmentStore, type EndpointRecord } from "./attachment-store.ts";
 import { EndpointRepair } from "./endpoint-repair.ts";
 
 const address = "10.200.1.2";
-/** A container that exits while skeind is stopped leaves its record and its veth pair behind. */
+/** If a container exits while skeind is stopped, its endpoint record and its veth pair are left behind. */
 const [stale, current] = ["a".repeat(64), "b".repeat(64)];
 
 /**
- * Runs a repair while the kernel routes the address to the endpoint `routed`, and returns the interfaces of the
- * replaced routes.
+ * Runs a repair while the kernel has a route from the address to the endpoint `routed`. Returns the interfaces of the
+ * routes that the repair replaced.
  */
 async function repairedRoutes(
   routed: string,
@@ -31,7 +31,7 @@ async function repairedRoutes(
     links: async () => ids.map((id, index) => ({ name: linkNames.gateway(id), index })),
     routes: async () => [{ to: `${address}/32`, link: ids.indexOf(routed) }],
     applyIgnoringMissing: async (more: readonly KernelChange[]) => void changes.push(...more),
-  } as unknown as NetworkStack; // Repairing gateway endpoints calls no other methods, so a partial fake is enough.
+  } as unknown as NetworkStack; // A partial fake is enough, because the repair of gateway endpoints calls no other methods.
   await new EndpointRepair(store, { get: () => expect.unreachable() }, host).check(true);
   return changes.flatMap((change) => (change.do === "replaceRoute" ? [change.link] : []));
 }

@@ -15,8 +15,9 @@ const overlayCheckMs = 5_000;
 type Endpoint = readonly [id: string, record: EndpointRecord];
 
 /**
- * Repairs the host or bridge end of each container's veth pair if that interface is down, is detached from its bridge
- * or has lost its route. A deleted veth pair cannot be repaired, so the worker replaces the task instead.
+ * Repairs the outer end of each container's veth pair, which is on the host or on a bridge. A repair is needed if that
+ * interface is down, is detached from its bridge, or has lost its route. A deleted veth pair cannot be repaired, so the
+ * worker replaces the task instead.
  */
 export class EndpointRepair {
   readonly #store: Pick<AttachmentStore, "endpoints" | "network" | "getOverlayId">;
@@ -47,9 +48,9 @@ export class EndpointRepair {
   }
 
   /**
-   * Returns the endpoints whose interfaces were set up completely. A container that exits while skeind is stopped
-   * leaves a stale endpoint behind, so several endpoints can have the same address. In that case only the newest
-   * endpoint is returned.
+   * Returns the endpoints whose interfaces were set up completely. If several endpoints have the same address, returns
+   * only the newest. Duplicates occur because a container leaves a stale endpoint behind if it exits while skeind is
+   * stopped.
    */
   #getJoinedEndpoints(): readonly Endpoint[] {
     const endpoints = [...this.#store.endpoints];
@@ -72,8 +73,7 @@ export class EndpointRepair {
     const existingRoutes = new Set(routes.map(({ to, link }) => `${to} ${link}`));
     const changes = endpoints.flatMap(([endpointId, { address }]): readonly KernelChange[] => {
       const link = links.find(({ name }) => name === linkNames.gateway(endpointId));
-      // Checking the route also detects an interface that is down, because Linux deletes the route when the interface
-      // goes down.
+      // The route check also detects a down interface, because Linux deletes the route when the interface goes down.
       const isIntact = link === undefined || existingRoutes.has(`${address}/32 ${link.index}`);
       return isIntact ? [] : planGatewayRoute({ endpointId, address });
     });

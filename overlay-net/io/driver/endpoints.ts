@@ -98,8 +98,8 @@ export class Endpoints implements EndpointHandler {
   }
 
   /**
-   * Sets up outbound NAT for all recorded containers whose default route is on this overlay network. Concurrent calls
-   * are safe, because the last call includes every container.
+   * Sets up outbound NAT for every recorded container that uses this overlay network for its default route. Concurrent
+   * calls are safe, because the last call includes every container.
    */
   async setMappings(network: OverlayRecord): Promise<void> {
     const self = this.#requireSelf();
@@ -114,7 +114,10 @@ export class Endpoints implements EndpointHandler {
     await this.#dependencies.overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
 
-  /** Older versions did not record a network's gateway, so this falls back to the assignments. */
+  /**
+   * Falls back to the gateway in the assignments, because older versions did not store the gateway in the network's
+   * record.
+   */
   getGatewayAddress({ network, gateway }: OverlayRecord): string {
     const item = this.#dependencies.assignments().get(`network/${network}`);
     return gateway ?? (item?.kind === "network" ? formatGatewayCidr(item) : "");
@@ -126,7 +129,7 @@ export class Endpoints implements EndpointHandler {
     return self;
   }
 
-  /** Removes a host interface, which also removes its veth peer. */
+  /** Removes a host interface. The kernel then also removes the other end of the veth pair. */
   async #removeLink(link: string): Promise<void> {
     if (listHostLinks().includes(link))
       await this.#dependencies.host.applyIgnoringMissing([{ do: "deleteLink", link }]);

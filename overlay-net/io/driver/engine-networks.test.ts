@@ -14,7 +14,7 @@ let networks: readonly { readonly Id: string; readonly Driver: string; readonly 
 
 type Filters = Readonly<Record<string, readonly string[]>>;
 
-/** A mock engine that, like Docker Engine, accepts only API versions from `oldest` to `newest`. */
+/** A mock Docker Engine. Like the real engine, it accepts only API versions from `oldest` to `newest`. */
 const engine = createServer(({ method, url = "" }, response) => {
   if (newest !== undefined) response.setHeader("Api-Version", `1.${newest}`);
   if (url === "/_ping") return void response.end("OK");

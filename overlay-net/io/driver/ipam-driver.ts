@@ -7,9 +7,9 @@ import type { PluginMethod } from "./plugin-server.ts";
 const addressSpace = "skein";
 
 /**
- * The Docker IPAM driver for Skein's networks. It grants every requested pool and address, because the managers already
- * allocated them. It is stateless, so subnets may overlap with each other and with other drivers' networks. `isMesh`
- * identifies mesh addresses.
+ * The Docker IPAM driver for Skein's networks. The driver grants every requested pool and address, because the managers
+ * have already allocated them. It keeps no state, so subnets may overlap with each other and with other drivers'
+ * networks. `isMesh` identifies mesh addresses.
  */
 export function createIpamDriver(isMesh: (address: string) => boolean): Readonly<Record<string, PluginMethod>> {
   return { ...methods, "/IpamDriver.RequestAddress": (request) => requestAddress(request, isMesh) };
@@ -40,8 +40,8 @@ function requestAddress(
   // The cast matches the options format that libnetwork sends.
   const options = Options as { readonly RequestAddressType?: string } | null;
   const isGatewayRequest = options?.RequestAddressType !== undefined;
-  // Mesh addresses get a /32 prefix because traffic between them is routed. On the gateway network, the only direct
-  // neighbour of a task is its node.
+  // Mesh addresses get a /32 prefix, because traffic between them is routed. On the gateway network, a task's only
+  // direct neighbour is its node.
   return {
     Address: `${address}/${getFamily(address) === 4 && isMesh(address) && !isGatewayRequest ? 32 : prefix}`,
     Data: {},

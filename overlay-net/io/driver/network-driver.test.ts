@@ -38,7 +38,7 @@ const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), 
 
 const store = new AttachmentStore(directory);
 const noop = async (): Promise<void> => {};
-/** The containers that were in the store each time `added` was called. */
+/** For each call of `added`, the containers that were in the store at that time. */
 const recorded: string[][] = [];
 const methods = createNetworkDriver(store, {
   add: noop,
@@ -71,7 +71,7 @@ test("recovers a lost network record when the first container joins the network"
 
 test("does not sync to disk when a container joins a known network", async () => {
   await store.setNetwork("engine-known", { kind: "overlay", network: asId("n-app"), vni: 4_097 });
-  // Returns the file's inode number, which changes on each write because the file is replaced.
+  // Returns the file's inode number. The number changes on each write, because a write replaces the file.
   const written = (): number => statSync(join(directory, "networks.json")).ino;
   const before = written();
   await createEndpoint("engine-known", "10.0.1.11/24");

@@ -113,8 +113,8 @@ export function buildNetworkRecord({
 }: EngineNetworkInfo): NetworkRecord {
   const slice = options[networkOption.slice];
   const network = options[networkOption.network];
-  // The node index option alone does not identify a gateway network, because a user could set an option with the same
-  // name on an overlay network. So also check that this is not an overlay network.
+  // Also check that this is not an overlay network. The node index option alone does not identify a gateway network,
+  // because a user could set an option with the same name on an overlay network.
   if (slice !== undefined && network === undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const vni = Number(options[networkOption.vni]);
   if (network === undefined || !(vni > 0)) {
@@ -148,8 +148,8 @@ async function createEndpoint(store: AttachmentStore, handler: EndpointHandler, 
   const mac = deriveMac(address);
   const requestedMac = Interface?.MacAddress ?? "";
   if (requestedMac !== "" && requestedMac !== mac) {
-    // The MAC address must be derived from the IP address, because other nodes compute the MAC address from the IP
-    // address too.
+    // Reject a custom MAC address. Other nodes compute a container's MAC address from its IP address, so the container
+    // must use that computed address.
     throw new SkeinError("BAD_REQUEST", {
       reason: `custom MAC addresses are not supported on swarm networks; ${address} must use ${mac}`,
     });
@@ -224,13 +224,13 @@ function buildRoutes(endpoint: EndpointRecord, network: NetworkRecord, handler: 
   const routeToGateway = { Destination: `${gateway}/32`, RouteType: connected };
   if (endpoint.isAside) return { ...noGateway, StaticRoutes: [routeToGateway] };
   if (!endpoint.isOverride) return { StaticRoutes: [routeToGateway], Gateway: gateway };
-  // Two /1 routes take precedence over the container's existing default route.
+  // Add two /1 routes, which take precedence over the container's existing default route.
   return { ...noGateway, StaticRoutes: [routeToGateway, ...routesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")] };
 }
 
 /**
- * Rebuilds the record of a network that is missing from the store, which happens if the record was lost or a backup was
- * restored. The engine never announces a network twice, so the record is built from the assignments.
+ * Rebuilds the record of a network that is missing from the store. A record is missing if it was lost or if a backup
+ * was restored. The Docker Engine never announces a network twice, so the record is built from the assignments.
  */
 function recoverNetworkRecord(handler: EndpointHandler, { NetworkID }: PluginRequest, address: string): NetworkRecord {
   const network = handler.findNetworkByAddress(address);

@@ -2,8 +2,8 @@ import type { DesiredDataPlane } from "../../desired-state.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 
 /**
- * Sets `hasOtherRoutes` on tasks whose containers a user connected directly to a local Docker network. The assignments
- * do not include these connections.
+ * Sets `hasOtherRoutes` on a task if a user has connected its container directly to a local Docker network. The
+ * assignments do not include these connections.
  */
 export function withOtherRoutes(desired: DesiredDataPlane, { endpoints }: AttachmentStore): DesiredDataPlane {
   const secondaryAddresses = new Set(

@@ -45,7 +45,7 @@ test("does not take over the socket of a running plugin when started twice", asy
 
 const joinCall = "/NetworkDriver.Join";
 
-/** Starts a plugin with the given Join handler, and returns it with a client that acts as the engine. */
+/** Starts a plugin with the given Join handler. Returns the plugin, and a client that acts as the Docker Engine. */
 async function serve(name: string, method: PluginMethod) {
   const methods = { [joinCall]: method, "/NetworkDriver.GetCapabilities": () => ({ Scope: "local" }) };
   const server = await listenAsPlugin({ directory, name, methods, log: () => undefined });

@@ -7,7 +7,8 @@ import { removeStaleSocket } from "../../../base/io/stale-socket.ts";
 import { contentType, encodePluginResponse, parsePluginCall } from "../../plugin-call.ts";
 
 /**
- * Handles one call of the Docker plugin protocol. If it throws, the Docker Engine shows the error message to the user.
+ * Handles one call of the Docker plugin protocol. If the handler throws, the Docker Engine shows the error message to
+ * the user.
  */
 export type PluginMethod = (request: Readonly<Record<string, unknown>>) => unknown;
 
@@ -20,8 +21,8 @@ export interface PluginServerOptions {
 }
 
 /**
- * Listens on the named plugin's socket, replacing a stale socket from a killed process. Throws UNAVAILABLE if another
- * process is still listening, such as when skeind is started twice.
+ * Listens on the named plugin's socket. A stale socket from a killed process is replaced. Throws UNAVAILABLE if another
+ * process is still listening, for example because skeind was started twice.
  */
 export async function listenAsPlugin({ directory, name, methods, log }: PluginServerOptions): Promise<Server> {
   mkdirSync(directory, { recursive: true });
@@ -54,12 +55,12 @@ interface Reply {
 type RequestHandler = (path: string, body: string | Promise<string>) => Promise<Reply>;
 
 /**
- * The plugin's HTTP server. It never closes a connection on which the engine may be sending a call. The reason is that
- * the engine discards a request body after writing it, so a call on a broken connection is retried without its body. If
- * the connection attempt itself fails, the engine retries the complete call.
+ * The plugin's HTTP server. It never closes a connection while the Docker Engine may be sending a call on it. The
+ * engine discards a request body after writing it, so it would retry such a call without the body. If the connection
+ * attempt itself fails, the engine retries the complete call.
  *
- * Each container needs ten calls, each on a new connection. To save CPU time, typical requests bypass Node.js's HTTP
- * server, which is two to three times as expensive. All other requests fall back to that server.
+ * Each container needs ten calls, and each call uses a new connection. To save CPU time, typical requests bypass
+ * Node.js's HTTP server, which needs two to three times as much CPU. All other requests fall back to that server.
  */
 class PluginServer extends Server {
   readonly #path: string;
@@ -131,8 +132,8 @@ class PluginServer extends Server {
     } catch {
       return; // The socket file was already removed, so there can be no new connections.
     }
-    // Sends a request to this server. Connections are accepted in order, so the accept queue is empty once the request
-    // completes.
+    // Send a request to this server itself. Connections are accepted in order, so the accept queue is empty when this
+    // request completes.
     await new Promise<void>((resolve) => {
       const last = request({ socketPath: closingSocketPath, method: "POST", agent: false }, (response) =>
         response.resume(),
@@ -166,7 +167,7 @@ async function readBody(request: IncomingMessage): Promise<string> {
 
 async function dispatch(methods: PluginServerOptions["methods"], path: string, body: string): Promise<unknown> {
   const method = methods[path];
-  // Some calls in the protocol are optional, and an empty response is valid for them.
+  // Return an empty response for a call that has no handler. This is valid for the optional calls of the protocol.
   if (method === undefined) return {};
   if (callsWithoutBody.has(path)) return await method({});
   if (body.trim() === "") throw new SkeinError("UNAVAILABLE", { reason: retryableDriverError });

@@ -5,9 +5,10 @@ import { inspectEngineContainer, listEngineNetworks } from "./engine-networks.ts
 import { buildNetworkRecord, groupPoolsByFamily, parseEndpointOptions } from "./network-driver.ts";
 
 /**
- * Restores lost records of running containers from the engine, such as after an old backup is restored. Without a
- * record, a container's virtual IPs would never be updated and it would lose egress. The engine is queried only if an
- * interface in `links` belongs to no known endpoint. Returns whether any record was restored.
+ * Restores the lost endpoint records of running containers by querying the Docker Engine. Records can be lost when an
+ * old backup is restored, for example. Without a record, a container's virtual IPs would never be updated and the
+ * container would lose egress. The engine is queried only if `links` contains an interface of an unknown endpoint.
+ * Returns whether any record was restored.
  */
 export async function recoverEndpoints(
   store: AttachmentStore,

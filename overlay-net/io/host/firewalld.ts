@@ -3,18 +3,22 @@ import { linkNames } from "../../links/names.ts";
 import { CommandError, run } from "../command.ts";
 
 /*
- * firewalld forwards a packet only if this host DNATed it or if it comes from a zone that allows forwarding. By
- * default, firewalld would therefore reject requests that another node DNATed, and all outbound traffic from tasks.
+ * firewalld forwards a packet only if this host applied DNAT to the packet, or if the packet comes from a zone that
+ * allows forwarding. By default, firewalld would therefore reject all outbound traffic from tasks, and all requests
+ * that another node has forwarded with DNAT.
  */
 
 /** Skein's interfaces on the host. In firewalld, a trailing "+" is a wildcard. */
 const interfaces: readonly string[] = [linkNames.mesh, linkNames.gateway("+"), "sku+"];
-/** Zones that accept all traffic: the zone that the engine creates for its bridges, and a built-in fallback. */
+/**
+ * Two zones that accept all traffic. The Docker Engine creates the first zone for its bridges. The second zone is built
+ * into firewalld, and serves as a fallback.
+ */
 const [dockerZone, trustedZone] = ["docker", "trusted"];
 
 /**
- * Adds Skein's interfaces to a zone that forwards their packets, in firewalld's runtime configuration. Interfaces that
- * are already in a zone stay there.
+ * Adds Skein's interfaces to a firewalld zone that forwards their packets. Only the runtime configuration is changed.
+ * An interface that is already in a zone stays in that zone.
  */
 export async function joinFirewalldZone(): Promise<void> {
   const zones = await getActiveZones();

@@ -3,12 +3,12 @@ import type { IpFamily } from "../../../base/ip/address.ts";
 import { planForwardRules, planForwardRulesRemoval } from "../../nft/forward-rules.ts";
 import { CommandError, run } from "../command.ts";
 
-/** The number of attempts, in case another process changes the same chain concurrently. */
+/** The maximum number of attempts. An attempt can fail if another process changes the same chain concurrently. */
 const maxAttempts = 3;
 
 /**
  * Makes the iptables FORWARD chain accept Skein's packets, unless the administrator drops them in DOCKER-USER. Call
- * this again whenever firewall rules change. Runs the same `iptables` or `ip6tables` that Docker uses.
+ * this again whenever firewall rules change. Uses the same `iptables` or `ip6tables` command as Docker.
  */
 export async function allowForwarding(family: IpFamily = 4): Promise<void> {
   await updateAllBackends(family, (lines) => planForwardRules(lines, family));
@@ -62,8 +62,8 @@ async function readFilterRules(program: string): Promise<Table | undefined> {
 }
 
 /**
- * Returns whether iptables-legacy is in use, in which case packets traverse both backends. Reads /proc, because running
- * iptables-legacy would create its table.
+ * Returns whether iptables-legacy is in use. If so, packets pass through both the legacy and the nftables backend. The
+ * function reads /proc, because running iptables-legacy would create the legacy table.
  */
 function isLegacyUsed(ip: "ip" | "ip6"): boolean {
   const path = `/proc/net/${ip}_tables_names`;

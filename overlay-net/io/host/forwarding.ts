@@ -26,7 +26,7 @@ export function createHostForwarding(log: (message: string, error: unknown) => v
   };
 }
 
-/** Keeps the host forwarding cluster traffic. Runs `iptables` only after firewall rules have changed. */
+/** Ensures that the host keeps forwarding cluster traffic. Runs `iptables` only after firewall rules have changed. */
 export class Forwarding {
   readonly #backend: ForwardingBackend;
   /** True once the rules are verified. Reset when another process may have changed them. */
@@ -52,8 +52,8 @@ export class Forwarding {
   }
 
   /**
-   * Like `ensure`, but also verifies the rules again after Skein has changed any rules. Skein's own change could hide a
-   * simultaneous change by another process.
+   * Like `ensure`, but also verifies the rules again after Skein has changed any rules. This is needed because Skein's
+   * own change could hide a simultaneous change by another process.
    */
   async check(): Promise<void> {
     this.#backend.enable();

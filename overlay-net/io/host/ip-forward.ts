@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 const sysctlDirectory = "/proc/sys/net/ipv4";
 
 /**
- * Enables IPv4 forwarding on each interface, which is enough for the kernel to forward packets. The global `ip_forward`
- * setting is deliberately left alone. If it were on when Docker starts, Docker would not set the FORWARD policy to
- * DROP, and the host would forward any traffic.
+ * Enables IPv4 forwarding on each interface. This is enough for the kernel to forward packets. The global `ip_forward`
+ * setting is deliberately left unchanged. If that setting were on when Docker starts, Docker would not set the FORWARD
+ * policy to DROP, and the host would forward any traffic.
  */
 export function enableForwarding(): void {
   if (isOn(`${sysctlDirectory}/ip_forward`)) return;

@@ -11,21 +11,23 @@ export function kernelHasIpv6(): boolean {
 }
 
 /**
- * Controls IPv6 forwarding on the host. Only `all/forwarding` decides whether packets are forwarded, but writing it
- * also sets `forwarding` on every interface. An interface with that setting ignores router advertisements and drops the
- * routes learned from them. This class therefore restores the per-interface settings after the write.
+ * Controls IPv6 forwarding on the host. The sysctl `all/forwarding` alone decides whether packets are forwarded.
+ * However, writing it also turns on `forwarding` for every interface. An interface with `forwarding` on ignores router
+ * advertisements, and drops the routes that it has learned from them. This class therefore restores the per-interface
+ * settings after the write.
  */
 export class Ipv6Forwarding {
   readonly #marker: string;
 
-  /** `marker` is a file that records, across restarts, that Skein enabled forwarding. */
+  /** `marker` is the path of a file that records that Skein enabled forwarding. The file survives restarts. */
   constructor(marker: string) {
     this.#marker = marker;
   }
 
   /**
-   * Whether forwarding is on only because Skein enabled it. This becomes false if another process later enables
-   * forwarding too. That can be detected, because writing `all/forwarding` also changes `default/forwarding`.
+   * Whether forwarding is on only because Skein enabled it. The result becomes false if another process later enables
+   * forwarding too. Skein can detect such a write to `all/forwarding`, because the write also changes
+   * `default/forwarding`.
    */
   get isEnabledOnlyBySkein(): boolean {
     return read("all/forwarding") === "0" || (existsSync(this.#marker) && read("default/forwarding") === "0");

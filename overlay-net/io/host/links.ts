@@ -25,7 +25,7 @@ export class UnderlayLink {
    * has no carrier.
    */
   getMtu(address: string): number {
-    // Cached, because listing all interfaces takes milliseconds and this runs on every change.
+    // Cache the interface, because this method runs on every change and listing all interfaces takes milliseconds.
     if (this.#address !== address) {
       const name = findLinkByAddress(address);
       if (name === undefined) return this.#name === "" ? getMtuBehindNat() : this.#mtu;
@@ -55,7 +55,10 @@ export function getAddressBehindNat(dataPathAddress: string): string | undefined
   return rows.find(({ address }) => isIpv4(address) && isHostAddress(address))?.address;
 }
 
-/** Capped at 1500, because cloud NAT gateways do not carry jumbo frames even if the interface does. */
+/**
+ * The MTU is capped at 1500, because cloud NAT gateways do not support jumbo frames even if the interface supports
+ * them.
+ */
 function getMtuBehindNat(): number {
   const name = getDefaultRouteLink();
   try {

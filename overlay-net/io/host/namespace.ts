@@ -13,7 +13,10 @@ export function isNamespace(path: string): boolean {
   }
 }
 
-/** Sysctls for a new overlay namespace: bridged packets bypass the firewall, and the bridge sends no IPv6 packets. */
+/**
+ * The sysctls for a new overlay namespace. They make bridged packets bypass the firewall, and keep the bridge from
+ * sending IPv6 packets.
+ */
 export const overlayNamespaceSettings = {
   "net/bridge/bridge-nf-call-arptables": "0",
   "net/bridge/bridge-nf-call-iptables": "0",
@@ -21,7 +24,10 @@ export const overlayNamespaceSettings = {
   "net/ipv6/conf/default/disable_ipv6": "1",
 };
 
-/** Creates and mounts a named network namespace in the directory unless it exists. Returns its path. */
+/**
+ * Creates a named network namespace and mounts it in the directory, unless the namespace already exists. Returns the
+ * namespace's path.
+ */
 export async function ensureNamespace(directory: string, name: string): Promise<string> {
   const path = `${directory}/${name}`;
   if (isNamespace(path)) return path;
@@ -31,13 +37,15 @@ export async function ensureNamespace(directory: string, name: string): Promise<
   return path;
 }
 
-/** Unmounts a namespace, which removes everything in it. */
+/** Unmounts a network namespace. The kernel then removes everything in the namespace. */
 export async function removeNamespace(path: string): Promise<void> {
   if (isNamespace(path)) unmount(path);
   rmSync(path, { force: true });
 }
 
-/** Lists the namespaces in a directory, including files that a power loss left unmounted. */
+/**
+ * Lists the namespaces in a directory. The list includes namespace files that are no longer mounted after a power loss.
+ */
 export function listNamespaces(directory: string): readonly string[] {
   return existsSync(directory) ? readdirSync(directory) : [];
 }

@@ -44,8 +44,8 @@ function getLinkSysctls(link: string): Readonly<Record<string, string>> {
 }
 
 export const meshSysctls: Readonly<Record<string, string>> = {
-  // When a request arrives for a task that has exited, this setting routes the kernel's rejection back through the node
-  // that the client connected to.
+  // If a request arrives for a task that has exited, the kernel sends a rejection. This setting routes the rejection
+  // back through the node that the client connected to.
   "net/ipv4/fwmark_reflect": "1",
   // Reverse-path filtering must be loose, because requests arrive on the mesh interface while the route to the client
   // uses another interface. The kernel uses the higher of this value and `all/rp_filter`.
@@ -55,9 +55,9 @@ export const meshSysctls: Readonly<Record<string, string>> = {
 
 /** The IPv4 sysctls for a task-facing host interface. */
 export function getTaskLinkIpv4Sysctls(link: string): Readonly<Record<string, string>> {
-  // A task's gateway address is on mesh0, not on this interface, so the task's ARP requests would go unanswered if
-  // `all/arp_ignore` were 1 or 2. Setting `arp_ignore` to 3 on this interface prevents that, because the kernel uses
-  // the higher of the two values.
+  // A task's gateway address is on mesh0, and not on this interface. If `all/arp_ignore` were 1 or 2, the task's ARP
+  // requests would therefore go unanswered. Setting `arp_ignore` to 3 on this interface avoids the problem, because the
+  // kernel uses the higher of the two values.
   return { ...getLinkSysctls(link), [`net/ipv4/conf/${link}/arp_ignore`]: "3" };
 }
 

@@ -5,8 +5,8 @@ const localTable = 255;
 
 /**
  * Detects whether the data path address is assigned to this host. Behind 1:1 NAT the address is not assigned, and Linux
- * would drop every packet that uses it as the source address. In that case, VXLANs and probes let the routing table
- * choose the source address.
+ * would drop every packet with that source address. In that case, VXLAN interfaces and probes leave the choice of
+ * source address to the routing table.
  */
 export class VxlanSource {
   readonly #host: Pick<NetworkStack, "routes">;
@@ -22,9 +22,9 @@ export class VxlanSource {
   }
 
   /**
-   * Returns whether the address was assigned to the host since the last call, for example by DHCP after boot. Removal
-   * of the address is ignored. Otherwise a brief interface outage would recreate every VXLAN twice: when the address
-   * disappears and when it returns.
+   * Returns whether the address was assigned to the host since the last call, for example by DHCP after boot. The
+   * method ignores the removal of the address. Otherwise a brief interface outage would recreate every VXLAN interface
+   * twice, first when the address disappears and again when it returns.
    */
   async hasAddressAppeared(): Promise<boolean> {
     const cached = this.#cached;
@@ -34,8 +34,8 @@ export class VxlanSource {
   }
 
   /**
-   * Checks the local routing table, because os.networkInterfaces() omits interfaces without a carrier and bind()
-   * accepts any address with `ip_nonlocal_bind`.
+   * Checks the local routing table, because the alternatives are unreliable. os.networkInterfaces() omits interfaces
+   * without a carrier, and bind() accepts any address if `ip_nonlocal_bind` is set.
    */
   async #hasAddress(address: string): Promise<boolean> {
     const family = getFamily(address);

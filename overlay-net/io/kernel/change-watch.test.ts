@@ -82,6 +82,6 @@ test.runIf(isRoot)("watches iptables-legacy tables when they are in use", async 
   expect(await changesAfter("iptables-legacy -P FORWARD ACCEPT")).toEqual(ruleChange);
   expect(await changesAfter("iptables-legacy -A INPUT -s 192.0.2.1 -j DROP")).toEqual(ruleChange);
   expect(await changesAfter("iptables-legacy -R INPUT 1 -s 192.0.2.2 -j DROP")).toEqual(ruleChange);
-  // Traffic only updates the rule counters, which must not be reported as a rule change.
+  // Traffic only updates the rule counters. A counter update must not be reported as a rule change.
   expect(await changesAfter("bash --norc -c 'echo x >/dev/udp/127.0.0.1/9'")).toEqual(none);
 });

@@ -2,11 +2,11 @@ import { closeSync, openSync, readdirSync } from "node:fs";
 import { createRequire } from "node:module";
 
 /*
- * FFI bindings for the libc and libnftables functions that Node.js lacks. They use koffi, which ships a prebuilt binary
- * for each CPU architecture.
+ * FFI bindings for the libc and libnftables functions that Node.js lacks. The bindings use the koffi package, which
+ * ships a prebuilt binary for each CPU architecture.
  */
 
-/** A C function. `async` runs it in a worker thread, for calls that may block. */
+/** A C function. Its `async` method runs the function in a worker thread, and is meant for calls that may block. */
 interface NativeFunction<Arguments extends readonly unknown[], Result> {
   (...args: Arguments): Result;
   async(...args: [...Arguments, (error: Error | null, result: Result) => void]): void;
@@ -122,8 +122,8 @@ const ownNamespace = lazy(() => openSync("/proc/self/ns/net", "r"));
 const networkNamespaceFlag = 0x40000000;
 
 /**
- * Runs a synchronous job inside a network namespace. Sockets opened by the job stay in that namespace. Only the main
- * thread switches namespaces, and it switches back before anything else runs.
+ * Runs a synchronous job inside a network namespace. Sockets that the job opens stay in that namespace. Only the main
+ * thread switches namespaces, and it switches back before any other code runs.
  */
 export function runInNamespace<Result>(namespace: string | undefined, job: () => Result): Result {
   if (namespace === undefined) return job();
@@ -138,7 +138,8 @@ export function runInNamespace<Result>(namespace: string | undefined, job: () =>
 const bindMountFlag = 0x1000;
 
 /**
- * Creates a network namespace, runs `prepare` in it, and mounts it on a file. On failure, the namespace is discarded.
+ * Creates a network namespace, runs `prepare` inside it, and mounts the namespace on a file. On failure, the namespace
+ * is discarded.
  */
 export function createNamespace(path: string, prepare: () => void): void {
   switchNamespace(
@@ -161,7 +162,9 @@ function switchNamespace<Result>(enter: () => void, job: () => Result): Result {
   }
 }
 
-/** Opens a namespace as a file descriptor, which the kernel needs to create an interface there. */
+/**
+ * Opens a file descriptor for a namespace. The kernel needs such a descriptor to create an interface in that namespace.
+ */
 export function openNamespace(path: string): { readonly descriptor: number; close(): void } {
   const descriptor = openSync(path, "r");
   return { descriptor, close: () => closeSync(descriptor) };
@@ -217,7 +220,10 @@ export function subscribe(socket: number, groups: number): void {
   checkResult("bind", libc().bind(socket, address, address.length));
 }
 
-/** Opens a bound IPv4 socket in the current namespace for Node.js to use. Binds to all addresses by default. */
+/**
+ * Opens and binds an IPv4 socket in the current namespace, so that Node.js can use the socket. Binds to all addresses
+ * by default.
+ */
 export function openBoundSocket(kind: "stream" | "datagram", port: number, host: readonly number[] = []): number {
   const socket = checkResult(
     "socket",
@@ -239,8 +245,8 @@ export function openBoundSocket(kind: "stream" | "datagram", port: number, host:
 }
 
 /**
- * Returns the credentials of a Unix socket's peer at connect time. The pid is 0 if the peer's PID namespace is not
- * visible to this process.
+ * Returns the credentials that a Unix socket's peer had when it connected. The PID is 0 if the peer's PID namespace is
+ * not visible to this process.
  */
 export function getPeerCredentials(socket: number): { readonly pid: number; readonly uid: number } {
   const [result, size] = [new Uint8Array(12), Uint8Array.of(12, 0, 0, 0)];
@@ -289,7 +295,10 @@ const dontWaitFlag = 0x40;
 const eagain = 11;
 const enobufs = 105;
 
-/** Receives a packet without blocking. Returns undefined if there is none, or "lost" if the kernel dropped packets. */
+/**
+ * Receives a packet without blocking. Returns undefined if no packet is waiting, or "lost" if the kernel has dropped
+ * packets.
+ */
 export function receive(socket: number, buffer: Uint8Array): Uint8Array | "lost" | undefined {
   const length = libc().recv(socket, buffer, buffer.length, dontWaitFlag);
   if (length >= 0) return buffer.subarray(0, length);
@@ -310,8 +319,8 @@ export function queryLinkName(socket: number, index: number): string | undefined
 const [nameMax, getLinkName] = [16, 0x8910];
 
 /**
- * Receives the next packet in a worker thread, because the kernel generates a long dump while it is being read, which
- * can be slow.
+ * Receives the next packet in a worker thread. The call can be slow, because the kernel generates each part of a long
+ * dump only when that part is read.
  */
 export function receiveNext(socket: number, buffer: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
@@ -337,8 +346,8 @@ export function closeAsync(socket: number): Promise<void> {
 
 /*
  * Works around a bug in libnftables 0.9.8 to 1.0.0. Creating a context replaces a global table, and freeing any context
- * frees that table, so freeing two contexts in a row corrupts the heap. The workaround creates a placeholder context
- * after each free. The placeholder is freed just before the next real context is created.
+ * frees that table. Freeing two contexts in a row therefore corrupts the heap. The workaround creates a placeholder
+ * context each time a context is freed. The placeholder is freed just before the next real context is created.
  */
 const placeholders: NftContext[] = [];
 /** libnftables 0.9.8 to 1.0.0 opens no socket if a context is created with any non-zero flag. */
@@ -362,7 +371,7 @@ const ioctlCloseOnExec = 0x5451;
 /**
  * Sets close-on-exec on all file descriptors except stdin, stdout and stderr. libnftables does not set this flag on its
  * socket, and does not expose the socket. Without the flag, a child process that outlives skeind (such as HAProxy)
- * would inherit the socket, and keep its network namespace and nftables tables alive.
+ * would inherit the socket. The socket's network namespace and nftables tables would then stay alive.
  */
 function preventInheritance(): void {
   const { syscall, ioctl } = libc();

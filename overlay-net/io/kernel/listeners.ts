@@ -3,9 +3,9 @@ import { closeSocket, openNetlinkSocket, runInNamespace } from "./ffi.ts";
 import { requestSync } from "./sync-request.ts";
 
 /**
- * Lists the listening TCP sockets in a network namespace (by default, this process's). Returns undefined if the
- * namespace is gone or the kernel lacks tcp_diag. /proc/net/tcp has the same data, but reading it scans the whole
- * host's connection table.
+ * Lists the listening TCP sockets in a network namespace. The default is the namespace of this process. Returns
+ * undefined if the namespace is gone or the kernel lacks tcp_diag. /proc/net/tcp has the same data, but reading that
+ * file scans the connection table of the whole host.
  */
 export function listTcpListeners(namespace?: string): readonly Listener[] | undefined {
   try {

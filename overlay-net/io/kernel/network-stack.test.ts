@@ -6,7 +6,7 @@ import { buildNatRules, diffNatRules } from "../../links/uplink.ts";
 import { script } from "../../nft/script.ts";
 import { NetworkStack } from "./network-stack.ts";
 
-/* Uses two network namespaces, and verifies the results with the output of iproute2 and nft. */
+/* These tests use two network namespaces, and verify the results against the output of iproute2 and nft. */
 
 const isRoot = process.getuid?.() === 0;
 const names = ["a", "b"].map((end) => `skein-test-${process.pid}-${end}`);
@@ -111,7 +111,7 @@ test.runIf(isRoot)("reports which change failed and why", async () => {
       { do: "up", link: "none" },
     ]),
   ).rejects.toThrow('up {"link":"none"}: ENODEV');
-  expect(await host.routes()).toHaveLength(1); // The change before the failed change was still applied.
+  expect(await host.routes()).toHaveLength(1); // The first change was applied even though a later change failed.
   await host.applyIgnoringMissing([{ do: "deleteLink", link: "none" }]);
   await expect(host.nft(script`chain nonsense`)).rejects.toThrow("nft: refused: Error: ");
 });

@@ -59,13 +59,13 @@ class KernelError extends Error {
 }
 
 /**
- * Serializes interface changes across the process. The kernel uses a single lock for all such changes, so each
- * concurrent change would block a worker thread while it waits.
+ * Serializes all interface changes in this process. The kernel uses a single lock for these changes, so each concurrent
+ * change would block a worker thread while it waits for that lock.
  */
 const routeQueue = new SerialQueue();
 /** Serializes nftables calls, because libnftables is not documented as thread-safe. */
 const ruleQueue = new SerialQueue();
-/** The error codes that mean that an object does not exist. */
+/** The error codes that indicate a missing object. */
 const notFoundCodes: ReadonlySet<string> = new Set(["ENODEV", "ENOENT", "ESRCH"]);
 const maxPacketBytes = 1 << 17;
 /**
@@ -75,11 +75,14 @@ const maxPacketBytes = 1 << 17;
 const maxCachedLinkIndices = 100;
 /** A shared receive buffer for non-blocking reads. Each packet is copied out immediately. */
 const receiveBuffer = new Uint8Array(maxPacketBytes);
-/** The maximum number of changes per netlink packet. Each error response needs space in the socket buffer. */
+/**
+ * The maximum number of changes per netlink packet. The limit is needed because each change may produce an error
+ * response that takes up space in the socket buffer.
+ */
 const maxChangesPerBatch = 100;
 const [errorType, doneType] = [2, 3];
 
-/** A netlink and nftables connection to one network namespace. It spawns no external commands. */
+/** A netlink and nftables connection to one network namespace. The class spawns no external commands. */
 export class NetworkStack {
   readonly #namespace: string | undefined;
   #route: number | undefined;
@@ -118,7 +121,7 @@ export class NetworkStack {
     });
   }
 
-  /** Returns the interfaces, neighbour entries and forwarding entries that `observePeerTable` needs. */
+  /** Returns the interfaces, neighbour entries and forwarding entries, as input for `observePeerTable`. */
   async peers(): Promise<ObservedPeers> {
     return { links: await this.links(), neighbours: await this.neighbours(), forwarding: await this.forwarding() };
   }
@@ -129,7 +132,7 @@ export class NetworkStack {
 
   async routes(family: IpFamily = 4): Promise<readonly RouteEntry[]> {
     const rows = await this.#list((sequence) => dumpRequests.routes(family, sequence));
-    // Filter by IP family. If the kernel has no IPv6 support, it responds to an IPv6 request with the routes of all
+    // Filter by IP family, because a kernel without IPv6 support responds to an IPv6 request with the routes of all
     // other families.
     return rows.filter((body) => body[0] === kernelFamily[family]).map(parseRoute);
   }
@@ -171,8 +174,8 @@ export class NetworkStack {
   async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
-      // Check the number of conntrack entries first. A dump scans the connections of all namespaces, and most of
-      // Skein's namespaces have no connections.
+      // Check the number of conntrack entries first, to avoid an unnecessary dump. A dump scans the connections of all
+      // namespaces, although most of Skein's namespaces have no connections.
       const [count = new Uint8Array()] = await this.#request(socket, buildFlowCountRequest);
       if (parseFlowCount(count) === 0) return [];
       const rows = await this.#request(socket, (sequence) => buildFlowsRequest(family, sequence), { isList: true });
@@ -220,7 +223,8 @@ export class NetworkStack {
   }
 
   /**
-   * Applies a batch of changes and returns the errors of the failed changes, in order. All other changes were applied.
+   * Applies a batch of changes, and returns an error for each failed change, in order. A failed change does not prevent
+   * the other changes.
    */
   async #applyBatch(changes: readonly KernelChange[]): Promise<readonly KernelError[]> {
     const indices = new Map<string, number>();
@@ -259,8 +263,8 @@ export class NetworkStack {
   }
 
   /**
-   * Returns an interface's index. A cached index is verified instead of being looked up again, because verifying it
-   * takes no kernel locks.
+   * Returns an interface's index. If the index is cached, the method only verifies it. Unlike a new lookup, the
+   * verification takes no kernel locks.
    */
   async #getLinkIndex(name: string): Promise<number> {
     const socket = this.#routeSocket();
@@ -298,7 +302,7 @@ export class NetworkStack {
     await send(socket, request(sequence));
     const bodies: Uint8Array[] = [];
     for (;;) {
-      // The kernel generates a dump while the dump is being read, so the read runs in a worker thread.
+      // Read a dump in a worker thread, because the kernel generates the dump during the read.
       const packet = await (isList
         ? receiveNext(socket, new Uint8Array(maxPacketBytes))
         : this.#receiveResponse(socket));
@@ -344,7 +348,7 @@ function describe({ do: action, ...values }: KernelChange): string {
 }
 
 /**
- * Groups changes into batches. Each creation or deletion of an interface gets a separate batch, because later changes
+ * Groups changes into batches. A change that creates or deletes an interface gets its own batch, because later changes
  * need the interface's index.
  */
 function batchChanges(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
@@ -362,7 +366,7 @@ function batchChanges(changes: readonly KernelChange[]): readonly (readonly Kern
   return groups;
 }
 
-/** Batches changes per interface, so that a missing interface does not block changes to the others. */
+/** Groups changes by interface, so that a missing interface does not block changes to other interfaces. */
 function batchByLink(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
   return batchChanges(changes).flatMap((group) => [
     ...Map.groupBy(group, (change) => getRequiredLinks(change).join()).values(),

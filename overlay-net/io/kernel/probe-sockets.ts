@@ -29,8 +29,8 @@ export function sendDatagram(socket: number, bytes: Uint8Array, address: string,
 }
 
 /**
- * Opens a packet socket that captures the headers of IPv4 packets for one address on the interface, before netfilter
- * runs.
+ * Opens a packet socket on the interface. The socket captures the headers of IPv4 packets for one address, before
+ * netfilter processes the packets.
  */
 export function openCaptureSocket(link: string, address: string): number {
   const encodeBpfInstruction = (code: number, value: number, skipUnless = 0): Uint8Array =>

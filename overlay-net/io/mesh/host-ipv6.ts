@@ -13,9 +13,9 @@ interface HostIpv6Options {
 }
 
 /**
- * Manages IPv6 routing and the IPv6-to-IPv4 relay on the host. Failures are not thrown; they are logged and retried at
- * the next check. A single IPv6 service requires IPv6 setup on every node, and a node where that setup fails must still
- * be able to run its other tasks.
+ * Manages IPv6 routing and the IPv6-to-IPv4 relay on the host. The class does not throw on failure. It logs the failure
+ * and retries at the next check. The reason is that a single IPv6 service requires IPv6 setup on every node, and a node
+ * must still run its other tasks if that setup fails.
  */
 export class HostIpv6 {
   readonly #log: HostIpv6Options["log"];

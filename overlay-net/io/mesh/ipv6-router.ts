@@ -21,19 +21,22 @@ import type { NetworkStack } from "../kernel/network-stack.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 
 /**
- * Routes IPv6 traffic between external networks, the routing mesh and local tasks, for as long as any task or published
- * port needs IPv6.
+ * Routes IPv6 traffic between external networks, the routing mesh and local tasks. Routing is enabled only while a task
+ * or published port needs IPv6.
  */
 export class Ipv6Router {
   readonly #host: NetworkStack;
   readonly #forwarding: Ipv6Forwarding;
-  /** A file that exists while the kernel may hold IPv6 state, so that the state can be cleaned up after a restart. */
+  /**
+   * The path of a marker file that exists while the kernel may hold IPv6 state. After a restart, the file shows that
+   * this state needs to be cleaned up.
+   */
   readonly #marker: string;
   #isUsed: boolean;
   #bridges: readonly number[] = [];
   /**
-   * The last applied state of the interfaces, the nftables rules and the UDP ports. Setting a field to undefined makes
-   * the next call reapply it.
+   * The last applied state of the interfaces, the nftables rules and the UDP ports. If a field is set to undefined, the
+   * next call applies that part again.
    */
   #links: string | undefined;
   #rules: string | undefined;

@@ -56,12 +56,12 @@ export class Mesh {
   #links: string | undefined;
   #applied: { readonly desired: DesiredDataPlane; readonly mtu: number } | undefined;
   /**
-   * The desired state from which the current rules were built, and the output of `buildFixedHostRules` for that state.
+   * The desired state that the current rules were built from, and the result of `buildFixedHostRules` for that state.
    */
   #rules: { readonly desired: DesiredDataPlane; readonly fixedRules: string } | undefined;
   /** The serialized inputs of `#rules`. */
   #inputs: string | undefined;
-  /** The published UDP ports for which stale conntrack entries were last removed. */
+  /** The UDP ports that were published when stale conntrack entries were last removed. */
   #udpPorts: string | undefined;
   #isLegacyPathRemoved = false;
 
@@ -83,8 +83,9 @@ export class Mesh {
   }
 
   /**
-   * Applies the desired state, skipping anything that has not changed since the last call. `listen` starts the DNS
-   * resolver and returns its port. It is a callback because the resolver can start only after mesh0 has its address.
+   * Applies the desired state, and skips anything that has not changed since the last call. `listen` starts the DNS
+   * resolver and returns its port. `listen` is a callback because the resolver can start only after mesh0 has its
+   * address.
    */
   async apply(desired: DesiredDataPlane, mtu: number, listen: () => Promise<number>): Promise<void> {
     await this.#applyLinks(desired, mtu);
@@ -92,8 +93,8 @@ export class Mesh {
   }
 
   /**
-   * Removes the routing configuration that older versions used for replies on the mesh. The new IPv4 and IPv6 routes
-   * and nftables rules must be applied first.
+   * Removes the routing configuration that older versions used for replies on the mesh. Call this only after the new
+   * IPv4 and IPv6 routes and nftables rules have been applied.
    */
   async removeLegacyReplyPath(meshPool: string | undefined): Promise<void> {
     if (this.#isLegacyPathRemoved) return;
@@ -105,8 +106,8 @@ export class Mesh {
   }
 
   /**
-   * Returns false if another process removed Skein's rules or routes, such as a firewall that runs "flush ruleset" or a
-   * restarted network manager.
+   * Returns false if another process has removed Skein's rules or routes. This happens when a firewall runs "flush
+   * ruleset" or a network manager restarts, for example.
    */
   async isIntact(): Promise<boolean> {
     if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
@@ -168,8 +169,8 @@ export class Mesh {
       const { self, peers, ports, tasks, networks, resolverPort } = desired;
       const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);
       const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort]);
-      // Skip the update if its inputs are unchanged. This is common, because most changes affect only a network's
-      // services, which do not appear in the host's rules.
+      // Skip the update if its inputs are unchanged. This case is common: most changes affect only a network's
+      // services, and the host's rules do not refer to those services.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
       const fixedRules = buildFixedHostRules(desired, attached);
       const before = this.#rules;
@@ -191,8 +192,8 @@ export class Mesh {
   }
 
   /**
-   * Updates the rules incrementally. Returns false if the tables must be replaced instead, such as when another process
-   * has just removed them.
+   * Updates the rules incrementally. Returns false if the tables must be replaced instead, for example because another
+   * process has just removed them.
    */
   async #changeRules(before: DesiredDataPlane, next: DesiredDataPlane): Promise<boolean> {
     const ports = diffPortRules(before.ports, next.ports);

@@ -13,7 +13,7 @@ import {
 
 export interface ProberOptions {
   readonly log: (message: string) => void;
-  /** Called when a node becomes unresponsive or recovers, which changes the filtered desired state. */
+  /** Called when a node becomes unresponsive or recovers. The result of `filterUnresponsive` then changes. */
   readonly onChange: () => void;
 }
 
@@ -23,8 +23,8 @@ const probeTimeoutMs = 500;
 const port = 9;
 
 /**
- * Sends liveness probes over the routing mesh to the nodes that host this node's backends. This lets traffic avoid
- * failed nodes even when there is no leader to update the assignments.
+ * Sends liveness probes over the routing mesh to the nodes that run this node's load balancing backends. Traffic can
+ * then avoid failed nodes even when there is no leader to update the assignments.
  */
 export class Prober {
   readonly #options: ProberOptions;
@@ -50,7 +50,8 @@ export class Prober {
   }
 
   /**
-   * Registers a listener that receives the mesh addresses of the HTTP proxy's backends that are on unresponsive nodes.
+   * Registers a listener for the HTTP proxy's backends that are on unresponsive nodes. The listener receives their mesh
+   * addresses.
    */
   onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
     this.#proxyListener = listener;
@@ -94,13 +95,13 @@ export class Prober {
     { from, to }: { readonly from: string; readonly to: string },
     done: (result: "answered" | "missed" | "failed") => void,
   ): void {
-    // Bind to the node's mesh address, so that the probe fails instead of reaching an unrelated host if the mesh
-    // interface is missing.
+    // Bind to the node's mesh address. If the mesh interface is missing, the probe then fails instead of reaching an
+    // unrelated host.
     const socket = connect({ host: to, port, localAddress: from });
     this.#openSockets.add(socket);
     let result: "answered" | "missed" | "failed" = "failed";
-    // After an event loop stall, timers fire before pending I/O. `setImmediate` lets a response that has already
-    // arrived be read before the probe times out.
+    // After an event loop stall, timers fire before pending I/O is handled. `setImmediate` delays the timeout, so that
+    // the probe can still read a response that has already arrived.
     const timer = setTimeout(() => {
       setImmediate(() => {
         if (!socket.destroyed) result = "missed";

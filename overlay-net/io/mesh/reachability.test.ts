@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
 import { MeshReachabilityMonitor } from "./reachability.ts";
 
-const self = { slice: 1 } as SelfItem; // The monitor only passes this object to the probe, so it can be incomplete.
+const self = { slice: 1 } as SelfItem; // An incomplete object is enough, because the monitor only passes it to the probe.
 const worker = (slice: number): PeerItem => ({ kind: "peer", nodeId: asId(`n${slice}`), slice, dataPathAddress: "" });
 const manager: PeerItem = { ...worker(2), isManager: true };
 

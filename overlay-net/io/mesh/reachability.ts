@@ -12,8 +12,8 @@ export interface MeshReachabilityOptions {
 /** The probe interval while a manager is responding. While no manager responds, probes are sent on every check. */
 const healthyIntervalMs = 20_000;
 /**
- * The number of consecutive failed probe rounds before a failure is reported. The first rounds may fail because peers
- * need a moment to learn about a new node.
+ * A failure is reported after this many consecutive failed probe rounds. The first rounds may fail because peers need a
+ * moment to learn about a new node.
  */
 const maxFailedRounds = 5;
 const workersPerRound = 16;

@@ -26,7 +26,10 @@ async function startUdpTask(name: string): Promise<Backend> {
   return { taskId: asId(name), ...socket.address() };
 }
 
-/** Starts a relay with a limit of two clients. It listens on ::1, on the same port as the first backend. */
+/**
+ * Starts a relay with a limit of two clients. The relay listens on ::1, and uses the same port number as the first
+ * backend.
+ */
 async function startRelay(backends: readonly Backend[], overrides: Partial<RelayedPort> = {}) {
   const relay = new Relay(2);
   onTestFinished(() => relay.close());

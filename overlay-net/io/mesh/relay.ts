@@ -26,8 +26,8 @@ interface UdpSession {
 /** Matches the conntrack timeout for UDP flows. */
 const udpIdleMs = 120_000;
 /**
- * TCP keepalives close the connections of clients that have disappeared, so that they no longer count towards the
- * client limit.
+ * Use TCP keepalives to close the connections of clients that have disappeared. Otherwise those connections would keep
+ * counting towards the client limit.
  */
 const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 
@@ -48,8 +48,8 @@ export class Relay {
   }
 
   /**
-   * Updates the listeners so that the relay listens on exactly these ports. Existing TCP connections are kept. If a
-   * port is already in use, the remaining ports are still opened before the method throws.
+   * Opens and closes listeners so that the relay listens on exactly these ports. Existing TCP connections are kept. If
+   * a port is already in use, the method opens the remaining ports and then throws.
    */
   async set(ports: readonly RelayedPort[]): Promise<void> {
     const desired = new Map(ports.map((port) => [getListenerKey(port), port]));
@@ -153,8 +153,8 @@ export class Relay {
 }
 
 /**
- * Resets the connection so that the peer does not mistake truncated data for a complete stream. Only a writable
- * connection can send a reset.
+ * Resets the connection, so that the peer does not mistake truncated data for a complete stream. A reset can be sent
+ * only while the connection is writable.
  */
 function abort(socket: Socket): void {
   if (socket.connecting || !socket.writable) socket.destroy();

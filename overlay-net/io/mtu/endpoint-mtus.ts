@@ -31,7 +31,7 @@ export class EndpointMtus {
   readonly #underlay: Underlay;
   /** The last known MTU of each endpoint. */
   readonly #knownMtus = new Map<string, number>();
-  /** The desired state for which all endpoint MTUs were last verified. */
+  /** The desired state at the time when all endpoint MTUs were last verified. */
   #lastVerified: DesiredDataPlane | undefined;
 
   constructor(store: AttachmentStore, overlays: Overlays, underlay: Underlay) {
@@ -47,7 +47,7 @@ export class EndpointMtus {
     return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(innerMtu, network.isEncrypted));
   }
 
-  /** Returns and records the MTU for an endpoint that the caller is about to create. */
+  /** Returns the MTU for an endpoint that the caller is about to create, and records that MTU. */
   recordNewEndpoint(id: string, network: NetworkRecord, self: SelfItem): number {
     const mtu = this.getMtu(network, self);
     this.#knownMtus.set(id, mtu);
@@ -56,8 +56,8 @@ export class EndpointMtus {
   }
 
   /**
-   * Updates the MTU of endpoints where needed. Does nothing if the desired state is unchanged, and queries the kernel
-   * only for endpoints whose MTU may be outdated.
+   * Updates the endpoints whose MTU is wrong. Does nothing if the desired state is unchanged. Queries the kernel only
+   * for endpoints whose MTU may be outdated.
    */
   async check(desired: DesiredDataPlane): Promise<void> {
     if (this.#lastVerified === desired) return;
@@ -97,8 +97,8 @@ export class EndpointMtus {
 
 /**
  * Sets the MTU on both ends of an endpoint's veth pair. Returns false if the engine has not moved the interface into
- * the container yet. The end outside the container is changed last, because later checks read only that end and must
- * not mistake a half-updated pair for an up-to-date one.
+ * the container yet. The end outside the container is changed last. Later checks read only that end, so they cannot
+ * mistake a half-updated pair for a fully updated pair.
  */
 async function setEndpointMtu(
   { id, mtu, sandbox, overlay }: EndpointWithMtu,
@@ -120,7 +120,8 @@ async function setEndpointMtu(
   });
   if (isDone !== true) return false;
   await outerStack.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);
-  // Raising the MTU from below 1280 re-enables IPv6 on the interface with default settings.
+  // If the MTU was below 1280, raising it re-enables IPv6 on the interface with default settings. Apply Skein's sysctls
+  // again.
   if (overlay === undefined) setSysctls(getTaskLinkSysctls(link));
   return true;
 }

@@ -9,7 +9,10 @@ import { buildHostRules } from "../../nft/host-rules.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { probePathMtus } from "./probe.ts";
 
-/* Two nodes with their real mesh and nftables rules, connected by a router. Each runs in a network namespace. */
+/*
+ * Tests two nodes that are connected by a router, with the real mesh and nftables rules. Each node and the router runs
+ * in its own network namespace.
+ */
 
 const getNamespaceName = (host: number): string => `skein-mtu-${process.pid}-${host}`;
 const router = 0;

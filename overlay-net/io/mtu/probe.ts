@@ -23,7 +23,7 @@ export interface ProbeRequest {
   readonly before?: ReadonlyMap<number, number>;
   /** The node's network namespace. Defaults to this process's namespace. */
   readonly namespace?: string;
-  /** The WireGuard namespace. Required to get responses in an encrypted swarm. */
+  /** The WireGuard namespace. In an encrypted swarm, probes get responses only if this is set. */
   readonly tunnel?: string | undefined;
 }
 
@@ -35,7 +35,10 @@ const wireguardBytes = 60;
 /** The delays between checks for responses to a burst of probes. They add up to about half a second. */
 const pollDelaysMs = [10, 20, 40, 80, 160, 200] as const;
 
-/** Measures the path MTU to each responding peer, keyed by node index. Rejects if this node has no mesh yet. */
+/**
+ * Measures the path MTU to each peer that responds. The result is keyed by node index. Rejects if this node has no mesh
+ * yet.
+ */
 export async function probePathMtus(request: ProbeRequest, signal: AbortSignal): Promise<ReadonlyMap<number, number>> {
   const responses = new ProbeResponses(request);
   const found = new Map<number, number>();
@@ -58,7 +61,7 @@ async function measurePathMtu(
   const { self, interfaceMtu, before, namespace, tunnel } = request;
   const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
   const { slice } = peer;
-  // Uses one socket per peer. Packets to a dead peer stay in the send buffer, so they could fill the buffer of a shared
+  // Use one socket per peer. Packets to a dead peer stay in the send buffer, so they could fill the buffer of a shared
   // socket.
   const socket = runInNamespace(isEncrypted ? tunnel : namespace, () =>
     openDontFragmentSocket(getVxlanSource(self, isEncrypted)),
@@ -80,7 +83,7 @@ async function measurePathMtu(
   }
 }
 
-/** Collects the responses to MTU probes, which are TCP resets sent over the mesh. */
+/** Collects the responses to MTU probes. Each response is a TCP reset that is sent over the mesh. */
 class ProbeResponses {
   readonly nonce = randomInt(2 ** 31);
   readonly #socket: number;

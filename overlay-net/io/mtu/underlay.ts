@@ -38,7 +38,10 @@ export class Underlay {
     this.#options = options;
   }
 
-  /** Returns the MTU that this node reports: the minimum of its interface MTU and its path MTUs to other nodes. */
+  /**
+   * Returns the MTU that this node reports. It is the smallest of the node's interface MTU and its path MTUs to other
+   * nodes.
+   */
   ownMtu(address: string): number {
     return Math.min(this.link.getMtu(address), pathMtuMax, ...this.#lowMtuPaths.values());
   }
@@ -47,7 +50,7 @@ export class Underlay {
     this.#onOwnMtu = listener;
   }
 
-  /** Returns the MTU that this node's tunnel packets must fit into. */
+  /** Returns the maximum size of this node's tunnel packets. */
   getTunnelMtu(address: string): number {
     return getClusterMtu(this.ownMtu(address), this.#peers) ?? this.link.getMtu(address);
   }

@@ -8,8 +8,8 @@ import { buildHostRules6 } from "../../nft/host-rules6.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 
 /*
- * Uses a network namespace with an unconnected uplink to simulate a node that has lost its mesh routes but still has
- * its nftables rules.
+ * Simulates a node that has lost its mesh routes but still has its nftables rules. The node is a network namespace with
+ * an unconnected uplink.
  */
 
 const name = `skein-mesh-only-${process.pid}`;

@@ -21,7 +21,7 @@ function port(publishedPort: number, tasks: readonly number[], overrides: Partia
   return { kind: "port", protocol: "tcp", publishedPort, serviceId: asId("s"), backends, ...overrides };
 }
 
-/** Lists the kernel's chains, sets and maps, independent of creation order. */
+/** Lists the kernel's chains, sets and maps. The result does not depend on the order in which they were created. */
 function listRuleset(): readonly string[] {
   const blocks = on("nft list table ip skein").match(/^\t\w.*?^\t}/gms) ?? [];
   return blocks.toSorted();

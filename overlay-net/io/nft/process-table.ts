@@ -2,7 +2,7 @@ import { defineTable, deleteTable, replaceTable } from "../../nft/builders.ts";
 import { joinScripts, type Script, script } from "../../nft/script.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 
-/** An nftables table that is only useful while this process runs. */
+/** An nftables table that is needed only while this process runs. */
 export interface ProcessTable {
   /** Removes the table. Call this before the nftables connection is closed. */
   release(): Promise<void>;
@@ -22,13 +22,16 @@ export async function createProcessTable(
     await createOwnedTable(stack, table, body);
     return { release: async () => {} };
   } catch {
-    // If the first attempt failed because of an error in `body`, this call throws that error.
+    // If the first attempt failed because `body` is invalid, this second attempt throws the error.
     await stack.nft(replaceTable(table, body));
     return { release: () => stack.nft(joinScripts(deleteTable(table), "\n")) };
   }
 }
 
-/** Like `createProcessTable`, but throws if the `owner` flag is not supported, so the table never survives a crash. */
+/**
+ * Like `createProcessTable`, but throws if the `owner` flag is not supported. The table therefore never survives a
+ * crash.
+ */
 export function createOwnedTable(stack: NetworkStack, table: Script, body: readonly Script[]): Promise<void> {
   return stack.nft(joinScripts(defineTable(table, [script`flags owner;`, ...body]), "\n"));
 }

@@ -15,11 +15,11 @@ const maxConcurrency = 4;
 /** The debounce delay for adding new tasks to the rules. */
 const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
- * The minimum debounce delay is this value multiplied by the number of local containers, capped at the maximum delay.
- * It scales this way because each container's rules are written separately.
+ * The debounce delay grows by this value for each local container, because each container's rules are written
+ * separately. The result is capped at the maximum delay.
  */
 const debounceMsPerSandbox = 200;
-/** How long to wait after the driver's Join call for the engine to create the container's network namespace. */
+/** How long to wait for the Docker Engine to create a container's network namespace after the driver's Join call. */
 const namespaceTimeoutMs = 60_000;
 
 /** The services that were last written to a namespace. */
@@ -51,8 +51,8 @@ export class Sandboxes {
   readonly #appliedRules = new Map<string, AppliedRules>();
   readonly #queues = new Map<string, SerialQueue>();
   /**
-   * The nftables connection to each container's namespace. It is kept open while the container runs, because closing a
-   * connection is slow after rules were deleted.
+   * The nftables connection to each container's namespace. A connection stays open while its container runs, because
+   * closing it is slow after rules have been deleted.
    */
   readonly #stacks = new Map<string, NetworkStack>();
   readonly #starting = new Map<string, Promise<void>>();
@@ -74,8 +74,8 @@ export class Sandboxes {
   }
 
   /**
-   * Updates the rules in these namespaces, skipping namespaces that do not exist. Updates that only add backends are
-   * debounced, because otherwise every starting task would trigger an update in every other container.
+   * Updates the rules in these namespaces, and skips namespaces that do not exist. Updates that only add backends are
+   * debounced. Otherwise every starting task would trigger an update in every other container.
    */
   async apply(sandboxes: readonly string[]): Promise<void> {
     this.keepOnly(sandboxes);
@@ -94,9 +94,9 @@ export class Sandboxes {
   }
 
   /**
-   * Returns true if the container's rules need no change. In that case, the new services array is still recorded as
-   * applied. Scripts are cached by array identity, so recording the array lets this container share a cached script
-   * with other containers on its next update.
+   * Returns true if the container's rules need no change. The method then still records the new services array as
+   * applied. Scripts are cached by array identity, so this lets the container's next update reuse a script that was
+   * cached for another container.
    */
   #skipIfUnchanged(sandbox: string): boolean {
     const [before, services] = [this.#appliedRules.get(sandbox), this.#options.getServices(sandbox)];
@@ -114,7 +114,10 @@ export class Sandboxes {
     return services !== undefined && this.#compare(before.services, services).onlyGains;
   }
 
-  /** Caches the last result, because containers on the same networks are compared consecutively. */
+  /**
+   * Caches the last result, because containers on the same networks are compared one after another with the same
+   * arguments.
+   */
   #compare(before: readonly VirtualService[], after: readonly VirtualService[]): Comparison {
     if (this.#lastComparison?.before !== before || this.#lastComparison.after !== after)
       this.#lastComparison = {
@@ -145,8 +148,8 @@ export class Sandboxes {
 
   /**
    * Writes the rules as soon as the container's network namespace exists. The engine creates the namespace after the
-   * driver's Join call, without notifying the driver. The rules are normally ready in time: writing them takes about 10
-   * ms, and the container's process starts after about 100 ms.
+   * driver's Join call, and does not notify the driver. The rules are normally ready in time, because writing them
+   * takes about 10 ms and the container's process starts after about 100 ms.
    */
   expect(sandbox: string, mayHaveRules = false): void {
     if (!mayHaveRules && !this.#appliedRules.has(sandbox))
@@ -190,7 +193,7 @@ export class Sandboxes {
       this.#stacks.set(sandbox, stack);
       try {
         await this.#writeRules(stack, before, services);
-        // After a restart the previous services are unknown, so any backend may have been removed.
+        // After a restart, the previous services are unknown, so assume that a backend has been removed.
         if (before === undefined || this.#compare(before.services, services).losesBackend)
           await deleteStaleFlows(stack, services);
         this.#appliedRules.set(sandbox, { services });
@@ -258,8 +261,8 @@ async function waitForNamespace(path: string, signal: AbortSignal): Promise<void
     // Avoid an unhandled rejection, because this promise is never awaited if the namespace already exists.
     created.catch(() => {});
     if (!isNamespace(path)) await created;
-    // Polls until the namespace is mounted. The engine mounts it after creating the file, and a mount raises no file
-    // system event.
+    // Poll until the namespace is mounted. The engine creates the file first and mounts the namespace later, and a
+    // mount does not trigger a file system event.
     while (!isNamespace(path)) await wait(1, signal);
   } finally {
     events.close();

@@ -6,8 +6,8 @@ import { NetworkStack } from "../kernel/network-stack.ts";
 import { Sandboxes } from "./sandboxes.ts";
 
 /*
- * Tests real rules and connections in a network namespace. All backends are local addresses, and a single server
- * reports which address was called.
+ * Tests real nftables rules and connections in a network namespace. All backends are local addresses. A single server
+ * reports which address the client connected to.
  */
 
 const name = `skein-vip-${process.pid}`;

@@ -21,7 +21,7 @@ export class VipScripts {
   readonly #changes = new WeakMap<Services, WeakMap<Services, Script | undefined>>();
   readonly #fullScripts = { fresh: new WeakMap<Services, Script>(), replacing: new WeakMap<Services, Script>() };
 
-  /** Without `isIncremental`, every change rewrites the table. */
+  /** If `isIncremental` is false, every change rewrites the whole table. */
   constructor(isIncremental: boolean) {
     this.#isIncremental = isIncremental;
   }
@@ -34,8 +34,8 @@ export class VipScripts {
   }
 
   /**
-   * Returns the script that updates the table incrementally. The script is empty if nothing differs, and undefined if
-   * the whole table must be rewritten.
+   * Returns the script that updates the table incrementally. The script is empty if nothing has changed. Returns
+   * undefined if the whole table must be rewritten.
    */
   change(before: Services, after: Services): Script | undefined {
     const changes = getOrCreate(this.#changes, before, () => new WeakMap());

@@ -38,7 +38,7 @@ export class Overlay {
   #uplink: Uplink | undefined;
   /** The arguments of the last setMappings() call. */
   #mappings: Parameters<Uplink["set"]> | undefined;
-  /** The kernel state after the last successful change. Undefined if the kernel must be read again. */
+  /** The kernel state after the last successful change. Undefined if the state must be read from the kernel again. */
   #appliedSettings: string | undefined;
   #table: PeerTable | undefined;
   /** The serialized list of remote tasks from which `#table` was built. */
@@ -99,7 +99,7 @@ export class Overlay {
     });
   }
 
-  /** Makes the bridge route packets within the network: see subnet-routes.ts. */
+  /** Makes the bridge route packets between the containers on this network. See subnet-routes.ts. */
   enableRouting(gateways: readonly string[]): Promise<void> {
     return this.#queue.run(async () => {
       if (this.#routedGateways === gateways.join()) return;
@@ -119,7 +119,7 @@ export class Overlay {
     });
   }
 
-  /** Releases this process's resources. The network stays in place. */
+  /** Closes this process's connections and listeners. The network stays in place. */
   close(): Promise<void> {
     return this.#queue.run(() => this.#close());
   }

@@ -7,8 +7,8 @@ import { Overlay, type OverlayContext } from "./overlay.ts";
 const maxConcurrency = 4;
 
 /**
- * The overlay networks on this node. Their namespaces are mounted in the data plane's own directory, so that several
- * nodes can share a host.
+ * The overlay networks on this node. Their namespaces are mounted in the data plane's state directory, so that several
+ * nodes can run on one host.
  */
 export class Overlays {
   readonly #directory: string;
@@ -54,8 +54,8 @@ export class Overlays {
   async #remove(id: NetworkId): Promise<void> {
     const overlay = this.get(id);
     await overlay.remove();
-    // Keep the Overlay object if another caller started using it during the removal. All callers must share one object
-    // per network.
+    // Keep the Overlay object if another caller started using it during the removal, because all callers must share one
+    // object per network.
     if (overlay.isIdle) this.#overlays.delete(id);
   }
 }

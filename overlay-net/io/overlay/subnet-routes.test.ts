@@ -63,8 +63,8 @@ function withContainers(count: number): Pick<DesiredDataPlane, "networks"> {
 }
 
 /**
- * Opens a connection from each container to every other container, and counts the ARP entries in all namespaces. A
- * refused connection is enough to prove that packets travel in both directions.
+ * Opens a connection from each container to every other container, and then counts the ARP entries in all namespaces.
+ * The connections are refused, but a refusal already proves that packets travel in both directions.
  */
 function countEntriesAfterCalls(): number {
   const all = ["overlay", ...addresses];

@@ -17,7 +17,7 @@ export interface SubnetRoutesOptions {
 
 /**
  * On large overlay networks, routes container traffic through the local bridge to keep the ARP table small. A container
- * keeps these routes if the network shrinks.
+ * keeps these routes even if the network later shrinks.
  */
 export class SubnetRoutes {
   readonly #options: SubnetRoutesOptions;
@@ -30,7 +30,7 @@ export class SubnetRoutes {
 
   /**
    * Adds the missing routes in all containers, or only in the namespace `onlySandbox`. Never rejects, because
-   * containers without these routes still reach each other through ARP.
+   * containers can still reach each other through ARP if the routes are missing.
    */
   async apply(desired: Pick<DesiredDataPlane, "networks">, onlySandbox?: string): Promise<void> {
     const { store } = this.#options;
@@ -79,7 +79,7 @@ export class SubnetRoutes {
       await stack.change(planContainerRoutes(link.name, address, gateways));
       return true;
     } finally {
-      void stack.close(); // Do not await the close, because closing waits for all queued nftables changes. A DNS response may be waiting for this method to return.
+      void stack.close(); // Do not await close(), because it waits for all queued nftables changes. That could delay a DNS response that is waiting for this method.
     }
   }
 }

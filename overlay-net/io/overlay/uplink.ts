@@ -22,7 +22,8 @@ import { createProcessTable, type ProcessTable } from "../nft/process-table.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 
 /**
- * Serves DNS inside a network namespace until closed. The callback maps a sender's overlay address to its mesh address.
+ * Serves DNS inside a network namespace until the listener is closed. The callback maps a sender's overlay address to
+ * the sender's mesh address.
  */
 type ListenIn = (
   namespace: string,
@@ -95,7 +96,9 @@ export class Uplink {
     this.#listener = undefined;
   }
 
-  /** Returns the mesh addresses that the host has routes for, including routes added before a restart. */
+  /**
+   * Returns the mesh addresses that have a route on the host. This includes routes that were added before a restart.
+   */
   async #listRoutedAddresses({ vni, ipv6 }: UplinkNetwork): Promise<readonly string[]> {
     const { host } = this.#options;
     const link = (await host.links()).find(({ name }) => name === linkNames.uplink(vni));
@@ -122,7 +125,7 @@ export class Uplink {
     try {
       this.#redirect = await createProcessTable(own, dnsRedirectTable, buildDnsRedirect(self));
     } catch (error) {
-      await listener.close(); // The next call retries both starting the resolver and creating the redirect.
+      await listener.close(); // Close the listener, so that the next call starts the resolver again and retries the redirect.
       throw error;
     }
     this.#listener = listener;

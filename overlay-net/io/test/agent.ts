@@ -5,8 +5,8 @@ import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.
 import { createDataPlane } from "../data-plane.ts";
 
 /*
- * Runs only the data plane, as a process on a lab host. It reads JSON commands from stdin, one per line, and writes one
- * response line to stdout for each.
+ * A process on a lab host that runs only the data plane. It reads JSON commands from stdin, one per line, and writes
+ * one response line to stdout for each command.
  */
 
 export type AgentCommand =

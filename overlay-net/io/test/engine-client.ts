@@ -2,8 +2,8 @@ import { Agent, type IncomingMessage, request } from "node:http";
 import { json } from "node:stream/consumers";
 
 /**
- * Calls a plugin like Docker Engine does, reusing an idle connection if possible. The body is discarded once it is
- * written, so the call is retried without a body if the connection breaks.
+ * Calls a plugin in the same way as the Docker Engine, and reuses an idle connection if possible. The client discards
+ * the body after writing it. If the connection breaks, the client therefore retries the call without a body.
  */
 export class EngineClient {
   readonly #socketPath: string;

@@ -4,9 +4,9 @@ import { parseQuery } from "../../dns/message.ts";
 import { queryUpstream } from "../dns/upstream.ts";
 
 /*
- * Sends a DNS query inside a test's network namespace, so that well-known addresses can be used without contacting real
- * hosts. Arguments: the two resolv.conf files, then the addresses on which to run mock nameservers. Prints the address
- * that responded.
+ * Sends a DNS query inside a test's network namespace, so that the test can use well-known addresses without contacting
+ * real hosts. The arguments are the two resolv.conf files, followed by the addresses of the mock nameservers to start.
+ * Prints the address that responded.
  */
 
 const [resolvConf = "", systemdResolvConf = "", ...serverAddresses] = process.argv.slice(2);

@@ -19,7 +19,7 @@ import { Agent } from "./agent-process.ts";
 
 /*
  * A test cluster of three lab hosts, each with a Docker Engine and a data plane process. There are no managers or
- * workers. Instead, the test provides a list of tasks, from which each node's assignments are computed.
+ * workers. Instead, each node's assignments are computed from a list of tasks that the test provides.
  */
 
 export const hosts = ["w1", "w2", "w3"] as const;
@@ -56,8 +56,8 @@ export interface Plan {
 }
 
 /**
- * Addresses are derived from the position of each network, service and task in the test plan, so that tests can predict
- * them.
+ * Derives the address of each network, service and task from its position in the test plan, so that tests can predict
+ * the addresses.
  */
 const addresses = {
   subnet: (network: number): string => `10.0.${network + 1}.0/24`,
@@ -196,7 +196,7 @@ export class LabCluster {
   static async open(name: string, environments: Environments = {}): Promise<LabCluster> {
     const images = await buildDemoImages(() => {});
     const start = (): Promise<Lab> => startEngines(name, hosts.length, images);
-    const lab = await start().catch(start); // Retry once, because the lab looks up daemons by process name, and a daemon may not have set its name yet just after it starts.
+    const lab = await start().catch(start); // Retry once. The lab looks up daemons by process name, and a daemon that has just started may not have set its name yet.
     const cluster = new LabCluster(lab, environments);
     for (const host of hosts) await cluster.startAgent(host);
     return cluster;
@@ -207,8 +207,8 @@ export class LabCluster {
     const script = fileURLToPath(new URL("agent.ts", import.meta.url));
     const env = Object.entries(this.#environments[host] ?? {}).map(([name, value]) => `${name}=${value}`);
     const command = ["env", ...env, process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
-    // Runs the agent in a new session and at the same priority as skeind in a lab, so that load from another lab does
-    // not delay an agent restart.
+    // Run the agent in a new session, with the priority that skeind has in a lab. Load from another lab then does not
+    // delay an agent restart.
     const agent = new Agent(["setsid", ...getPriorityPrefix(), ...this.lab.wrapCommand(host, command)]);
     this.#agents.set(host, agent);
     await agent.readResponse();
@@ -217,7 +217,7 @@ export class LabCluster {
   /** Powers a host on. The engine and the agent start concurrently, as they do at boot. */
   async boot(host: HostName): Promise<void> {
     const start = (): Promise<void> => this.lab.start(host);
-    const booted = start().catch(start); // Retry once, because the lab looks up daemons by process name, and a daemon may not have set its name yet just after it starts.
+    const booted = start().catch(start); // Retry once. The lab looks up daemons by process name, and a daemon that has just started may not have set its name yet.
     await until({ what: `${host} to power on`, timeoutMs: 20_000, everyMs: 10 }, async () => {
       try {
         return (await this.lab.exec(host, ["test", "-d", "/run/docker/plugins"])).code === 0;
@@ -254,8 +254,8 @@ export class LabCluster {
   }
 
   /**
-   * Acts like a worker: creates the networks, creates the container on its first network, connects the remaining
-   * networks, and starts it.
+   * Starts a container as a worker would. Creates the networks, creates the container on its first network, connects
+   * the remaining networks, and starts the container.
    */
   async startContainer(name: string, command: string): Promise<void> {
     const task = this.task(name);
@@ -323,7 +323,9 @@ export class LabCluster {
     return (await this.lab.exec(host, ["sh", "-c", line])).stdout.trim();
   }
 
-  /** Serialized per host, because the engine rejects concurrent requests to create the same network. */
+  /**
+   * Calls are serialized per host, because the Docker Engine rejects concurrent requests to create the same network.
+   */
   #ensureNetwork(host: HostName, network: EngineNetwork): Promise<void> {
     const before = this.#networks.get(host) ?? Promise.resolve();
     const after = before.then(() => this.#createNetwork(host, network));

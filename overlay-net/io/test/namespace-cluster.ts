@@ -7,11 +7,12 @@ import { EngineClient } from "./engine-client.ts";
 import { Namespace } from "./namespace.ts";
 
 /*
- * A test cluster with two nodes that run the real data plane, and a client, all connected by a router. Each host is a
- * network namespace, and the test acts as the Docker Engine and the leader. Node N has the addresses 10.99.N.2 and
- * fd99:N::2, and a task at 10.0.1.1N on a dual-stack overlay. Both tasks belong to the service `web`. TCP port 808N is
- * published to the task on node N. Ports 8080 and 8090 (sticky) are published to both tasks. Node 1 also has a task on
- * the gateway network.
+ * A test cluster of two nodes and a client, which are connected by a router. The nodes run the real data plane. Each
+ * host is a network namespace, and the test acts as the Docker Engine and the leader.
+ *
+ * Node N has the addresses 10.99.N.2 and fd99:N::2, and a task at 10.0.1.1N on a dual-stack overlay. Both tasks belong
+ * to the service `web`. TCP port 808N is published to the task on node N. Ports 8080 and 8090 (sticky) are published to
+ * both tasks. Node 1 also has a task on the gateway network.
  */
 
 export type NodeIndex = 1 | 2;
@@ -93,12 +94,15 @@ export class NamespaceCluster {
     return results.filter(({ kind, failure }) => failure !== undefined && kind !== "nameserver");
   }
 
-  /** Connects to a task, and returns the client address that the task saw; "" if there is no response. */
+  /** Connects to a task, and returns the client address that the task saw. Returns "" if there is no response. */
   request(from: keyof Namespaces, host: string, port: number): Promise<string> {
     return this.at[from].sh(`timeout 3 bash --norc -c 'cat </dev/tcp/${host}/${port}' 2>/dev/null || :`);
   }
 
-  /** Resolves the service `web` at node 1's DNS address, and returns its address; "" if there is no response. */
+  /**
+   * Queries node 1's DNS server for the service `web`, and returns the service's address. Returns "" if there is no
+   * response.
+   */
   resolve(from: "task1" | "gatewayTask", protocol: "udp" | "tcp"): Promise<string> {
     const query = "\\0\\1\\1\\0\\0\\1\\0\\0\\0\\0\\0\\0\\3web\\0\\0\\1\\0\\1";
     const send = `printf "${protocol === "tcp" ? "\\0\\25" : ""}${query}" >&3`;
@@ -170,7 +174,7 @@ export class NamespaceCluster {
       ip address add ${gatewayTaskAddress}/32 dev eth0; ip route add 10.200.1.1 dev eth0; ip route add default via 10.200.1.1`);
   }
 
-  /** Calls the network driver like Docker Engine, and moves the interface into the task's namespace. */
+  /** Calls the network driver as the Docker Engine would, and moves the interface into the task's namespace. */
   async #join(index: NodeIndex, task: Namespace, { id, network, endpoint }: Attachment): Promise<void> {
     const node = this.at[`node${index}`];
     const driver = new EngineClient(`/proc/${node.pid}/root/run/docker/plugins/skein.sock`);

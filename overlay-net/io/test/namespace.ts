@@ -2,7 +2,10 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { run } from "../../../deploy/tools/command.ts";
 
-/** A network and mount namespace with its own /sys and /run. It disappears when it is closed, or when the test process exits. */
+/**
+ * A network and mount namespace with its own /sys and /run. The namespace is removed when this object is closed, or
+ * when the test process exits.
+ */
 export class Namespace {
   readonly #holder: ChildProcessWithoutNullStreams;
   readonly #servers: ChildProcessWithoutNullStreams[] = [];
@@ -30,7 +33,7 @@ export class Namespace {
     return ["nsenter", "--target", `${this.pid}`, "--net", "--mount", ...command];
   }
 
-  /** Runs shell commands and returns their output. Rejects if one fails. */
+  /** Runs shell commands and returns their output. Rejects if a command fails. */
   async sh(commands: string): Promise<string> {
     return (await run(this.inside(["sh", "-ec", commands]))).stdout.trim();
   }

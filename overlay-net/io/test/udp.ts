@@ -1,7 +1,7 @@
 import { until } from "../../../deploy/tools/until.ts";
 import type { LabCluster } from "./lab-cluster.ts";
 
-/** Starts a UDP server on a task's port 53 that responds with the task's name and the sender's address. */
+/** Starts a UDP server on port 53 of a task. The server responds with the task's name and the sender's address. */
 export async function startUdpEcho(cluster: LabCluster, task: string): Promise<void> {
   const script = `const socket = require("dgram").createSocket("udp4");
     socket.on("message", (_, from) => socket.send("${task} " + from.address, from.port, from.address));
@@ -53,7 +53,7 @@ export async function startUdpClient(
 }
 
 interface ScriptOptions {
-  /** The task whose network namespace the script runs in. Defaults to the external client. */
+  /** The script runs in this task's network namespace. The default is the external client's namespace. */
   readonly task?: string;
   readonly script: string;
 }

@@ -5,8 +5,8 @@ import { release } from "node:os";
 import { run } from "../command.ts";
 
 /**
- * Returns a message that names a missing WireGuard prerequisite and explains how to install it, if one is missing. Does
- * not spawn a process, because it runs each time the node reports its details.
+ * If a WireGuard prerequisite is missing, returns a message that names it and explains how to install it. The function
+ * spawns no process, because it runs each time the node reports its details.
  */
 export function findMissingPrerequisite(): string | undefined {
   if (!isInstalled("wg")) return "the wg command is missing; install wireguard-tools";
@@ -25,12 +25,15 @@ export async function addWireguardLink(link: string): Promise<void> {
   }
 }
 
-/** wireguard-go daemonizes once its device exists. It outlives this process and exits when the device is deleted. */
+/**
+ * wireguard-go daemonizes once its device exists. The daemon outlives this process, and exits when the device is
+ * deleted.
+ */
 async function startWireguardGo(link: string): Promise<void> {
   const devNull = openSync("/dev/null", "r+");
   try {
-    // Replaces every open file descriptor with /dev/null in the child. Otherwise wireguard-go would inherit the
-    // libnftables descriptors, which keep network namespaces and process-owned nftables tables alive.
+    // In the child process, replace every open file descriptor with /dev/null. Otherwise wireguard-go would inherit the
+    // libnftables descriptors, and would keep network namespaces and process-owned nftables tables alive.
     const length = Math.max(...readdirSync("/proc/self/fd").map(Number)) + 1;
     const stdio = Array.from({ length }, () => devNull);
     const child = spawn("wireguard-go", [link], {

@@ -19,8 +19,8 @@ export interface DeviceOptions {
 }
 
 /**
- * The MTU is large so that the device needs no update when the path MTU changes. The VXLAN interfaces already limit the
- * packet size.
+ * The device has a large MTU, so that it needs no update when the path MTU changes. The VXLAN interfaces already limit
+ * the packet size.
  */
 const deviceMtu = 65_000;
 const notificationBufferBytes = 4_096;
@@ -96,14 +96,14 @@ export class WireguardDevice {
   }
 
   /**
-   * Creates the device in the host's namespace and then moves it, because its UDP socket stays in the namespace where
-   * the device was created.
+   * Creates the device in the host's namespace, and then moves it to the WireGuard namespace. The device's UDP socket
+   * stays in the host's namespace, where the device was created.
    */
   async #create(): Promise<void> {
     const { host } = this.#options;
     // The device may already exist if a previous process exited after creating it but before moving it.
     if (!(await host.links()).some(({ name }) => name === link)) await addWireguardLink(link);
-    await this.#wg(undefined, "show", link, "listen-port"); // The `wg show` call waits until wireguard-go is ready. During startup, wireguard-go needs its device to be in the host's namespace.
+    await this.#wg(undefined, "show", link, "listen-port"); // Wait until wireguard-go is ready before moving the device, because wireguard-go needs the device in the host's namespace during startup. The `wg show` call blocks until then.
     await run(["ip", "link", "set", link, "netns", this.#path, "mtu", `${deviceMtu}`]);
   }
 

@@ -23,14 +23,15 @@ export interface EncryptionOptions extends DeviceOptions {
 const maxFailures = 3;
 const slowRetryMs = 10_000;
 /**
- * The bounds for how long this node delays its key rotation. The delay lets the node complete handshakes with peers
- * that have already rotated their keys. Packets that are waiting for a handshake would otherwise be lost.
+ * The minimum and maximum delay before this node rotates its key. The delay lets the node complete handshakes with
+ * peers that have already rotated their keys. Packets that are waiting for a handshake would otherwise be lost.
  */
 const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
 
 /**
- * Manages this node's WireGuard key pair and device. The device exists only while some traffic is encrypted. Device
- * failures are reported to the managers instead of thrown, because unencrypted networks keep working.
+ * Manages this node's WireGuard key pair and device. The device exists only while some traffic is encrypted. If the
+ * device fails, the class reports the failure to the managers instead of throwing, because unencrypted networks still
+ * work.
  */
 export class Encryption {
   readonly #options: EncryptionOptions;
@@ -41,7 +42,7 @@ export class Encryption {
   /** The inputs of the last device configuration. */
   #inputs: string | undefined;
   #failure: { readonly count: number; readonly message: string; readonly at: number } | undefined;
-  /** When this node became next in line to rotate its key. */
+  /** The time when this node became the next node to rotate its key. */
   #rotationEligibleAt: number | undefined;
   #listener: (state: NodeEncryption) => void = () => {};
 
@@ -144,8 +145,8 @@ export class Encryption {
     } catch (error) {
       this.#recordFailure(error);
     }
-    // Report the public key only after the device uses the new key. A peer that attempts a handshake too early would
-    // wait five seconds before retrying.
+    // Report the public key only after the device has switched to the new key. If a peer attempted a handshake earlier,
+    // it would have to wait five seconds before retrying.
     this.#key = key;
     this.#listener(this.state());
   }
@@ -160,7 +161,8 @@ export class Encryption {
     const rotatedPublicKeys = new Set(
       peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey),
     );
-    // If the device cannot be read, rotate anyway, because a broken device has no packets that could be lost.
+    // If the device cannot be read, rotate the key anyway. A broken device carries no traffic, so no packets can be
+    // lost.
     const observed = await this.#device.observe().catch(() => undefined);
     const hasPendingHandshake = observed?.peers.some(
       ({ publicKey, hasHandshake }) => rotatedPublicKeys.has(publicKey) && !hasHandshake,

@@ -14,7 +14,7 @@ const derPrefix = { pkcs8: "302e020100300506032b656e04220420", spki: "302a300506
 /** Generates a key pair and stores it in the directory, replacing any previous key pair. */
 export function createKeyPair(directory: string, generation: number): KeyPair {
   const bytes = randomBytes(32);
-  // Clamps the key as WireGuard does, so that the device reports exactly the key that it was given.
+  // Clamp the private key as WireGuard does, so that the device later reports exactly the same key.
   bytes.writeUInt8(bytes.readUInt8(0) & 248, 0);
   bytes.writeUInt8((bytes.readUInt8(31) & 127) | 64, 31);
   const privateKey = bytes.toString("base64");
@@ -34,9 +34,8 @@ export function readKeyPair(directory: string): KeyPair | undefined {
 }
 
 /**
- * Returns the swarm's encryption secret, and stores it next to the private key. The secret is stored separately because
- * assignments that are loaded from disk do not contain it. After a reboot, returns undefined until the node has reached
- * a leader.
+ * Returns the swarm's encryption secret, and stores it next to the private key. The secret needs its own file, because
+ * the assignments on disk do not contain it. After a reboot, returns undefined until the node has reached a leader.
  */
 export function persistSecret(directory: string, assigned: string): string | undefined {
   const storedSecret = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
@@ -52,9 +51,10 @@ function store(directory: string, name: string, content: string): void {
 }
 
 /**
- * Returns a function that derives the preshared key for a peer, or undefined if the peer's public key is invalid. Both
- * nodes derive the same key, and no third party can derive it. Managers and other nodes have neither of the two private
- * keys. An outside attacker does not have the swarm's secret, so even breaking X25519 would not reveal the key.
+ * Returns a function that derives the preshared key for a peer. That function returns undefined if the peer's public
+ * key is invalid. Both nodes derive the same key, and no third party can derive it. Managers and other nodes have
+ * neither of the two private keys. An outside attacker does not have the swarm's secret, so even breaking X25519 would
+ * not reveal the key.
  */
 export function createPresharedKeyDeriver(keyPair: KeyPair, secret: string): (publicKey: string) => string | undefined {
   const privateKey = createPrivateKey(der("pkcs8", keyPair.privateKey));
