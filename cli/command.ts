@@ -31,7 +31,9 @@ export interface CommandHelp {
 export interface CommandDefinition<FlagSet extends Flags> extends CommandHelp {
   readonly flags: FlagSet;
   readonly arguments: { readonly min: number; readonly max?: number };
-  /** Stops flag parsing at the first argument, so that the rest is passed to the container. */
+  /**
+   * If true, flag parsing stops at the first positional argument. The remaining arguments are passed to the container.
+   */
   readonly stopAtArguments?: boolean;
   /** Returns the exit code. */
   readonly run: (context: Context, values: FlagValues<FlagSet>, rest: readonly string[]) => Promise<number>;
@@ -84,7 +86,8 @@ type CommandSignature = Pick<CommandDefinition<Flags>, "arguments" | "usage">;
 
 function parseCommandFlags<FlagSet extends Flags>(definition: CommandDefinition<FlagSet>, argv: readonly string[]) {
   try {
-    // --help is parsed like any other flag, so that it is passed to the container when it follows IMAGE.
+    // Parse --help like any other flag. If it follows IMAGE, it is then passed to the container instead of printing the
+    // help.
     return parseFlags({ ...definition.flags, help: boolFlag("Print usage", "h") }, argv, definition.stopAtArguments);
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== 125) throw error;

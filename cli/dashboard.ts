@@ -42,7 +42,9 @@ export const dashboard = command({
   },
 });
 
-/** Builds the UI if the CLI is running from a git clone and the existing build is missing or older than the sources. */
+/**
+ * If the CLI is running from a git clone, builds the dashboard UI when the build is missing or older than the sources.
+ */
 async function updateBuild({ terminal, signal }: Pick<Context, "terminal" | "signal">): Promise<void> {
   const root = fileURLToPath(new URL("../", import.meta.url));
   if (!isBuildOutdated(root)) return;

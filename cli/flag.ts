@@ -14,8 +14,8 @@ export interface Flag<Value> {
   readonly placeholder?: string;
   readonly initial: Value;
   /**
-   * Declared as a method so that flags of any value type fit in one table. `before` is always this flag's previous
-   * value.
+   * Computes the flag's new value. `before` is this flag's previous value. This is declared as a method, so that
+   * TypeScript allows flags with different value types in one table.
    */
   read(raw: string, before: Value): Value;
 }

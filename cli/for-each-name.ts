@@ -20,7 +20,7 @@ export async function forEachName(
   return exitCode;
 }
 
-/** Removes each named object and prints its name, as every `rm` does. */
+/** Removes each named object and prints its name. All `rm` commands behave this way. */
 export function removeEach(
   context: Context,
   names: readonly string[],

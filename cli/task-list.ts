@@ -42,7 +42,7 @@ export const taskListFlags = {
 interface TaskListOptions {
   readonly now: number;
   readonly isTruncated: boolean;
-  /** Whether the output is a table. Only tables mark the older tasks of each replica slot. */
+  /** Whether the output is a table. The older tasks of each replica slot are marked only in tables. */
   readonly isTable: boolean;
   readonly serviceNames: ReadonlyMap<string, string>;
   readonly nodeNames: ReadonlyMap<string, string>;

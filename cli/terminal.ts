@@ -21,7 +21,7 @@ export interface Terminal extends Printer {
   readonly exact: Printer;
 }
 
-/** Creates a terminal that writes through `exact`. */
+/** Creates a terminal that writes all output to the unescaped printer `exact`. */
 export function createTerminal(options: Omit<Terminal, keyof Printer | "printLine">): Terminal {
   const { exact } = options;
   return {
@@ -54,7 +54,7 @@ export function createProcessTerminal(): Terminal {
   });
 }
 
-/** Returns a function that prints lines, overwriting its previous output. */
+/** Returns a function that prints lines. Each call overwrites the output of the previous call. */
 export function createRedrawer(terminal: Terminal): (lines: readonly string[]) => void {
   let lineCount = 0;
   let last = "";

@@ -116,8 +116,8 @@ async function fetchUsage({ api }: Context, names: readonly string[]): Promise<r
 }
 
 /**
- * Fetches the usage metrics that the leader has collected. Older nodes and leaders collect none, so the caller falls
- * back to the engine's stats endpoint for their tasks.
+ * Fetches the resource usage metrics that the leader has collected. Older versions do not collect these metrics. For
+ * tasks without metrics, the caller falls back to the engine's stats endpoint.
  */
 async function fetchCollectedUsage(
   api: Context["api"],

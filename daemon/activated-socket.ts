@@ -1,6 +1,7 @@
 /**
- * The listening sockets that systemd passes to this process by socket activation; see sd_listen_fds(3). They stay open
- * while skeind restarts, so new connections are queued, and containers that mount a socket file need no restart.
+ * The listening sockets that systemd passes to this process through socket activation; see sd_listen_fds(3). The
+ * sockets stay open while skeind restarts. New connections are therefore queued, and containers that mount a socket
+ * file do not have to be restarted.
  */
 export class ActivatedSocket {
   #next = firstFd;

@@ -15,9 +15,9 @@ const engineTimeoutMs = 30_000;
 const retryMs = 500;
 
 /**
- * Implements `skeind --clear`: removes the swarm's containers, proxy, networks and firewall rules, so that the engine works
- * without skeind. The node's identity and assignments stay on disk. If the engine fails to remove an object, this
- * removes the rest and then throws.
+ * Implements `skeind --clear`. Removes the swarm's containers, proxy, networks and firewall rules, so that the engine
+ * works without skeind. The node's identity and assignments stay on disk. If the engine fails to remove an object, this
+ * function removes the remaining objects and then throws.
  */
 export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: Settings, log: Logger): Promise<void> {
   const warn = (message: string, error?: unknown): void => {
@@ -31,7 +31,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: S
   };
   await removeProxy(stateDir, createProxyLoader(socket, log));
   const dataplane = createDataPlane({ ...options, engineSocket });
-  // The network driver must start first, because the engine calls it at startup and for each network that it removes.
+  // Start the network driver first. The engine calls the driver at startup, and each time it removes a network.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
   try {
@@ -55,7 +55,7 @@ async function waitForEngine(engine: DockerEngine): Promise<void> {
       return await engine.ping();
     } catch (error) {
       if (timeout.aborted) throw error;
-      await wait(retryMs, timeout).catch(() => undefined); // The timeout is not an error here. After it expires, one last ping runs and throws the engine's error.
+      await wait(retryMs, timeout).catch(() => undefined); // Ignore the timeout here. After the timeout, the loop sends one last ping, which throws the engine's error if it fails.
     }
   }
 }

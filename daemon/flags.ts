@@ -194,7 +194,7 @@ function readArguments(argv: readonly string[]): Readonly<Record<string, Value>>
   const options = Object.fromEntries(allFlags.map(({ name }) => [name, { type: "string" } as const]));
   const host = { type: "string", short: "H", multiple: true } as const;
   // Boolean flags are declared as string flags, because Docker users also write --tlsverify=true. A string flag needs a
-  // value, so "=true" is appended to a boolean flag that has none.
+  // value, so append "=true" to each boolean flag that is given without a value.
   const args = argv.map((argument) =>
     argument === "--tlsverify" || argument === "--dashboard" ? `${argument}=true` : argument,
   );

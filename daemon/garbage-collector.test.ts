@@ -1,7 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 
-/** Counts the full garbage collections of a process with a large heap that allocates 1 GB of short-lived buffers. */
+/**
+ * Runs a process that has a large heap and allocates 1 GB of short-lived buffers. Returns the number of full garbage
+ * collections.
+ */
 function countFullCollections(setup: string): number {
   const program = `
     import { configureGarbageCollector } from ${JSON.stringify(import.meta.resolve("./garbage-collector.ts"))};

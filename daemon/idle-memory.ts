@@ -13,8 +13,8 @@ export interface MemoryControl {
 
 const checkIntervalMs = 15_000;
 /**
- * Memory saver mode stays on for this many checks, so that V8's memory reducer has time to run. The reducer decides
- * every eight seconds whether to run, and then performs two garbage collections.
+ * The number of checks for which V8's memory saver mode stays on. This must give V8's memory reducer time to run. The
+ * reducer decides every eight seconds whether to run, and then performs two garbage collections.
  */
 const memorySaverCheckCount = 2;
 /**
@@ -56,8 +56,9 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
 }
 
 /**
- * V8 flags that combine memory saver mode with a heap growth setting. Without that setting, the mode keeps the heap
- * limit so low that even an idle process runs another full garbage collection within two minutes.
+ * The V8 flags that enable memory saver mode and set the heap growth. Without the heap growth setting, memory saver
+ * mode keeps the heap limit very low. Even an idle process would then run another full garbage collection within two
+ * minutes.
  */
 const memorySaverV8Flags = {
   on: "--memory-saver-mode --heap-growing-percent=20",

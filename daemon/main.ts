@@ -70,7 +70,7 @@ function stop(
   onFatalError: (error: unknown) => void,
 ): void {
   log.info("stopping", { signal });
-  // A component that hangs must not delay the host's shutdown.
+  // Limit the shutdown time, so that a hanging component cannot delay the host's shutdown.
   setTimeout(
     () => exitWithError(log, new Error("timed out waiting for components to stop")),
     shutdownTimeoutMs,
@@ -94,8 +94,8 @@ function exitWithError(log: Logger, error: unknown): never {
 const startupErrorMs = 5_000;
 
 /**
- * Serves the startup error to clients. systemd's socket accepts connections even if skeind is not running, so clients
- * would otherwise hang.
+ * Responds to client requests with the startup error. Clients would otherwise hang, because systemd's socket accepts
+ * connections even if skeind is not running.
  */
 async function reportStartupError(error: unknown): Promise<void> {
   const socket = activatedSocket.take();

@@ -38,7 +38,7 @@ export function createProxyLoader(socket: string, log: Logger, overrides: Partia
   };
 }
 
-/** Stops the proxy if it runs, and deletes its files and the stored keys. */
+/** Stops the proxy if it is running. Then deletes the proxy's files and its stored keys. */
 export async function removeProxy(stateDir: string, loader: ProxyLoader | undefined): Promise<void> {
   if (loader?.hasLeftovers() === true) await (await loader.load()).remove();
   await rm(memoryDirectory(stateDir, "proxy"), { recursive: true, force: true });

@@ -9,7 +9,10 @@ import { getPluginSocketPath, startStandbyResolver } from "../overlay-net/io/dns
 import { StateStore } from "../worker/io/state/store.ts";
 import type { Settings } from "./flags.ts";
 
-/** How long a new skeind process has to restore the data plane. If it took longer, the node would be marked as down. */
+/**
+ * The time that a new skeind process has to restore the data plane. After this time, the managers would mark the node
+ * as down.
+ */
 const startupTimeoutMs = 15_000;
 /**
  * The standby process exits after this time if skeind is never restarted, for example because the installation failed.
@@ -23,8 +26,8 @@ const drainMs = 4_000;
 const pollMs = 250;
 
 /**
- * Implements `skeind --standby-dns`: answers the DNS queries of running tasks from the worker's saved state, until
- * skeind has been restarted. Changes nothing in the state directory.
+ * Implements `skeind --standby-dns`. While skeind is being restarted, this process answers the DNS queries of running
+ * tasks, using the worker's saved state. It does not modify the state directory.
  */
 export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Logger): Promise<void> {
   const paths = statePaths(stateDir);

@@ -35,7 +35,7 @@ export interface WorkerStartOptions {
   readonly secretsDirectory?: string;
   /** Lets tests replace the connections that `skein port-forward` opens in containers. */
   readonly connectInContainer?: ContainerConnector | undefined;
-  /** Returns the description of this node, which has the given identity. Rejects if the engine is unavailable. */
+  /** Returns the description of this node for the given identity. Rejects if the engine is unavailable. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
   readonly random: Random;
@@ -108,8 +108,8 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
 }
 
 /**
- * Returns a function that keeps networking and DNS working for this node's containers while the manager is waiting for
- * its unlock key.
+ * Returns a function for use while the manager is locked and waiting for its unlock key. The function keeps networking
+ * and DNS working for this node's containers.
  */
 export function createContainerKeeper(
   options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "proxy" | "clock" | "log">,
@@ -153,7 +153,10 @@ export async function describeNode(engine: Pick<Engine, "info">): Promise<NodeDe
 
 type Tls = NonNullable<NodeDescription["tls"]>;
 
-/** Returns a caching parser for the root certificate, because the node description is rebuilt every few seconds. */
+/**
+ * Returns a function that parses the root certificate and caches the result. The cache is needed because the node
+ * description is rebuilt every few seconds.
+ */
 export function createTlsReader(): (root: string) => Promise<Tls> {
   let cached: { readonly root: string; readonly tls: Tls } | undefined;
   return async (root) => {

@@ -25,7 +25,10 @@ import { ReplaceableDataPlane } from "./replaceable-data-plane.ts";
 import { createContainerKeeper, createWorkerStarter, describeNode } from "./start-worker.ts";
 
 export interface Daemon {
-  /** Stops the components in reverse order. Containers and their traffic keep running. */
+  /**
+   * Stops the components in the reverse of their start order. Containers keep running, and their network traffic is not
+   * interrupted.
+   */
   stop(): Promise<void>;
 }
 
@@ -46,8 +49,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   };
   const isInSwarm = (await readIdentity(stateDir)) !== undefined;
   const hostCheck = checkHost(log, isInSwarm);
-  // A node that is already in a swarm does not wait for the host check. For such a node the check only logs problems,
-  // and the engine may be waiting for the network driver.
+  // Wait for the host check only if the node is not in a swarm. On a node that is in a swarm, the check only logs
+  // problems. Waiting would also delay the network driver, which the engine may already need.
   if (!isInSwarm) await hostCheck;
   const dataplane = new ReplaceableDataPlane({
     stateDir: statePaths(stateDir).network,
@@ -56,7 +59,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
     engineSocket,
     log: warn,
   });
-  // The network driver starts first, because the engine calls it at startup and when it restarts containers.
+  // Start the network driver first. The engine calls the driver at startup, and when it restarts containers.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
   const describeHost = async (identity?: PublicIdentity): Promise<NodeDescription> => {
@@ -102,8 +105,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const extraSockets = getExtraSocketPaths(settings);
   const tcp = settings.hosts.filter((host) => host.kind === "tcp");
   if (tcp.length > 0) {
-    // The remote API starts before the local socket is taken from systemd, so that a startup error can still be
-    // reported on that socket. The module is imported lazily, because few nodes need it.
+    // Start the remote API before taking the local socket from systemd. If the remote API fails to start, the error can
+    // then still be reported on the local socket. Import the module lazily, because few nodes need it.
     const { serveRemoteApi } = await import("../node/api/remote-server.ts");
     await serveRemoteApi({
       ...sharedOptions,

@@ -23,7 +23,7 @@ afterEach(async () => {
   rmSync(certDirectory, { recursive: true, force: true });
 });
 
-/** Returns a manager that advertises its remote API addresses. */
+/** Returns a manager node that advertises the given remote API addresses. */
 function listeningManager(hosts: string): Node {
   const node = sample.node("nodeonenodeonenodeonenode", "m1", { manager: { raftId: 1, address: "m1:2377" } });
   return {
@@ -37,7 +37,7 @@ function runOnManager(...args: readonly string[]): Promise<Outcome> {
   return skein(args, { host: `unix://${remote.endpoint.socketPath}`, directory: certDirectory, now: Date.now });
 }
 
-/** Runs skein on a remote host that has only these files and environment variables. */
+/** Runs skein as if on a remote host. The host has only the given files and environment variables. */
 function runRemotely(variables: Readonly<Record<string, string>>, ...args: readonly string[]): Promise<Outcome> {
   return skein(args, {
     host: remote.host,

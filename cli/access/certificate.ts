@@ -3,7 +3,7 @@ import { createHash, generateKeyPairSync, randomBytes, sign } from "node:crypto"
 export interface ClientCertificate {
   /** The certificate in PEM format. */
   readonly certificate: string;
-  /** The private key as unencrypted PEM. Docker clients cannot read any other format. */
+  /** The private key as unencrypted PEM, which is the only format that Docker clients can read. */
   readonly key: string;
   /** Hex SHA-256 of the public key (SPKI, DER). Managers identify the client by this digest. */
   readonly digest: string;
@@ -16,8 +16,8 @@ interface Validity {
 }
 
 /**
- * Generates a key and a self-signed certificate. Managers trust the key itself, so no CA signature is needed and the
- * validity dates are informational.
+ * Generates a key and a self-signed certificate. No CA signature is needed, because managers trust the key itself. For
+ * the same reason, the validity dates are only informational.
  */
 export function createClientCertificate(name: string, { notBefore, notAfter }: Validity): ClientCertificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });

@@ -21,7 +21,7 @@ export function writeNewFile(path: string, content: string | Buffer): () => void
   return () => rmSync(path);
 }
 
-/** Writes a directory for DOCKER_CERT_PATH. Returns a function that undoes the write. */
+/** Writes a certificate directory for use as DOCKER_CERT_PATH. Returns a function that undoes the write. */
 export function writeCertDirectory(certDirectory: string, files: ClientFiles): () => void {
   const undoSteps: (() => void)[] = [];
   const undo = (): void => {
@@ -45,7 +45,7 @@ export function writeCertDirectory(certDirectory: string, files: ClientFiles): (
 /** Builds the archive that `docker context export` would write for a context with this host. */
 export function buildContextArchive(host: string, description: string, files: ClientFiles): Buffer {
   const metadata = {
-    Name: "skein", // A placeholder: the user chooses the context's name on import.
+    Name: "skein", // This name is only a placeholder. The user chooses the context's name when importing it.
     Metadata: { Description: description },
     Endpoints: { docker: { Host: host, SkipTLSVerify: false } },
   };

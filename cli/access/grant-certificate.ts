@@ -7,7 +7,7 @@ import { createClientCertificate } from "./certificate.ts";
 import { buildContextArchive, type ClientFiles, writeCertDirectory, writeNewFile } from "./files.ts";
 import { formatClientEnvironment, type GrantRequest, submitGrant } from "./request.ts";
 
-/** Writes a directory for DOCKER_CERT_PATH. */
+/** Grants access, and writes the client's certificate files to a directory for use as DOCKER_CERT_PATH. */
 export async function grantCertDirectory(
   context: Context,
   request: GrantRequest,
@@ -20,7 +20,7 @@ export async function grantCertDirectory(
   printInstructions(context, request, { credentialsPath: certDirectory, destination: "home directory", usageExample });
 }
 
-/** Writes an archive for `docker context import`. */
+/** Grants access, and writes an archive for `docker context import`. */
 export async function grantContext(context: Context, request: GrantRequest, ca: string, file: string): Promise<void> {
   const path = resolve(context.directory, file);
   await grantFiles(context, request, ca, (files) => writeNewFile(path, buildArchive(request, files)));
@@ -41,8 +41,9 @@ export async function pipeContext(context: Context, request: GrantRequest, ca: s
 }
 
 /**
- * Generates a certificate, saves it with `write`, and then submits the grant. The files are written first, so that a
- * failed write leaves the previous grant intact. `write` returns an undo function.
+ * Generates a certificate, saves it with `write`, and then submits the grant to the managers. The files are written
+ * first, so that the user's previous grant still works if writing fails. `write` must return a function that undoes the
+ * write.
  */
 async function grantFiles(
   context: Context,

@@ -75,7 +75,10 @@ function parseLifetime(text: string): number {
 
 const maxLifetimeNanos = 36_500 * 24 * 3_600e9;
 
-/** Formats the text that follows a user name: "has the role deploy in stack shop until 2027-03-23 07:00 UTC". */
+/**
+ * Describes the permissions as a phrase that follows a user name, such as "has the role deploy in stack shop until
+ * 2027-03-23 07:00 UTC".
+ */
 export function formatPermissions({ Role, Stacks = [], Privileged, ExpiresAt }: Omit<Whoami, "Name">): string {
   const scope = Stacks.length === 0 ? "" : ` in ${Stacks.length === 1 ? "stack" : "stacks"} ${Stacks.join(", ")}`;
   const privilegedNote = Privileged ? " (privileged)" : "";

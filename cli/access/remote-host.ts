@@ -14,8 +14,8 @@ export async function findRemoteHosts(api: Api): Promise<readonly [string, ...st
     .toSorted((left, right) => compareNatural(left.Description.Hostname ?? "", right.Description.Hostname ?? ""))
     .flatMap(({ Description }) => (Description.Engine?.Labels?.[apiLabel] ?? "").split(","))
     .filter((host) => host !== "");
-  // If the caller is connected remotely, prefer the address that it is using, because that address is known to work.
-  // The address may belong to a load balancer.
+  // If the caller is connected remotely, prefer the address of the current connection, which is known to work. That
+  // address may belong to a load balancer instead of a manager.
   const currentHost = /^tcp:\/\/(?!localhost|127\.|\[::1\])/.test(api.endpoint) ? [withDefaultPort(api.endpoint)] : [];
   const [first, ...rest] = new Set([...currentHost, ...advertisedHosts]);
   if (first !== undefined) return [first, ...rest];

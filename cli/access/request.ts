@@ -3,7 +3,7 @@ import type { Context } from "../command.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 import type { Permissions } from "./permissions.ts";
 
-/** A grant to be created. */
+/** A request to create an access grant. */
 export interface GrantRequest {
   readonly name: string;
   readonly permissions: Permissions;

@@ -3,9 +3,9 @@ import { noticeOrganization } from "../../base/certificate-notice.ts";
 const handshakeTimeoutMs = 5_000;
 
 /**
- * Returns the reason why a node has no trusted certificate. Such a node presents a placeholder certificate whose issuer
- * name contains the reason. Returns undefined for any other certificate. The connection is unverified, so no
- * credentials or requests are sent.
+ * Returns the reason why a node has no trusted certificate. Such a node presents a placeholder certificate, and puts
+ * the reason in the issuer name. Returns undefined for any other certificate. This function cannot verify the
+ * connection, so it sends no credentials or requests.
  */
 export function readCertificateNotice({
   host,

@@ -30,8 +30,8 @@ interface SendOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
   /**
-   * The error from an earlier attempt that the daemon may have applied. If the daemon does not support idempotency
-   * keys, this error is reported instead of sending the request again.
+   * The error from an earlier attempt at this request. The daemon may have applied that attempt. If the daemon does not
+   * support idempotency keys, the client reports this error instead of resending the request.
    */
   readonly unknownOutcome?: UnavailableError;
 }
@@ -55,8 +55,8 @@ export interface Api {
   readonly getAgent?: () => Agent;
   get<ResponseBody>(path: string, query?: Query, headers?: SendOptions["headers"]): Promise<ResponseBody>;
   /**
-   * Like `get`, but throws UnavailableError immediately if the managers are unavailable. For callers with their own
-   * retry loop.
+   * Like `get`, but throws UnavailableError immediately if the managers are unavailable. Use this method in callers
+   * that have their own retry loop.
    */
   poll<ResponseBody>(path: string, query: Query, signal: AbortSignal): Promise<ResponseBody>;
   post<ResponseBody>(path: string, options?: SendOptions): Promise<ResponseBody>;
@@ -135,7 +135,7 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
         if (!(error instanceof UnavailableError)) throw error;
         const isSafeToRetry =
           !isChange || error.isUnapplied || (idempotentOptions !== options && supportsIdempotencyKeys);
-        // Wait and retry in only two cases: the managers responded earlier during this command, or they may already be
+        // Wait and retry only if the managers have already responded during this command, or if they may already be
         // applying the change.
         shouldWait ||= hasResponded || (isChange && !error.isUnapplied);
         if (!isSafeToRetry || !shouldWait) throw error;
@@ -174,14 +174,17 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
   };
 }
 
-/** False for requests that the local node handles itself, such as joining a swarm. */
+/**
+ * Whether the managers handle the request. Returns false if the local node handles it, such as a request to join a
+ * swarm.
+ */
 function isManagerRequest(path: string): boolean {
   return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
 }
 
 /**
- * Rejects a request that changes the connected node itself if several hosts are configured, because a failover could
- * send the request to the wrong node.
+ * If several hosts are configured, rejects requests that change the connected node itself. A failover could send such a
+ * request to the wrong node.
  */
 function requireSingleHost(hosts: readonly SshAddress[], method: string, path: string): void {
   const isNodeChange = /^\/(?:swarm\/(?:init|join|leave|unlock)|skein\/v1\/(?:restore|reconnect))$/.test(path);
@@ -200,7 +203,7 @@ function isRejectedByThisManager(error: unknown): boolean {
   );
 }
 
-/** Adds a random idempotency key, which all retries of the request reuse. */
+/** Adds a random idempotency key. All retries of the request use the same key. */
 function withIdempotencyKey(options: SendOptions): SendOptions {
   const { randomBytes } = process.getBuiltinModule("node:crypto");
   return { ...options, headers: { ...options.headers, "idempotency-key": randomBytes(16).toString("hex") } };
@@ -217,8 +220,8 @@ async function negotiateCapabilities(endpoint: Endpoint): Promise<DaemonCapabili
 }
 
 /**
- * Converts an error response to an error. A 503 is temporary if it has a Retry-After header. Older managers do not send
- * that header, so their "no leader" message is also treated as temporary.
+ * Converts an error response to an error. A 503 response is temporary if it has a Retry-After header. Older managers do
+ * not send that header, so a response with their "no leader" message is also treated as temporary.
  */
 export async function toResponseError(response: IncomingMessage): Promise<CliError> {
   const status = response.statusCode ?? 0;
@@ -292,7 +295,7 @@ const agents = new WeakMap<Endpoint, Agent>();
 function getConnectionOptions(endpoint: Endpoint): Pick<RequestOptions, "agent" | "createConnection" | "protocol"> {
   if (endpoint.kind === "ssh") return { agent: endpoint.transport.agent };
   const { connect, isIP } = process.getBuiltinModule("node:net");
-  // Bypass the HTTP agent, because the agent's TLS server name lookup takes as long as the request itself.
+  // Bypass the HTTP agent. Its lookup of the TLS server name would take as long as the request itself.
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return { createConnection: () => connect(endpoint) };
   const { host, port, tls } = endpoint;
   const protocol = "https:";

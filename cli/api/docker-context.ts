@@ -4,7 +4,9 @@ import { getDockerConfigDirectory, readFileIfExists, type Tls } from "./tls.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The metadata field that lists the managers of an SSH context. The docker CLI preserves and ignores it. */
+/**
+ * The metadata field that lists the managers of an SSH context. The docker CLI ignores this field, but preserves it.
+ */
 export const managersKey = "SkeinManagers";
 
 /** The endpoint fields in the meta.json file of a Docker context. */
@@ -48,8 +50,8 @@ export function readContextEndpoint(
 /**
  * Returns whether the Docker context may point to a remote swarm. Throws CliError if the context is missing or invalid.
  *
- * An SSH address without a socket path was created for a Docker Engine. On a swarm node, such a context is ignored in
- * favor of the local skeind.
+ * If the context has an SSH address without a socket path, it was created for a Docker Engine. On a swarm node, the CLI
+ * ignores such a context and uses the local skeind.
  */
 export function isSwarmContext(name: string, environment: Environment, isNode: boolean): boolean {
   const { host } = readContextEndpoint(name, environment);
@@ -65,7 +67,7 @@ export function currentContext(environment: Environment): string | undefined {
     const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string };
     return name && isSwarmContext(name, environment, false) ? name : undefined;
   } catch {
-    return undefined; // Commands that need no daemon must work even if Docker's files are invalid.
+    return undefined; // Ignore the error. Commands that do not need a daemon must work even if Docker's config files are invalid.
   }
 }
 

@@ -16,8 +16,8 @@ export interface SshTarget {
 }
 
 /**
- * An SSH endpoint. The SSH transport is attached in a separate step, so that other kinds of endpoints do not load the
- * SSH code.
+ * An SSH endpoint. The SSH transport is added in a separate step, so that the SSH code is loaded only for SSH
+ * endpoints.
  */
 export interface SshEndpoint extends Omit<SshTarget, "managers"> {
   readonly transport: SshTransport;
@@ -38,7 +38,7 @@ type SocketEndpoint =
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** These flags match the docker CLI flags of the same name. */
+/** These flags behave like the docker CLI flags with the same names. */
 interface ConnectionFlags extends TlsFlags {
   /** The name of a docker context. */
   readonly context?: string | undefined;
@@ -76,9 +76,9 @@ export function chooseEndpoint(
 }
 
 /**
- * Returns the context to use when there is no --context flag. Only TCP and SSH contexts apply: a Unix socket usually
- * belongs to a Docker Engine (as with Docker Desktop). On a swarm node, the context selected with `docker
- * context use` is ignored. Otherwise, scripts on the node could accidentally manage a different swarm.
+ * Returns the context to use when there is no --context flag. Only TCP and SSH contexts are used, because a Unix socket
+ * usually belongs to a Docker Engine, such as Docker Desktop. On a swarm node, this function ignores the context
+ * selected with `docker context use`. Otherwise, scripts on the node could accidentally manage a different swarm.
  */
 function findImplicitContext(environment: Environment, isNode: () => boolean): string {
   const configuredHost = environment["DOCKER_CONTEXT"] ?? "";

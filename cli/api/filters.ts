@@ -2,8 +2,8 @@ import { CliError } from "../error.ts";
 import { cut } from "../text/strings.ts";
 
 /**
- * Encodes "key=value" arguments and fixed filters as the `filters` query parameter. Returns undefined if there are
- * none.
+ * Encodes the user's "key=value" filters and the command's fixed filters as the `filters` query parameter. Returns
+ * undefined if there are no filters.
  */
 export function encodeFilters(args: readonly string[], fixed: Readonly<Record<string, readonly string[]>> = {}) {
   const filters: Record<string, Record<string, boolean>> = {};

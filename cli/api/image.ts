@@ -23,7 +23,8 @@ export interface PinResult {
 /** Pins the task's image to its current registry digest and adds the image's supported platforms. */
 export async function pinImage(api: Api, task: TaskSpec, auth: string | undefined): Promise<PinResult> {
   const image = withTag(task.ContainerSpec.Image);
-  // Skip the registry lookup for an invalid image reference, so that the daemon rejects it with a clearer message.
+  // If the image reference is invalid, skip the registry lookup. The daemon then rejects the reference with a clearer
+  // message.
   if (!isImageReference(image)) return { task };
   const distribution = await inspectDistribution(
     api,
@@ -53,8 +54,8 @@ export function withImage(task: TaskSpec, image: PinnedImage): TaskSpec {
 }
 
 /**
- * Asks the daemon for an image's digest and platforms. The stack is part of the request, because each stack has its own
- * tags in the cluster's image store.
+ * Requests an image's digest and platforms from the daemon. The request includes the stack name, because each stack has
+ * its own tags in the cluster's image store.
  */
 async function inspectDistribution(
   api: Api,

@@ -43,12 +43,15 @@ export class OutageTracker {
     this.#options.warn(`waiting for the managers: ${error.message}\n`);
   }
 
-  /** Resolves when it is time to retry. Throws `error` after the timeout, or the signal's reason on abort. */
+  /**
+   * Resolves when it is time to retry. Throws `error` if the timeout has expired. Throws the signal's reason if the
+   * signal is aborted.
+   */
   async wait(error: UnavailableError): Promise<void> {
     const { timeoutMs = defaultTimeoutMs, signal } = this.#options;
     this.report(error);
     if (performance.now() - (this.#outageStartedAt ?? 0) > timeoutMs) throw error;
-    // Loaded lazily, because few commands wait and the module slows startup.
+    // Load this module lazily, because it slows down startup and few commands have to wait.
     await process.getBuiltinModule("node:timers/promises").setTimeout(retryDelayMs, undefined, { signal });
   }
 }

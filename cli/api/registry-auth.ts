@@ -44,8 +44,8 @@ async function findCredentials(registry: string, environment: Environment): Prom
   if (credentialsFromVariable !== undefined) return credentialsFromVariable;
   const file = join(environment["DOCKER_CONFIG"] || join(environment["HOME"] || homedir(), ".docker"), "config.json");
   const config = parseConfig(await readIfPresent(file), file);
-  // If `credHelpers` maps a registry to an empty helper name, `credsStore` is ignored and that registry's credentials
-  // are read from config.json.
+  // If `credHelpers` maps a registry to an empty helper name, read that registry's credentials from config.json and
+  // ignore `credsStore`.
   const helper =
     config.credHelpers?.[registry] ?? (config.credsStore || (await detectDefaultStore(config, environment)));
   return helper === "" ? (findInAuths(config, registry, file) ?? {}) : runHelper(helper, registry, environment);
@@ -89,8 +89,8 @@ function findInAuths({ auths }: DockerConfig, registry: string, source: string):
 }
 
 /**
- * Returns the platform's default credential store, or "" if there is none. As in the docker CLI, the default store
- * applies only if the config has no credential settings and the store's helper is installed.
+ * Returns the platform's default credential store, or "" if there is none. As in the docker CLI, the default store is
+ * used only if its helper is installed and the config has no credential settings.
  */
 async function detectDefaultStore({ auths, credHelpers }: DockerConfig, environment: Environment): Promise<string> {
   if (Object.keys({ ...auths, ...credHelpers }).length > 0) return "";
@@ -108,7 +108,8 @@ async function isOnPath(command: string, environment: Environment): Promise<bool
 async function runHelper(helper: string, registry: string, env: Environment): Promise<Credentials> {
   const command = `docker-credential-${helper}`;
   const execution = promisify(execFile)(command, ["get"], { env });
-  // A helper may exit without reading its input; its exit status is reported below.
+  // Ignore write errors, because a credential helper may exit without reading its input. Its exit status is reported
+  // below.
   execution.child.stdin?.on("error", () => undefined).end(registry);
   try {
     const { stdout } = await execution;

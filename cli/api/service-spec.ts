@@ -2,9 +2,10 @@ import type { Labels } from "../../model/cluster/meta.ts";
 import type * as stored from "../../model/service/spec.ts";
 
 /*
- * Service spec types for requests. They differ from the stored types in two ways: enum fields accept any string,
- * because the managers validate them, and fields that the managers default are optional. Updates copy the existing
- * spec, so unknown fields are preserved.
+ * Service spec types for requests. They differ from the stored types in two ways. Enum fields accept any string,
+ * because the managers validate them. Fields are optional if the managers supply a default value.
+ *
+ * An update copies the existing spec, so it preserves unknown fields.
  */
 
 /** Fields for which the managers supply a default value. */
@@ -40,8 +41,8 @@ export type SecretReference = RequestForm<stored.SecretReference>;
 export type ConfigReference = RequestForm<stored.ConfigReference>;
 export type Healthcheck = RequestForm<stored.Healthcheck>;
 /**
- * ImageOptions is missing from the stored type, because the managers reject image mounts. The CLI still sends it, so
- * that the user gets the managers' error.
+ * The stored type has no ImageOptions field, because the managers reject image mounts. The CLI still sends the field,
+ * so that the user sees the managers' error message.
  */
 export type Mount = RequestForm<stored.Mount> & { readonly ImageOptions?: { readonly Subpath?: string } };
 

@@ -17,8 +17,8 @@ export interface TlsFlags {
 }
 
 /**
- * Reads the same files as the docker CLI: the paths in the flags, or else ca.pem, cert.pem and key.pem in
- * DOCKER_CERT_PATH or the Docker config directory. Only ca.pem is required.
+ * Reads the same TLS files as the docker CLI. Uses the paths in the flags if they are set. Otherwise reads ca.pem,
+ * cert.pem and key.pem from DOCKER_CERT_PATH or from the Docker config directory. Only ca.pem is required.
  */
 export function readTls(flags: TlsFlags, environment: Readonly<Record<string, string | undefined>>): Tls {
   const directory = environment["DOCKER_CERT_PATH"] || getDockerConfigDirectory(environment);

@@ -81,8 +81,7 @@ async function restoreService(
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
   if (values["dry-run"] === true) return 0;
   if (needsConfirmation && !(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
-  // Include the backup and the node in the request, so that the restore cannot differ from the plan that the user has
-  // seen.
+  // Name the exact backup and node in the request, so that the restore matches the plan that the user has seen.
   const confirmedRequest = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
   const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);
   const exitCode = await waitForRuns(context, Runs, values);

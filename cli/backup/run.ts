@@ -97,7 +97,7 @@ export function toRunRequest(values: {
   };
 }
 
-/** Starts the backup runs. Prints the warnings in the response, except for those that are already in `shown`. */
+/** Starts the backups. Prints the warnings in the response, unless they are already in `shown`. */
 export async function startRuns(
   context: Context,
   service: string,

@@ -76,8 +76,8 @@ export const add = command({
     const response = await api
       .post<{ readonly Warnings: readonly string[] }>(path, { body })
       .catch((error: unknown) => {
-        // After a connection failure or a server error, the target may have been created anyway. Print the key now,
-        // because no later command can show it.
+        // The backup target may have been created despite a connection failure or a server error. Print its key now,
+        // because no later command can show the key.
         if (!(error instanceof ApiError) || error.status >= 500) printKey();
         throw error;
       });

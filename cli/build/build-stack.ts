@@ -15,7 +15,7 @@ import { checkBuild, choosePlatforms, findMissingSource, type ImageBuild, listBu
 
 export interface BuildOptions {
   readonly stack: string;
-  /** Builds the images, but pushes nothing. */
+  /** If true, the images are built but not pushed. */
   readonly isDryRun: boolean;
   readonly skipsBuild: boolean;
 }
@@ -55,8 +55,8 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
 type StoredImages = readonly ImageSummary[] | ApiError;
 
 /**
- * Lists the images in the cluster's image store, or returns the error if the daemon has no image store. Older versions
- * respond to the deploy role with 403 instead of 404 for an unknown route.
+ * Lists the images in the cluster's image store. If the daemon has no image store, returns the error instead. That
+ * error may be a 403 instead of a 404, because older versions deny unknown routes to users with the deploy role.
  */
 async function listStoredImages({ api }: Context, stack: string): Promise<StoredImages> {
   try {
@@ -68,8 +68,8 @@ async function listStoredImages({ api }: Context, stack: string): Promise<Stored
 }
 
 /**
- * Decides whether to build an image. If an image cannot be built but the compose file sets its name, it is deployed
- * like any other image, because compose files are often copied to a server without the source code. Records an error if
+ * Decides whether to build an image. Compose files are often copied to a server without the source code. If an image
+ * cannot be built but the compose file names it, the image is therefore deployed without a build. Records an error if
  * no image is available.
  */
 function shouldBuild(

@@ -20,8 +20,8 @@ interface BuildTarget {
 }
 
 /**
- * Converts a validated build section to a `docker build` command. The command works with buildx and with the legacy
- * builder, unless the section uses a feature of BuildKit.
+ * Converts a validated build section to a `docker build` command. The command works with buildx. It also works with the
+ * legacy builder, unless the section uses a BuildKit feature.
  */
 export function toBuildCommand(section: Build, target: BuildTarget): BuildCommand {
   const { context = ".", dockerfile, dockerfile_inline: inline } = section;
@@ -52,7 +52,7 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
     ...(section.no_cache ? ["--no-cache"] : []),
     ...(section.pull ? ["--pull"] : []),
     ...buildKitArgs,
-    // Pass --load if a custom builder is selected, because such a builder otherwise keeps the image only in its own
+    // Pass --load if a custom builder is selected. Without that flag, a custom builder keeps the image only in its own
     // cache.
     ...(target.environment["BUILDX_BUILDER"] ? ["--load"] : []),
     "--",
@@ -69,7 +69,7 @@ export function toBuildCommand(section: Build, target: BuildTarget): BuildComman
   return { args, environment, input: inline };
 }
 
-/** A secret's value is passed in the environment, because other users can read the arguments of a process. */
+/** Passes each secret's value in an environment variable, because other users can read a process's arguments. */
 function toSecrets({ secrets: uses = [] }: Build, secrets: Compose["secrets"]) {
   const environment: Record<string, string | undefined> = {};
   const options = uses.map(({ source = "", target = source }, index) => {

@@ -9,11 +9,11 @@ import type { Compose } from "../compose/schema/compose-file.ts";
 import { addError, findLocation, type Path, type SourceLocation } from "../compose/source-location.ts";
 import { withTag } from "../text/image.ts";
 
-/** An image that one or more services of a stack build. */
+/** An image that is built for one or more services of a stack. */
 export interface ImageBuild {
   /** The normalized name, such as "shop_web:latest". */
   readonly name: string;
-  /** The key of the first service that builds the image. */
+  /** The compose file key of the first service that builds this image. */
   readonly service: string;
   readonly section: Build;
   /** Whether the compose file sets the image name. If so, the image may also exist in a registry. */
@@ -36,7 +36,7 @@ export function listBuilds({ compose, diagnostics }: LoadResult, stack: string):
   });
 }
 
-/** Returns the path of the Dockerfile or the build context if it is missing. */
+/** If the Dockerfile or the build context does not exist, returns the missing path. */
 export function findMissingSource({ context = ".", dockerfile, dockerfile_inline: inline }: Build): string | undefined {
   if (isRemoteContext(context)) return undefined;
   if (!existsSync(context)) return context;
@@ -47,7 +47,7 @@ export function findMissingSource({ context = ".", dockerfile, dockerfile_inline
   return paths.some((path) => existsSync(path)) ? undefined : paths[0];
 }
 
-/** Keeps one build for each image, and records an error if two services build different images under one name. */
+/** Keeps one build for each image name. Records an error if two services build different images with the same name. */
 export function mergeBuilds(builds: readonly ImageBuild[]): readonly ImageBuild[] {
   const byName = new Map<string, ImageBuild>();
   for (const build of builds) {
@@ -100,8 +100,8 @@ function findSecretProblem(key: string, { secrets = {} }: Compose): string | und
 }
 
 /**
- * Returns the sorted platforms to build for. If the build section has no `platforms`, they are the platforms of all
- * nodes on which the image's services may run.
+ * Returns the sorted platforms to build for. If the build section has no `platforms` key, returns the platforms of all
+ * nodes that may run the image's services.
  */
 export function choosePlatforms(
   { name, section }: ImageBuild,

@@ -5,7 +5,7 @@ import { createParseBudget, type ParseBudget, ParseLimitError } from "./load/par
 
 export type Path = readonly (string | number)[];
 
-/** A location in a compose file, together with the lists that collect its errors and warnings. */
+/** A location in a compose file. It also gives access to the lists in which errors and warnings are collected. */
 export interface SourceLocation {
   readonly path: Path;
   readonly source: SourceFile;
@@ -17,7 +17,10 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 export interface LoadContext {
   /** The base directory for relative paths. */
   readonly directory: string;
-  /** Used for ${VARIABLES}, and for environment variables that a container inherits from the caller. */
+  /**
+   * The caller's environment variables. They are used to interpolate ${VARIABLES}, and to fill in container environment
+   * variables that have no value.
+   */
   readonly variables: Variables;
   /** Reads a file that a compose file references. Returns undefined if the file does not exist. */
   readonly readText: (path: string) => string | undefined;
@@ -64,7 +67,10 @@ export interface SourceFile extends LoadContext, Diagnostics {
   readonly onChoice?: (path: Path, kind: "key" | "value", choices: readonly string[]) => void;
 }
 
-/** Thrown by parsers and caught by the enclosing record, so that one invalid key does not hide errors in other keys. */
+/**
+ * Parsers throw this error, and the parser of the enclosing mapping catches it. One invalid key therefore does not hide
+ * errors in other keys.
+ */
 class ComposeError extends Error {
   override readonly name = "ComposeError";
 }
@@ -93,7 +99,7 @@ export function findLocation(files: readonly SourceFile[], path: Path, part?: un
   return { path, source };
 }
 
-/** Records an error at the location and continues. */
+/** Records an error at the location, without stopping the parser. */
 export function addError(location: SourceLocation, message: string): void {
   attempt(location, () => fail(location, message));
 }

@@ -31,7 +31,7 @@ export function writeSshContext(name: string, managers: readonly SshAddress[], e
   }
   if (hasContext(name, environment) && !readContextEndpoint(name, environment).host.startsWith("ssh://"))
     throw new CliError(`context "${name}" already exists and does not use SSH: choose another name`);
-  // Without the socket path, the docker CLI would connect to the host's Docker Engine.
+  // Include the socket path. Without it, the docker CLI would connect to the host's Docker Engine instead of skeind.
   const hosts = [...new Set(managers.map((address) => formatSshUrl({ socket: skeinSocket, ...address })))];
   if (hosts.length === 0) throw new CliError(`context "${name}" needs at least one manager`);
   const path = getMetadataPath(name, environment);
@@ -93,7 +93,7 @@ function readJson(path: string): JsonObject {
   throw new CliError(`failed to read ${path}: the file is not a JSON object`);
 }
 
-/** Replaces the file atomically, because config.json also holds the user's registry credentials. */
+/** Replaces the file atomically. A partial write to config.json could destroy the user's registry credentials. */
 function writeJson(path: string, value: JsonObject): void {
   changeFile(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });

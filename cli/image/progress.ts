@@ -13,7 +13,10 @@ interface LayerState {
   readonly stored?: number;
 }
 
-/** Shows a progress bar for each layer on a terminal, and otherwise one line for each finished layer. */
+/**
+ * Shows the upload progress. On a terminal, each layer has a progress bar. Otherwise, one line is printed when each
+ * layer is finished.
+ */
 export class UploadProgress {
   readonly #terminal: Terminal;
   readonly #redraw: (lines: readonly string[]) => void;

@@ -21,7 +21,7 @@ interface PushRequest {
   /** The normalized image name. */
   readonly name: string;
   readonly stack: string | undefined;
-  /** The local images for different platforms that together form the pushed image. */
+  /** The local images, one for each platform. Together they form the pushed image. */
   readonly images: readonly LocalImage[];
 }
 
@@ -71,8 +71,8 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
 }
 
 /**
- * Prints what `pushImage` would do. For a new image, the image ID is used as a placeholder for the digest, because only
- * the managers compute the digest.
+ * Prints what `pushImage` would do. Only the managers can compute the digest of a new image, so the image ID is used as
+ * a placeholder.
  */
 export function previewPush(context: Context, request: UpdateRequest): Promise<PushResult> {
   const { name, stack } = request;
@@ -99,8 +99,8 @@ function findSameImage({ stored, stack = "" }: UpdateRequest, ids: readonly stri
 }
 
 /**
- * Whether enough nodes store the image. If not, the image is pushed again, which restores any lost layers and waits
- * until a second node has a copy.
+ * Whether enough nodes have a copy of the image. If not, the caller pushes the image again. That push restores any lost
+ * layers, and waits until a second node has a copy.
  */
 async function hasEnoughCopies({ api }: Context, { Nodes }: ImageSummary): Promise<boolean> {
   const copies = Nodes.filter(({ Available }) => Available).length;

@@ -12,7 +12,7 @@ const maxConcurrentUploads = 3;
 /** This level is about twice as fast as the default, and its output is only a few percent larger. */
 const gzipLevel = 3;
 
-/** Uploads layers, which are keyed by diff ID, and returns the number of bytes that the cluster has stored. */
+/** Uploads the given layers, keyed by diff ID. Returns the number of bytes that the cluster has stored. */
 export async function uploadLayers(
   context: Context,
   layers: ReadonlyMap<string, FileRange>,

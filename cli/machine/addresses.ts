@@ -57,8 +57,8 @@ export function parseDestination(text: string): Destination {
 }
 
 /**
- * Chooses the address that each host advertises, which is the source address of its route to the first manager. In a
- * new cluster, the first manager uses the highest-ranked of its addresses that all other hosts can reach.
+ * Chooses the address that each host advertises. A host advertises the source address of its route to the first
+ * manager. In a new cluster, the first manager advertises its highest-ranked address that all other hosts can reach.
  */
 export async function chooseAddresses(request: AddressRequest): Promise<AddressPlan> {
   const { machines, newManagers, managers, subnet, dataPort } = request;
@@ -71,7 +71,8 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   const probes = new Map(
     await Promise.all(joiningMachines.map(async (from) => [from, await probe(from, targets)] as const)),
   );
-  // Nothing is listening on a new manager yet, so "connection refused" proves that the manager is reachable.
+  // Treat "connection refused" as proof that a new manager is reachable, because nothing is listening on that manager
+  // yet.
   const canReach = (from: Machine, { address }: Destination): boolean => {
     const result = probes.get(from)?.get(address)?.result;
     return result === "open" || (result === "refused" && firstManager !== undefined);
@@ -118,7 +119,10 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   return { addresses, problems: [...problems, ...(await Promise.all(peerProblems)).flat()] };
 }
 
-/** Interfaces of containers and virtual machines, whose addresses other hosts cannot reach. */
+/**
+ * Matches the interfaces of containers and virtual machines. Other hosts cannot reach the addresses on these
+ * interfaces.
+ */
 const virtualInterfacePattern = /^(lo$|docker|br-[\da-f]{12}$|veth|virbr|lx[cd]br|cni|podman|mesh0$|sk[gu])/;
 
 /** Returns the host's usable addresses, with the preferred address first. */

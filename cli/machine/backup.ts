@@ -10,7 +10,7 @@ import type { Session } from "./session.ts";
 
 export interface BackupOptions {
   readonly directory: string;
-  /** An age public key. Without it, a new key is generated and printed. */
+  /** An age public key. If it is undefined, a new key is generated and printed. */
   readonly recipient: string | undefined;
 }
 
@@ -29,7 +29,7 @@ export async function downloadBackup(session: Session, { host }: Member, options
   if (options.recipient === undefined) session.log(`The backup can be restored only with this key: ${key}`);
 }
 
-/** Archives the state directory of a manager that has no backup API. The manager is suspended during the copy. */
+/** Archives the state directory of a manager whose version has no backup API. skeind is suspended during the copy. */
 export async function copyStateDirectory(session: Session, { host, name }: Member): Promise<void> {
   const file = `state-${formatTimestamp(session)}.tar.gz`;
   session.log(

@@ -40,8 +40,8 @@ export function describeMissingPackage(architecture: string): string {
 /** Returns the reasons why a host cannot become a node. Each entry of `ports` has the form "2377/tcp". */
 export function checkNewNode({ host, facts }: Machine, ports: readonly string[]): readonly string[] {
   const skewSeconds = Math.round(Math.abs(facts.clockAheadMs) / 1_000);
-  // Do not report port conflicts on a Docker Swarm node. Swarm uses the same ports, and the Swarm membership is already
-  // reported.
+  // Do not report port conflicts on a Docker Swarm node. They would be redundant: Swarm uses the same ports, and
+  // another check already reports that the node is in a Swarm.
   const usedPorts = facts.isInDockerSwarm ? [] : ports.filter((port) => facts.usedPorts.includes(port));
   return withHostName(host.name, [
     facts.isInDockerSwarm &&
@@ -73,7 +73,7 @@ export function checkHostnames(machines: readonly Machine[], usedHostnames: read
 }
 
 /**
- * Whether nodes with these two versions can be in the same cluster. They can if they are at most one minor version
+ * Whether nodes with these two versions can be in the same cluster. The versions must be at most one minor version
  * apart.
  */
 export function areVersionsCompatible(left: string, right: string): boolean {

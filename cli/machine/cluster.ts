@@ -23,8 +23,8 @@ export function isReachable(node: Node): boolean {
 }
 
 /**
- * Describes why the node is unhealthy, as a phrase that follows "the node is". Returns undefined if the node is
- * healthy.
+ * Describes why the node is unhealthy, or returns undefined if it is healthy. The description completes the sentence
+ * "the node is …".
  */
 export function describeHealthProblem(node: Node): string | undefined {
   const { State, Message } = node.Status;
@@ -34,7 +34,10 @@ export function describeHealthProblem(node: Node): string | undefined {
 
 const maxUpdateAttempts = 5;
 
-/** Applies `change` to the node's current spec. Status reports also change a node's version, so conflicts are retried. */
+/**
+ * Applies `change` to the node's current spec. Retries after a version conflict, because status reports also change a
+ * node's version.
+ */
 export async function updateNode(api: NodeApi, id: string, change: (spec: NodeSpec) => NodeSpec): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     const node = await api.get<Node>(`/nodes/${id}`);

@@ -19,7 +19,7 @@ export async function findImmovableServices(cluster: NodeApi, node: Node): Promi
     ({ ServiceID, Tasks, Moves }) =>
       !globalIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
   ).map(({ ServiceName, Reasons }) => {
-    // Drop the hint that follows the semicolon. It is written for a failed node, and may suggest abandoning the node's
+    // Drop the hint after the semicolon. That hint is meant for failed nodes, and may suggest abandoning the node's
     // data.
     const causes = Reasons.map((reason) => reason.split(";")[0]);
     return causes.length === 0 ? ServiceName : `${ServiceName} (${causes.join("; ")})`;
@@ -50,8 +50,8 @@ export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts
 }
 
 /**
- * Waits until each service has as many running tasks as before the drain, so that draining the next node cannot stop a
- * service's last task.
+ * Waits until each service has as many running tasks as it had before the drain. Otherwise, draining the next node
+ * could stop a service's last running task.
  */
 export async function waitForServices(
   { session, timeoutMs }: MaintenanceContext,

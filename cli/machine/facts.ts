@@ -17,7 +17,7 @@ export interface NodeStatus {
   readonly ClusterError?: string;
 }
 
-/** The facts collected from a host. String fields that do not apply are empty. */
+/** The information collected from a host. A string field is empty if it does not apply to the host. */
 type HostFacts = ReturnType<typeof parseFacts>;
 
 export interface Machine {

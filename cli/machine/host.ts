@@ -10,9 +10,12 @@ import { SshError, summarizeOutput } from "../ssh/error.ts";
 import { createSession, type Session } from "./session.ts";
 
 interface RunOptions {
-  /** Pass tokens and keys here, because other users of the host can read arguments. */
+  /**
+   * The script's standard input. Pass tokens and keys this way, because other users on the host can read command-line
+   * arguments.
+   */
   readonly stdin?: string | { readonly file: string };
-  /** Set if the script is idempotent. It is then run again after a lost connection. */
+  /** Set this if the script is idempotent. The script is then run again if the connection is lost. */
   readonly isRepeatable?: boolean;
 }
 
@@ -36,7 +39,10 @@ interface HostOptions {
   readonly passwordStdin?: boolean | undefined;
 }
 
-/** Returns a function that creates hosts. The hosts share one sudo password, which is requested on first use. */
+/**
+ * Returns a function that creates hosts. All hosts share one sudo password. The user is prompted for it when it is
+ * first needed.
+ */
 export function createHostFactory(context: Context, { passwordStdin }: HostOptions): (address: SshAddress) => Host {
   const { terminal, environment, signal } = context;
   let password: Promise<string> | undefined;
@@ -66,8 +72,8 @@ interface RootAccess {
 
 const inputMarker = "skein-input-follows";
 /**
- * Skip the input up to the marker line. If sudo needs no password, it leaves the password unread, and the command must
- * not receive it as input.
+ * Discards the input up to the marker line. If sudo does not need the password, the password stays in the input, and
+ * must not reach the command.
  */
 const skipPasswordScript = `while IFS= read -r line && [ "$line" != ${inputMarker} ]; do :; done; exec "$@"`;
 const detectAccessScript = `if [ "$(id -u)" = 0 ]; then echo root
@@ -146,7 +152,7 @@ export class SshHost implements Host {
     if (password === undefined)
       throw new CliError(`${this.name}: sudo needs a password. Use a terminal, or pass it with --password-stdin`);
     const sudo = ["sudo", "-k", "-S", "-p", "", "--"];
-    // Send only the password in this test run, because sudo would treat any further line as another password attempt.
+    // Check the password with no other input, because sudo would treat each further line as another password attempt.
     const passwordCheck = await this.#execute({ prefix: sudo, preamble: `${password}\n` }, ":", [], {});
     if (passwordCheck.exitCode !== 0) {
       const cause = summarizeOutput(passwordCheck.stderr);

@@ -7,8 +7,8 @@ import { scripts } from "./scripts.ts";
 type Log = (line: string) => void;
 
 /**
- * Installs any missing software on the host: Docker Engine, the Skein package and, if encryption is enabled, WireGuard.
- * Then starts the daemons. If the catalog has no package for the host's architecture, the installed version is kept.
+ * Installs any software that the host lacks: Docker Engine, the Skein package and, if encryption is enabled, WireGuard.
+ * Then starts the daemons. If no Skein package is available for the host's architecture, the installed version is kept.
  */
 export async function installSkein(
   { host, facts }: Pick<Machine, "host" | "facts">,

@@ -18,15 +18,16 @@ import { getCliMessage } from "./session.ts";
 
 export interface JoinRequest {
   readonly hosts: readonly Host[];
-  /** The number of hosts, from the start of the list, that become managers. */
+  /** The number of managers. The first hosts in the list become the managers. */
   readonly managerCount: number;
   /**
-   * The cluster to join. If undefined, the first host creates a new cluster, unless that host has already created one.
+   * The cluster to join. If undefined, the first host creates a new cluster, or reuses the cluster that it created
+   * earlier.
    */
   readonly cluster: NodeApi | undefined;
   readonly catalog: PackageCatalog;
   readonly subnet: Subnet | undefined;
-  /** By default, a new cluster is encrypted if it uses public addresses. */
+  /** Whether to encrypt cluster traffic. By default, a new cluster is encrypted if it uses public addresses. */
   readonly encrypt: boolean | undefined;
   /** Problems that the caller has already found. They are reported together with the problems found on the hosts. */
   readonly problems: readonly string[];
@@ -60,7 +61,8 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   const state = cluster === undefined ? undefined : await readCluster(cluster).catch(getCliMessage);
   if (typeof state === "string") problems.push(`failed to read the cluster's state: ${state}`);
   const { nodes = [], swarm } = (typeof state === "string" ? undefined : state) ?? {};
-  // If the first manager is unavailable, the other hosts' cluster membership and addresses cannot be checked.
+  // If the first manager is unavailable, it is impossible to check the cluster membership and addresses of the other
+  // hosts.
   const isClusterKnown = swarm !== undefined || (cluster === undefined && first !== undefined);
 
   const findNode = ({ facts }: Machine): Node | undefined => nodes.find(({ ID }) => ID === facts.nodeId);

@@ -52,7 +52,7 @@ export async function applyJoin(
   return cluster;
 }
 
-/** Returns the findings of `skein doctor`. Build 984c749 has no doctor. */
+/** Returns the findings of `skein doctor`. Build 984c749 does not support that command. */
 export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
   return (
     (await undefinedIfNotFound(cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })))?.Findings ?? []

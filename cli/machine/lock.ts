@@ -8,9 +8,10 @@ import { type NodeApi, undefinedIfNotFound } from "./node-api.ts";
 import { getCliMessage, type Session } from "./session.ts";
 
 /*
- * A lease that allows only one command at a time to restart or remove nodes. The lease is stored as a config, because
- * every Skein version creates configs atomically and rejects updates to an outdated version. Expiry does not depend on
- * synchronized clocks: a waiting command treats the lease as expired if the config's version stops changing.
+ * A lease that allows only one command at a time to restart or remove nodes. The lease is stored as a swarm config.
+ * That works with every Skein version, because they all create configs atomically and reject updates that are based on
+ * an outdated version. Expiry does not need synchronized clocks. A waiting command treats the lease as expired when the
+ * config's version stops changing.
  */
 
 export const lockName = "skein-machine-lock";
@@ -44,8 +45,8 @@ export async function withLock<Result>(
   let pendingRenewal: Promise<unknown> = Promise.resolve();
   const confirm = (): Promise<void> => {
     const renewal = pendingRenewal.then(renew);
-    // Ignore a failed renewal, which is expected while the managers restart. If the lease was lost, the caller's next
-    // `confirm` call detects that.
+    // Ignore a failed renewal, because renewals are expected to fail while the managers restart. If the lease was lost,
+    // the caller's next call to `confirm` detects the loss.
     pendingRenewal = renewal.catch(() => undefined);
     return renewal;
   };

@@ -8,14 +8,14 @@ import { runDoctor } from "./join.ts";
 import { createNodeApi, type NodeApi, withFailover } from "./node-api.ts";
 import { getCliMessage, type Session, waitFor } from "./session.ts";
 
-/** The inputs shared by all commands that operate on existing nodes. */
+/** The common inputs of the commands that operate on existing nodes. */
 export interface MaintenanceContext {
   readonly session: Session;
   /** The API of the current context. */
   readonly api: NodeApi;
   readonly createHost: (address: SshAddress) => Host;
   readonly isDryRun: boolean;
-  /** The timeout for each wait, such as for a drain or a restart. */
+  /** The timeout for each individual wait, such as waiting for a drain or a restart. */
   readonly timeoutMs: number;
 }
 
@@ -37,8 +37,8 @@ export async function connectNode({ createHost }: MaintenanceContext, node: Node
   if (address === undefined) return `${name}: the node has no SSH address. ${fix}`;
   try {
     const machine = await inspectHost(createHost(parseSshAddress(address)));
-    // Verify that the host is still this node, because the provider may have reassigned the address to another server.
-    // The host has no node ID if an earlier removal was interrupted.
+    // Verify that the host is still the expected node, because the hosting provider may have reassigned the address to
+    // another server. A host has no node ID if an earlier removal was interrupted.
     const { nodeId, hostname } = machine.facts;
     const hasLeft = nodeId === "" && hostname === name && node.Spec.Availability === "drain";
     if (nodeId === node.ID || hasLeft) return toMember(machine, node);
@@ -49,7 +49,7 @@ export async function connectNode({ createHost }: MaintenanceContext, node: Node
 }
 
 /**
- * Returns an API client that keeps working while any one manager is down. It prefers managers that are not in
+ * Returns an API client that keeps working if one of the managers is down. The client prefers managers that are not in
  * `members`, because the command does not restart those managers. `fallback` is tried last.
  */
 export function connectManagers(
@@ -58,7 +58,8 @@ export function connectManagers(
   members: readonly Member[],
   fallback: NodeApi,
 ): NodeApi {
-  // Put managers whose skeind is not responding last, because each request to such a manager has to wait for a timeout.
+  // If a manager's skeind is not responding, try that manager last. Each request to it would have to wait for a
+  // timeout.
   const connectedManagerApis = members
     .filter(({ node }) => isManager(node))
     .toSorted((left, right) => Number(left.status === undefined) - Number(right.status === undefined))
@@ -84,12 +85,12 @@ export function resolveNodes(nodes: readonly Node[], names: readonly string[]) {
   return { found: [...found], problems };
 }
 
-/** Returns the key that unlocks a restarted manager, or "" without autolock. */
+/** Returns the key that unlocks a restarted manager, or "" if autolock is disabled. */
 export async function readUnlockKey(cluster: NodeApi): Promise<string> {
   return (await cluster.get<UnlockKey>("/swarm/unlockkey")).UnlockKey;
 }
 
-/** Waits until a restarted node has rejoined the cluster. Unlocks a locked manager. */
+/** Waits until a restarted node has rejoined the cluster. If the node is a locked manager, unlocks it. */
 export async function waitUntilHealthy(
   { session, timeoutMs }: MaintenanceContext,
   cluster: NodeApi,
@@ -126,8 +127,8 @@ function parseLabel(node: Node): readonly SshAddress[] {
 }
 
 /**
- * Returns an API client for the host. The client first verifies that the host is the expected node, and not a manager
- * of another cluster.
+ * Returns an API client for the host. Before its first request, the client verifies that the host is the expected node.
+ * This prevents sending requests to a manager of another cluster.
  */
 function requireNode(host: Host, node: Node): NodeApi {
   const api = createNodeApi(host);

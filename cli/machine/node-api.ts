@@ -16,8 +16,9 @@ const readTimeoutMs = 20_000;
 const writeTimeoutMs = 180_000;
 
 /**
- * Returns an API client for a host with any version of the Skein package. Each request runs as one remote command with
- * its own timeout. Requests are not retried, because the callers restart daemons and need to see when a daemon is down.
+ * Returns an API client that works with any version of the Skein package on the host. Each request runs as one remote
+ * command, and has its own timeout. The client does not retry requests, because its callers restart daemons and must be
+ * able to detect that a daemon is down.
  */
 export function createNodeApi(host: Host, socketPath = skeinSocket): NodeApi {
   const send = async <Body>(method: string, path: string, body?: unknown): Promise<Body> => {

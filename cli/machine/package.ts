@@ -12,7 +12,10 @@ export interface Package {
   readonly path: string;
   readonly version: string;
   readonly architecture: string;
-  /** The build ID, which identifies the package's content. The same ID can be computed from an installed package. */
+  /**
+   * The build ID, which identifies the package's content. It can be computed from the package file or from the
+   * installed package.
+   */
   readonly build: string;
   readonly sha256: string;
 }

@@ -29,8 +29,8 @@ export interface RebootRequest extends MaintenanceContext {
 }
 
 /**
- * This node label is set during a reboot, so that running the command again can finish an interrupted reboot. Its value
- * is "AVAILABILITY BOOT_ID", both recorded before the reboot.
+ * This node label is set during a reboot. If the command is interrupted, running it again finishes the reboot. The
+ * label's value is "AVAILABILITY BOOT_ID", which are the node's values from before the reboot.
  */
 const rebootLabel = "skein.reboot";
 
@@ -42,8 +42,8 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   const members = results
     .filter((result) => typeof result !== "string")
     .sort((left, right) => getRebootRank(left) - getRebootRank(right) || left.name.localeCompare(right.name));
-  // Treat a manager with an interrupted reboot as reachable in the quorum check, because its reboot is finished before
-  // any other reboot starts.
+  // If a manager's reboot was interrupted, treat that manager as reachable in the quorum check. The command finishes
+  // that reboot before it starts any other reboot.
   const nodesAfterRecovery = assumeReachable(
     nodes,
     members.map(({ node }) => node).filter((node) => readInterruptedReboot(node) !== undefined),
@@ -70,7 +70,8 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
           `To continue, run \`skein machine reboot ${remainingNames.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
         () => rebootNode(request, cluster, lock, member),
       );
-      // The node is back in service, so a command that includes it would reboot it again.
+      // Leave this node out of the suggested command. The node is back in service, so including it would reboot it
+      // again.
       const next = remainingNames.slice(1).join(" ");
       await withHint(
         () =>
@@ -82,7 +83,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   });
 }
 
-/** Returns the task counts that the services must reach again. */
+/** Reboots one node. Returns the number of running tasks that each service must have again afterwards. */
 async function rebootNode(
   request: RebootRequest,
   cluster: NodeApi,
@@ -134,8 +135,8 @@ async function rebootNode(
 }
 
 /**
- * Returns the saved state of an interrupted reboot. Returns undefined if the node is no longer drained, which is how a
- * user cancels that reboot.
+ * Returns the saved state of an interrupted reboot. Returns undefined if the node is no longer drained, because a user
+ * cancels the reboot by changing the node's availability.
  */
 function readInterruptedReboot({ Spec }: Node) {
   const [text, bootId] = Spec.Labels?.[rebootLabel]?.split(" ") ?? [];

@@ -14,8 +14,8 @@ import { waitFor, withHint } from "./session.ts";
 export interface RemoveRequest extends MaintenanceContext {
   readonly names: readonly string[];
   /**
-   * Removes the node even if its host is unreachable, or if it has data or tasks that cannot be moved. A removal that
-   * would cause loss of quorum is still rejected.
+   * If true, removes the node even if its host is unreachable, or if it has data or tasks that cannot be moved. The
+   * command still rejects a removal that would cause loss of quorum.
    */
   readonly force: boolean;
   readonly onRemoved: (node: Node) => void;
@@ -25,7 +25,7 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   const { session, api, force } = request;
   const nodes = await listNodes(api);
   const { found, problems } = resolveNodes(nodes, request.names);
-  // Remove unreachable managers first, because that lowers the quorum that the later removals need.
+  // Remove unreachable managers first. That reduces the quorum size for the remaining removals.
   const targets = found.toSorted((left, right) => Number(isReachable(left)) - Number(isReachable(right)));
   const results = await Promise.all(targets.map((node) => connectNode(request, node)));
   const members = results.filter((result) => typeof result !== "string");
@@ -67,7 +67,8 @@ async function removeNode(
 ): Promise<void> {
   const { session, timeoutMs } = request;
   const name = getNodeName(node);
-  // The first check assumed that tasks can move to the nodes that this command has removed since then.
+  // Check again. The first check assumed that tasks could move to any other node, but this command may have removed
+  // some of those nodes since.
   const losses = request.force ? [] : await describeLostDataAndTasks(cluster, node);
   if (losses.length > 0) throw new CliError(losses.map(withForceHint).join("\n"));
   const running = await countRunningTasks(cluster);
@@ -89,7 +90,8 @@ async function removeNode(
     );
   }
   if (member?.status !== undefined && (await readStatus(member.host)).Node.State !== "inactive") {
-    // The node may not have noticed its demotion yet. It is no longer a Raft member, so forcing it to leave is safe.
+    // Force the node to leave, because it may not have received its demotion yet. This is safe, because the node is no
+    // longer a Raft member.
     await createNodeApi(member.host).post("/swarm/leave?force=1");
   }
   await undefinedIfNotFound(cluster.delete(`/nodes/${node.ID}?force=1`));

@@ -4,8 +4,8 @@
  */
 
 /**
- * This directory contains BUILD.deb for both the installed and the previous build. The file `previous` in it contains
- * the previous build's ID.
+ * The directory that stores the packages of the installed build and the previous build, each named BUILD.deb. It also
+ * has a file named `previous`, which contains the ID of the previous build.
  */
 const store = "/var/lib/skein-machine";
 const unit = "skein-machine.service";
@@ -115,8 +115,9 @@ const waitForJob = `${functions}
 while is_busy; do sleep 0.2; done`;
 
 /**
- * Arguments: ID ARGUMENT… Runs the script on standard input as a transient systemd unit, which continues if the SSH
- * connection is lost. A second call with the same ID only returns the result.
+ * Arguments: ID ARGUMENT… Reads a script from standard input, and runs it as a transient systemd unit. The unit keeps
+ * running if the SSH connection is lost. A second call with the same ID returns the result without running the script
+ * again.
  */
 const runJob = `
 umask 077
@@ -217,7 +218,7 @@ done`;
 
 /**
  * A script for `runJob`. Argument: NAME. Archives the state directory of a manager that has no backup API. skeind is
- * suspended during the copy, so the archive is crash-consistent. Suspending skeind, unlike restarting it, does not drop
+ * suspended during the copy, so the archive is crash-consistent. skeind is not restarted, because a restart would drop
  * DNS queries.
  */
 const copyState = `

@@ -26,8 +26,8 @@ const pollMs = 1_000;
 const reportAfterMs = 10_000;
 
 /**
- * Polls until `findObstacle` returns undefined. Polling continues after a CliError, because hosts and managers restart
- * during the wait. `goal` is the phrase that follows "waiting for" in messages.
+ * Polls until `findObstacle` returns undefined. A CliError does not stop the polling, because hosts and managers
+ * restart during the wait. `goal` completes the message "waiting for …".
  */
 export async function waitFor(
   session: Session,
@@ -56,7 +56,10 @@ export function getCliMessage(error: unknown): string {
   throw error;
 }
 
-/** Runs `action` for all items in parallel. Waits for all of them, and then throws one error with every failure. */
+/**
+ * Runs `action` for all items in parallel, and waits for all calls to finish. If any call failed, throws a single error
+ * that lists every failure.
+ */
 export async function runOnAll<Item>(items: readonly Item[], action: (item: Item) => Promise<unknown>): Promise<void> {
   const results = await Promise.all(items.map((item) => action(item).then(() => [], getCliMessage)));
   const failures = results.flat();

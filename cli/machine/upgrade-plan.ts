@@ -24,8 +24,8 @@ export function describeTarget({ facts }: Machine, target: UpgradeTarget): strin
 
 /**
  * Sorts the nodes into upgrade order. Unhealthy nodes come first, because restarting them is safe and may repair them.
- * Nodes that already have the new build come next, so that a resumed upgrade verifies them before it changes anything.
- * They are followed by the follower managers, the leader and the workers.
+ * Next are the nodes that already have the new build, so that a resumed upgrade verifies them before it changes
+ * anything. The followers, the leader and the workers come last, in that order.
  */
 export function sortForUpgrade(
   members: readonly Member[],
@@ -48,8 +48,8 @@ export function checkUpgrade(
   target: UpgradeTarget,
   allowQuorumLoss: boolean,
 ): readonly string[] {
-  // Treat the managers being upgraded as reachable in the quorum check, because the upgrade stops if one of them does
-  // not become healthy. Only the other managers can stay unreachable throughout the upgrade.
+  // In the quorum check, treat every manager that is being upgraded as reachable. The upgrade stops if such a manager
+  // does not become healthy. Only managers that are not being upgraded can stay unreachable for the whole upgrade.
   const nodesAfterRecovery = assumeReachable(
     nodes,
     members.map(({ node }) => node),
@@ -92,7 +92,10 @@ function checkPackage(member: Member, catalog: PackageCatalog): readonly string[
   ];
 }
 
-/** A node that the last upgrade left out still has the previous build of an earlier upgrade, which is too old. */
+/**
+ * Checks that the last upgrade included this node. If the node was skipped, its saved previous build dates from an
+ * earlier upgrade, and is too old to roll back to.
+ */
 function checkWasUpgraded({ name, facts }: Member, members: readonly Member[]): readonly string[] {
   const isLeftOut = facts.build !== "" && members.some((other) => other.facts.previousBuild === facts.build);
   return withHostName(name, [

@@ -87,8 +87,8 @@ async function rollOut(
 
   const cluster = connectManagers(request, [], members, entry);
   await withLock(session, cluster, target === "previous" ? "upgrade --rollback" : "upgrade", async (lock) => {
-    // Inspect the hosts again. An interrupted command may have left an installation running, or the command that held
-    // the lock before may have modified the hosts.
+    // Inspect the hosts again, now that this command holds the lock. The previous lock holder may have modified them,
+    // or an interrupted command may have left an installation running.
     const current = await Promise.all(members.map(reinspect));
     const unlockKey = await readUnlockKey(cluster);
     for (const { node, host } of current)
@@ -116,8 +116,8 @@ interface Rollout {
 }
 
 /**
- * Runs the uploads, downloads and the backup before the first installation, so that a failure in these steps does no
- * harm.
+ * Does all uploads and downloads, and creates the backup. These steps run before the first installation, so that the
+ * cluster is unchanged if one of them fails.
  */
 async function prepareRollout(rollout: Rollout, members: readonly Member[], catalog: PackageCatalog): Promise<void> {
   const { request, cluster } = rollout;
@@ -144,8 +144,8 @@ async function prepareRollout(rollout: Rollout, members: readonly Member[], cata
 
 async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<void> {
   const { session, backup } = rollout.request;
-  // Backups are created by the leader, and any manager can be the leader. If one manager has no backup API, copy its
-  // state directory instead.
+  // The leader creates backups, and any manager can become the leader. If some manager has no backup API, copy that
+  // manager's state directory instead of using the API.
   const legacyManager = managers.find(({ facts }) => facts.isLegacy);
   if (legacyManager !== undefined)
     return restart(rollout, legacyManager, () => copyStateDirectory(session, legacyManager));
@@ -215,8 +215,8 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], spec
 }
 
 /**
- * Returns the API to use. If managers are given on the command line, their cluster is used, so that the command works
- * without a context.
+ * Returns the cluster API to use. If the command line names managers, uses the cluster of those managers. The command
+ * then works without a context.
  */
 function selectClusterApi({ api }: UpgradeRequest, specifiedHosts: readonly Machine[]): NodeApi {
   const managers = specifiedHosts.filter(({ status }) => status?.Node.Role === "manager");
@@ -232,8 +232,8 @@ async function isClusterDown(request: UpgradeRequest, specifiedHosts: readonly M
 }
 
 /**
- * Restores the hosts whose skeind is down when the cluster has no leader. Other hosts are not changed. No lock is taken
- * and quorum is not checked, because both require a leader.
+ * Used when the cluster has no leader. Restores only the hosts whose skeind is down. Does not take the lock or check
+ * quorum, because both steps require a leader.
  */
 async function restoreFailedHosts(
   { session, isDryRun, timeoutMs }: UpgradeRequest,

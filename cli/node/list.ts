@@ -85,8 +85,8 @@ function getSkeinVersion({ Description: { Engine: engine } }: Node): string {
 }
 
 /**
- * Returns the problem that a ready node reports, such as a full disk. Returns "" for a node that is not ready, because
- * the status column already shows that.
+ * Returns the problem that a ready node reports, such as a full disk. Returns "" if the node is not ready, because the
+ * status column already shows that state.
  */
 function getProblem({ Status: status }: Node): string {
   return status.State === "ready" ? (status.Message ?? "") : "";

@@ -96,7 +96,10 @@ async function listen(server: Server, host: string, { local, remote }: PortMappi
   }
 }
 
-/** A failure closes only this connection. The next connection selects a task and a manager again. */
+/**
+ * Forwards one client connection. A failure closes only this connection. Each new connection selects a task and a
+ * manager again.
+ */
 async function forwardConnection({ api, terminal }: Context, client: Socket, url: string): Promise<void> {
   const closeController = new AbortController();
   const abort = (): void => closeController.abort();
@@ -104,7 +107,7 @@ async function forwardConnection({ api, terminal }: Context, client: Socket, url
   try {
     const tunnel = await openTunnel(api, url, closeController.signal);
     client.off("close", abort).once("close", (hadError) => {
-      // After a normal close, the tunnel may still have data to send.
+      // Keep the tunnel open if the client closed normally, because the tunnel may still have data to send.
       if (hadError || !client.readableEnded || !tunnel.readableEnded) tunnel.destroy();
     });
     tunnel.on("error", (error) => {

@@ -1,8 +1,8 @@
 import type { AccessLogLine } from "../../model/api/route-responses.ts";
 
 /**
- * A proxy may log requests slightly out of order. Entries within this time of a node's newest entry are therefore
- * deduplicated by content instead of by timestamp.
+ * A proxy may log requests slightly out of order. Timestamps therefore cannot identify the duplicates among a node's
+ * most recent entries. Within this time window, entries are compared by content instead.
  */
 const reorderWindowMs = 5_000;
 

@@ -36,8 +36,8 @@ export const logs = command({
     const path = `/skein/v1/services/${encodeURIComponent(service)}/access-log`;
     const query = { since: since === undefined ? undefined : parseSinceFlag(since, context.now()) };
     const print = createPrinter(context, format);
-    // With --follow, fetch at least as many entries as a later poll will, even if fewer are printed. Otherwise, the
-    // next poll would treat older entries as new.
+    // With --follow, the first request must fetch at least as many entries as later polls, even if it prints fewer.
+    // Otherwise, the next poll would treat older entries as new.
     const isTailBelowPollSize = follow === true && /^\d+$/.test(tail) && Number(tail) < pollSize;
     const first = await context.api.get<AccessLogResponse>(path, {
       ...query,
@@ -71,7 +71,10 @@ async function poll(
   }
 }
 
-/** Returns a function that prints a response. A warning is not printed again while consecutive responses repeat it. */
+/**
+ * Returns a function that prints a response. If consecutive responses contain the same warning, the warning is printed
+ * only once.
+ */
 function createPrinter({ terminal }: Context, format: string | undefined): (response: AccessLogResponse) => void {
   let previous: readonly string[] = [];
   return ({ Entries, Warnings }) => {

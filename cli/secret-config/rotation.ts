@@ -10,9 +10,9 @@ import { getNextVersionName, listVersions, storeFile, versionLabel } from "../st
 import type { SecretConfigKind } from "./commands.ts";
 
 /*
- * Rotates a secret or config: stores a new version, as `stack deploy` does, and points every service at that version.
- * A rotation has no state of its own. It is incomplete while a service uses an older version, so any client can resume
- * it. The dashboard also runs this code.
+ * Rotates a secret or config. A rotation stores a new version, as `stack deploy` does, and updates every service to use
+ * that version. The rotation itself stores no state: it is incomplete as long as any service uses an older version. Any
+ * client can therefore resume it. The dashboard also runs this code.
  */
 
 const stackLabel = "com.docker.stack.namespace";
@@ -29,8 +29,8 @@ export interface RotationPlan {
   /** The services that use any version, sorted by name. */
   readonly users: readonly RotationUser[];
   /**
-   * The flags of `skein ingress update` whose current value is one of the versions. A rotation does not change these
-   * settings.
+   * The ingress settings that refer to one of the versions, as flags of `skein ingress update`. A rotation does not
+   * change these settings.
    */
   readonly ingressFlags: readonly string[];
 }
@@ -38,8 +38,8 @@ export interface RotationPlan {
 export interface RotationUser {
   readonly service: Service;
   /**
-   * Where the service uses a version: each file path in the container, plus "HTTP route" if one of its routes refers to
-   * a version.
+   * The places where the service uses the secret or config. The list has each file path in the container, plus "HTTP
+   * route" if one of the service's routes uses it.
    */
   readonly targets: readonly string[];
   readonly mountsFile: boolean;
@@ -47,7 +47,10 @@ export interface RotationUser {
   readonly isOutdated: boolean;
 }
 
-/** Reads the versions of a secret or config and the services that use them. `nameOrId` can be any version. */
+/**
+ * Reads all versions of a secret or config, and the services that use them. `nameOrId` can refer to any of the
+ * versions.
+ */
 export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: string): Promise<RotationPlan> {
   const selectedVersion = await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(nameOrId)}`);
   const baseName = selectedVersion.Spec.Labels[versionLabel] ?? selectedVersion.Spec.Name;
@@ -56,8 +59,8 @@ export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: s
     api.get<readonly Service[]>("/services"),
     kind === "secret" ? readIngress(api) : undefined,
   ]);
-  // List the objects and filter them by name instead of inspecting the first version. If that version was removed, the
-  // API could treat its name as the ID prefix of an unrelated object.
+  // Find the versions by filtering the list, instead of inspecting the first version by name. If the first version was
+  // removed, the API could treat its name as the ID prefix of an unrelated object.
   const versions = found.filter(({ Spec }) => (Spec.Labels[versionLabel] ?? Spec.Name) === baseName);
   const newest = versions.at(-1) ?? selectedVersion;
   const names = new Set(versions.map(({ Spec }) => Spec.Name));
@@ -75,7 +78,10 @@ export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: s
   return { kind, baseName, versions, newest, nextName, users, ingressFlags };
 }
 
-/** Returns undefined unless the caller is an admin, because other roles cannot read the settings. */
+/**
+ * Returns the ingress settings if the caller is an admin. Otherwise returns undefined, because other roles cannot read
+ * them.
+ */
 async function readIngress(api: Api): Promise<IngressResponse | undefined> {
   try {
     // A denied request would appear in the audit log, so check the role first.

@@ -24,8 +24,8 @@ const service = (mode: Service["Spec"]["Mode"], condition = "any"): Service => (
 
 let made = 0;
 /**
- * Builds a task from a string such as "1 running running" (slot or node, desired state, observed state). Each task is
- * newer than the previous task.
+ * Builds a task from a string such as "1 running running". The words are the slot or node, the desired state and the
+ * observed state. Each new task is newer than all earlier tasks.
  */
 const task = (args: string): Task => {
   const [place = "", DesiredState = "", State = "", Err] = args.split(" ");

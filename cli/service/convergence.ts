@@ -1,12 +1,15 @@
 import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { compareNatural } from "../text/strings.ts";
 
-/** The state of the newest task of one replica. A replica is a numbered slot, or a node for a global service. */
+/**
+ * The state of a replica's newest task. A replica is identified by its slot number, or by its node if the service is
+ * global.
+ */
 export interface SlotView {
   readonly name: string;
   readonly state: string;
   readonly error: string;
-  /** The newest task's image pull progress, if the pull is slow. */
+  /** The progress of the newest task's image pull. Set only if the pull is slow. */
   readonly pullProgress?: string;
   /** Set if the newest task uses a cached image because its pull failed. */
   readonly imageWarning?: string;
@@ -33,11 +36,11 @@ export interface Convergence {
   readonly status: ConvergenceStatus;
   /** The status message of the rolling update in progress, if any. */
   readonly note: string;
-  /** How long the service must stay settled to count as converged. */
+  /** How long the service must stay in the desired state before it is considered converged. */
   readonly monitorMs: number;
   /**
-   * Set while a release command runs or canary tasks are being observed. The service's labels limit the duration of
-   * these phases.
+   * Set while a release command is running or canary tasks are being monitored. These phases have their own time
+   * limits, which are set by the service's labels.
    */
   readonly hasOwnTimeout?: true;
 }
@@ -49,22 +52,23 @@ const defaultMonitorNanos = 5e9;
 /** A service that a command waits for. */
 export interface WaitTarget {
   readonly id: string;
-  /** The StartedAt time of the update that preceded this command. The result of that earlier update is ignored. */
+  /** The StartedAt time of the last update before this command. The wait ignores the result of that update. */
   readonly olderUpdate?: string | undefined;
   /** The user requested a rollback, so a completed rollback is a success. */
   readonly isRollback?: boolean;
-  /** The pinned image that the service keeps, because the requested tag could not be resolved. */
+  /** Set if the requested tag could not be resolved. The service then keeps this pinned image. */
   readonly keptImage?: string | undefined;
   /**
-   * Set if the command only scaled or started the service. It then waits for the replicas, and ignores an update that
-   * is still in its release or canary phase.
+   * Set if the command only scaled or started the service. Such a command waits only for the replicas. It does not wait
+   * for an update that is still running its release command or canary tasks.
    */
   readonly ignoresHold?: boolean;
 }
 
 /**
- * Returns the `WaitTarget.olderUpdate` value for a command that sends a spec. Returns undefined during a release or
- * canary phase, because that update continues after the command and must not be ignored.
+ * Returns the start time of the service's last update, so that a command that sends a new spec can ignore that update's
+ * result. Returns undefined if that update is running its release command or canary tasks. Such an update continues
+ * after the command, so its result must not be ignored.
  */
 export function getOlderUpdate({ UpdateStatus }: Service): string | undefined {
   return UpdateStatus?.Phase === undefined ? UpdateStatus?.StartedAt : undefined;
@@ -82,7 +86,8 @@ export function computeConvergence(input: {
     target.olderUpdate !== undefined && input.service.UpdateStatus?.StartedAt === target.olderUpdate;
   const { UpdateStatus: _, ...withoutStatus } = input.service;
   const isHeld = input.service.UpdateStatus?.Phase !== undefined;
-  // The release or canary phase of a first deploy cannot be ignored, because there are no earlier replicas to wait for.
+  // On a service's first deploy, always wait for the release command and the canary tasks, because the service has no
+  // other replicas yet.
   const ignoresHold = isHeld && target.ignoresHold === true && input.service.PreviousSpec !== undefined;
   const service: Service = (isHeld ? ignoresHold : isPreviousUpdate) ? withoutStatus : input.service;
   const tasks = input.tasks.filter((task) => isCurrentIteration(service, task) && task.Role === undefined);
@@ -161,8 +166,8 @@ function buildSlotView(tasks: readonly Task[], isRestarted: boolean): Omit<SlotV
   const isDone = isFinished && state === "complete";
   if (newest === undefined || !(isAlive || hasFailed || isDone)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
-  // Images are pulled in the "preparing" and "starting" states. If the status message differs from the state's name,
-  // the message is the pull's progress.
+  // Images are pulled in the "preparing" and "starting" states. In these states, the status message reports the pull's
+  // progress, unless it only repeats the name of the state.
   const isPulling = (state === "preparing" || state === "starting") && message !== "" && message !== state;
   return {
     state,

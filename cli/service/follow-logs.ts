@@ -22,8 +22,8 @@ type Query = Readonly<Record<string, string>>;
 const reconnectDelayMs = 500;
 
 /**
- * Streams a multiplexed log with follow enabled, and reconnects when the daemon restarts. The daemon itself handles all
- * other interruptions. Frames include timestamps and details only if `query` requests them.
+ * Follows a multiplexed log stream, and reconnects if the daemon restarts. The daemon itself handles all other
+ * interruptions. Frames include timestamps and details only if `query` requests them.
  */
 export async function* followFrames(
   { api, signal, terminal }: Context,
@@ -62,8 +62,8 @@ class LogProgress {
   readonly #positions = new Map<string, LogPosition>();
   #replays = new Map<string, ReplayFilter>();
   /**
-   * The cutoff time for tasks that have no recorded log position. After a reconnect, older lines from those tasks are
-   * dropped.
+   * The cutoff time for tasks that have no recorded log position. After a reconnect, such a task's lines are dropped if
+   * they are older than this time.
    */
   #floorNanos = 0n;
 
@@ -73,8 +73,8 @@ class LogProgress {
   }
 
   /**
-   * Prepares for a new stream after a reconnect, and returns the query parameters for resuming. The API has one `since`
-   * for all tasks, so the earliest position of any task is used.
+   * Prepares for a new stream after a reconnect, and returns the query parameters that resume the log. The API accepts
+   * only one `since` value for all tasks, so this uses the earliest position of any task.
    */
   rewind(): Query {
     this.#replays = new Map([...this.#positions].map(([taskId, position]) => [taskId, new ReplayFilter(position)]));

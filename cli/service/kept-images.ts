@@ -3,8 +3,8 @@ import { escapeLine } from "../text/escape.ts";
 import type { Convergence, WaitTarget } from "./convergence.ts";
 
 /**
- * Warns about services that kept their previous image. Returns exit code 1 in that case, so that a CI pipeline does not
- * report a successful release.
+ * Warns about services that kept their previous image. If there are any, returns exit code 1, so that a CI pipeline
+ * does not report a successful release.
  */
 export function reportKeptImages({ terminal }: Context, targets: readonly WaitTarget[]): number {
   const images = [...new Set(targets.flatMap(({ keptImage }) => keptImage ?? []))];
@@ -13,8 +13,8 @@ export function reportKeptImages({ terminal }: Context, targets: readonly WaitTa
 }
 
 /**
- * Warns about tasks that use a cached image because their pull failed. Each distinct warning is printed once, to
- * stderr, so `--quiet` does not hide it.
+ * Warns about tasks that use a cached image because their pull failed. Prints each distinct warning once. The warnings
+ * go to stderr, so `--quiet` does not hide them.
  */
 export function warnAboutCachedImages({ terminal }: Context, views: readonly Convergence[]): void {
   const slots = views.flatMap((view) => view.slots).filter((slot) => slot.imageWarning !== undefined);

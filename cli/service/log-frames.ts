@@ -9,7 +9,9 @@ export interface Frame {
   readonly text: string;
 }
 
-/** Returns a function that takes the next chunk of a log stream and returns the frames that the chunk completes. */
+/**
+ * Returns a function that parses a log stream chunk by chunk. Each call returns the frames that have become complete.
+ */
 export function createFrameReader(): (chunk: Buffer) => readonly Frame[] {
   const frames = new LogFrameDecoder({
     createError: () => new CliError("the log stream is not in Docker's multiplexed format"),
@@ -22,7 +24,7 @@ export interface LogLine {
   readonly nodeId: string;
   readonly taskId: string;
   readonly serviceId: string;
-  /** The details other than the swarm IDs, as "k=v,k=v". */
+  /** The log details as "k=v,k=v", excluding the swarm IDs. */
   readonly details: string;
   /** The log text, including its newline. */
   readonly text: string;

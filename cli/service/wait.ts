@@ -20,18 +20,18 @@ const defaultTimeoutNanos = 600e9;
 
 export interface WaitOptions {
   readonly quiet?: boolean | undefined;
-  /** In nanoseconds. 0 disables the timeout. */
+  /** The timeout in nanoseconds. 0 disables the timeout. */
   readonly timeout?: number | undefined;
   /**
-   * Skips the monitor period. Used while waiting for dependencies, because a deploy monitors all of its services at the
-   * end.
+   * If true, skips the monitor period. A deploy sets this while it waits for dependencies, because it monitors all of
+   * its services at the end.
    */
   readonly skipsMonitor?: boolean;
 }
 
 /**
- * Waits until the services have been running for their monitor period. Returns 0, or prints the reason to stderr and
- * returns 1.
+ * Waits until the services have been running for their monitor period. Returns exit code 0 on success. Otherwise prints
+ * the reason to stderr and returns 1.
  */
 export async function waitForServices(
   context: Context,
@@ -115,7 +115,7 @@ interface StatusTimes {
 
 /**
  * Classifies a service's progress. A service has converged once it has stayed in the desired state for its monitor
- * period. A failure must persist briefly before it is reported.
+ * period. A failure is reported only if it persists for a short time.
  */
 function classifyProgress(
   view: Convergence,
@@ -132,8 +132,8 @@ function classifyProgress(
 }
 
 /**
- * Returns a function that polls all services with two requests, and fetches nodes only when a new node appears. If the
- * managers are unavailable, it returns the error instead of throwing.
+ * Returns a function that polls all services with two requests. The function fetches the node list only when a new node
+ * appears. If the managers are unavailable, the function returns the error instead of throwing it.
  */
 function createPoller(
   { api, signal }: Context,
@@ -155,8 +155,8 @@ function createPoller(
     );
     const listTasks = async (service: readonly string[], more: Record<string, string[]>): Promise<readonly Task[]> =>
       service.length === 0 ? [] : api.poll("/tasks", { filters: encodeFilters([], { ...more, service }) }, pollSignal);
-    // During an update's release or canary phase, the old tasks still serve requests. List all tasks of such a service,
-    // not only the up-to-date tasks.
+    // While an update is running its release command or canary tasks, the old tasks still serve requests. For such a
+    // service, list the old tasks as well as the up-to-date tasks.
     const stagedUpdateServiceIds = services
       .filter(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined)
       .map(({ ID }) => ID);

@@ -16,8 +16,8 @@ export interface SshAddress {
 export const skeinSocket = "/run/skein/skein.sock";
 
 const addressPattern = /^(?:ssh:\/\/)?(?:([^/]*)@)?(\[[^\]]*\]|[^:/]*)(?::([^/]*))?(\/.*)?$/s;
-// ssh substitutes the user and the host into ProxyCommand, which a shell runs. Neither may contain shell syntax, or
-// start with a dash.
+// The user name and the host must not contain shell syntax or start with a dash. ssh substitutes both values into
+// ProxyCommand, and runs that command in a shell.
 const userPattern = /^\w[\w.@-]*$/;
 const hostPattern = /^\w[\w.-]*$/;
 const ipv6Pattern = /^\[(?=.*:)[\da-f:.]+(?:%[\w.-]+)?\]$/i;

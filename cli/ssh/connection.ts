@@ -8,7 +8,9 @@ import { disconnectedExitCode, type SshSession, startSession, toDisconnectError 
 export interface RemoteOptions {
   /** The command's standard input. Pass tokens and passwords here, because other users can read arguments. */
   readonly stdin?: string | Uint8Array | Readable;
-  /** Stops waiting for the command. The remote process keeps running until it next reads or writes. */
+  /**
+   * Aborting this signal stops the wait for the command. The remote process keeps running until its next read or write.
+   */
   readonly signal?: AbortSignal;
 }
 
@@ -34,8 +36,8 @@ interface SharedLogin {
 const maxSessionsPerLogin = 8;
 
 /**
- * Runs commands on one host through the system's ssh. Commands share a login, which is opened on first use and again
- * after a lost connection. An idle connection does not prevent the CLI from exiting.
+ * Runs commands on one host with the system's ssh client. All commands share one login. The login is opened on first
+ * use, and is reopened if the connection is lost. An idle connection does not prevent the CLI from exiting.
  */
 export class SshConnection {
   readonly address: SshAddress;
@@ -50,9 +52,9 @@ export class SshConnection {
   }
 
   /**
-   * Runs a command and returns its result, whatever its exit code. No shell interprets `argv`: to run a script, use
-   * `["sh", "-c", script, "sh", ...values]`. Throws SshError if SSH fails, or if the command exits with ssh's own code
-   * 255.
+   * Runs a command, and returns its result even if the exit code is not 0. `argv` is not interpreted by a shell. To run
+   * a script, use `["sh", "-c", script, "sh", ...values]`. Throws SshError if SSH fails. Also throws if the command
+   * exits with 255, because ssh uses that code for its own errors.
    */
   async run(argv: readonly string[], { stdin = "", signal }: RemoteOptions = {}): Promise<RemoteResult> {
     const inputController = new AbortController();
@@ -79,7 +81,7 @@ export class SshConnection {
     }
   }
 
-  /** Starts a command whose input and output the caller streams. The signal terminates the session. */
+  /** Starts a command, and lets the caller stream its input and output. Aborting the signal terminates the session. */
   async start(argv: readonly string[], signal?: AbortSignal): Promise<SshSession> {
     signal?.throwIfAborted();
     const closeSignal = this.#closeController.signal;
@@ -145,7 +147,10 @@ export class SshConnection {
   }
 }
 
-/** Also closes the pipes, because the control master holds copies of them until the remote command exits. */
+/**
+ * Terminates the ssh process, and closes its pipes. The pipes must be closed explicitly, because the SSH control master
+ * keeps them open until the remote command exits.
+ */
 export function terminate(child: SshProcess): void {
   child.kill();
   for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.destroy();

@@ -9,7 +9,7 @@ export interface SshOptions {
   readonly canPrompt?: boolean;
 }
 
-/** An authenticated connection (an OpenSSH control master) that sessions share. */
+/** An authenticated SSH connection (an OpenSSH control master). Several sessions can share it. */
 export interface Login {
   readonly process: SshProcess;
   readonly controlPath: string;
@@ -49,8 +49,8 @@ export function isPrompting(): boolean {
 }
 
 /**
- * Logs in to the host. Throws SshError, or the signal's reason. The first attempt never prompts, so that logins to many
- * hosts can run in parallel. Logins that need the terminal then use it one at a time.
+ * Logs in to the host. Throws SshError, or the signal's reason if it is aborted. The first attempt never prompts the
+ * user, so that logins to many hosts can run in parallel. Logins that need to prompt are then retried one at a time.
  */
 export async function logIn(address: SshAddress, options: SshOptions, signal: AbortSignal): Promise<Login> {
   try {

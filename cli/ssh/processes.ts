@@ -49,7 +49,7 @@ export function setReferenced(child: SshProcess, isReferenced: boolean): void {
 
 function startWatchdog(): NonNullable<typeof watchdog> {
   const directory = createDirectory();
-  // Detached, so that Ctrl-C and a closed terminal do not terminate the watchdog.
+  // Start the watchdog as a detached process, so that it survives Ctrl-C and the closing of the terminal.
   const shell = spawn("/bin/sh", ["-c", watchdogScript, "skein-ssh-watchdog", directory], {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true,
@@ -66,7 +66,8 @@ function startWatchdog(): NonNullable<typeof watchdog> {
 }
 
 function createDirectory(): string {
-  // macOS limits a socket path to 104 bytes, of which ssh needs 17 for a suffix. ssh also expands "%" and "$" in the path.
+  // Use the temporary directory only if its path is short and simple. macOS limits a socket path to 104 bytes, and ssh
+  // uses 17 of them for a suffix. ssh also expands "%" and "$" in the path.
   const parent = /^\/[\w./-]{1,58}$/.test(tmpdir()) ? tmpdir() : "/tmp";
   try {
     return mkdtempSync(`${parent}/skein-ssh-`);

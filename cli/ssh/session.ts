@@ -9,7 +9,10 @@ import { quoteCommand } from "./quote.ts";
 export interface SshSession {
   /** The local ssh process. Its stdout is paused: the caller must pipe or resume it. */
   readonly process: SshProcess;
-  /** Resolves after the command has exited and its output has been read. 255 means that the connection was lost. */
+  /**
+   * Resolves with the exit code after the command has exited and its output has been read. Exit code 255 means that the
+   * connection was lost.
+   */
   readonly exitCode: Promise<number>;
   readonly readStderr: () => string;
 }
@@ -24,7 +27,10 @@ const startMarker = "skein-session-started";
  */
 const launcherScript = `PATH="$PATH:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin"; echo ${startMarker}; exec "$@"`;
 
-/** Starts a command over an existing login. `started` rejects with SshError. */
+/**
+ * Starts a command over an existing login. If the command cannot be started, the `started` promise rejects with
+ * SshError.
+ */
 export function startSession(
   address: SshAddress,
   controlPath: string,

@@ -5,7 +5,10 @@ import { disconnectedExitCode, type SshSession } from "./session.ts";
 
 type Callback = (error?: Error | null) => void;
 
-/** Shorter than the daemon's keep-alive timeout, so that no request is sent while the daemon closes the connection. */
+/**
+ * This timeout is shorter than the daemon's keep-alive timeout. Otherwise, the client could send a request just as the
+ * daemon closes the connection.
+ */
 const idleTimeoutMs = 30_000;
 
 /** Presents an SSH session as a socket for node:http. Like a socket, it buffers writes while it is connecting. */
@@ -59,7 +62,7 @@ export class SshSocket extends Duplex {
     if (this.#session !== undefined) setReferenced(this.#session.process, false);
   }
 
-  // The HTTP agent requires these two methods. ssh sends its own keepalives.
+  // These two methods do nothing, but the HTTP agent requires them. ssh sends its own keepalives.
   setKeepAlive(): this {
     return this;
   }

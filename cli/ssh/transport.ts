@@ -16,8 +16,8 @@ import { SshSocket } from "./socket.ts";
  */
 export class SshTransport {
   /**
-   * Connecting to a powered-off host takes a long time to fail, so the next manager is tried in parallel after this
-   * delay.
+   * If a manager has not responded after this delay, the next manager is tried in parallel. Otherwise, a powered-off
+   * host would block the connection for a long time.
    */
   static headStartMs = 2_000;
   readonly #connections: readonly SshConnection[];
@@ -108,7 +108,8 @@ export class SshTransport {
 
   async #dialManager(connection: SshConnection, signal: AbortSignal): Promise<SshSession> {
     const { session, swarmStatus = "active/manager" } = await dialSocket(connection, this.#options, signal);
-    // If only one host is configured, it does not have to be a manager, as with `skein -H ssh://HOST swarm join`.
+    // If only one host is configured, it does not have to be a manager. For example, `skein -H ssh://HOST swarm join`
+    // connects to a host that is not in a swarm.
     if (this.#connections.length === 1 || swarmStatus === "active/manager") return session;
     terminate(session.process);
     const unlockHint = `the manager is locked. Run \`skein -H ${formatSshUrl(connection.address)} swarm unlock\``;

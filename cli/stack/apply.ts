@@ -15,14 +15,15 @@ const maxAttempts = 5;
 
 /**
  * Creates or updates all objects of a stack. Returns undefined if a dependency fails to start. Other clients may deploy
- * or remove the stack concurrently. This function reuses objects that those clients create, and recreates objects that
- * they remove. The stack ends up either complete or absent.
+ * or remove the stack at the same time. If another client creates an object first, this function reuses it. If another
+ * client removes an object, this function recreates it. In the end, the stack either exists completely or does not
+ * exist at all.
  */
 export async function applyStack(context: Context, request: DeployRequest): Promise<readonly WaitTarget[] | undefined> {
   for (let attempts = 1; ; attempts += 1) {
     const progress: DeployProgress = { touchedPaths: [], hasWaited: false };
-    // Do not retry after this deploy has waited for a service. If the stack was removed during the wait, the removal is
-    // the newer command, and a retry would recreate the stack.
+    // Do not retry if this deploy has already waited for a service. A client may have removed the stack during that
+    // wait. The removal is then more recent than this deploy, and a retry would wrongly recreate the stack.
     const isLastAttempt = (): boolean => progress.hasWaited || attempts === maxAttempts;
     try {
       const waitTargets = await applyOnce(context, request, progress);
@@ -82,8 +83,8 @@ async function fetchNetworksByName(api: Api, stack: string): Promise<ReadonlyMap
 }
 
 /**
- * Whether another client has removed some, but not all, of the deployed services. If it removed all of them, the
- * removal is treated as having happened after the deploy.
+ * Whether another client has removed some of the deployed services, but not all of them. If all services are gone, the
+ * removal is assumed to have happened after the deploy.
  */
 async function isPartiallyRemoved(api: Api, stack: string, waitTargets: readonly WaitTarget[]): Promise<boolean> {
   const existingIds = new Set((await listStackServices(api, stack)).map(({ ID }) => ID));

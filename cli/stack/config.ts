@@ -29,7 +29,8 @@ export const config = command({
     // Skip validation if variables were not interpolated, because names that contain variables cannot be validated.
     if (!skipInterpolation)
       checkStack(loaded, loaded.compose.name ?? placeholderName, createDataReader(context.directory));
-    // Do not escape redirected output, because escaping a control character could change the meaning of the YAML.
+    // Escape control characters only on a terminal. In redirected output, escaping could change the meaning of the
+    // YAML.
     const { print } = context.terminal.isInteractive ? context.terminal : context.terminal.exact;
     print(serializeCompose(loaded.compose, skipInterpolation));
     return 0;

@@ -137,8 +137,9 @@ function concurrentCreateError({ Name }: ServiceSpec): CliError {
 }
 
 /**
- * Returns the query parameters that prevent this deploy from overwriting concurrent changes. They are used only after
- * it has waited for a dependency, because a concurrent deploy is then considered newer.
+ * Returns the query parameters that prevent this deploy from overwriting concurrent changes. The parameters are needed
+ * only after this deploy has waited for a dependency. From that point on, any concurrent deploy is considered more
+ * recent than this deploy.
  */
 function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string, string>> {
   return hasWaited ? { overwrite: "false" } : {};
@@ -187,14 +188,17 @@ async function updateService(context: Context, before: Service, update: ServiceU
   }
 }
 
-/** Returns the file's spec with the image digest and the fields carried over from the existing service. */
+/**
+ * Returns the spec from the compose file, after adding the image digest and the fields that are kept from the existing
+ * service.
+ */
 export async function prepareSpec(
   context: Context,
   before: Service | undefined,
   { spec, auth, resolve, builtImages }: Pick<ServiceUpdate, "spec" | "auth" | "resolve" | "builtImages">,
 ): Promise<ServiceSpec> {
   const built = builtImages?.get(withTag(spec.TaskTemplate.ContainerSpec.Image));
-  // A built image is always deployed by digest, because --resolve-image applies only to registries.
+  // Always deploy a locally built image by digest. --resolve-image applies only to images from registries.
   const pin = async (unpinned: ServiceSpec): Promise<ServiceSpec> =>
     built === undefined
       ? pinSpecImage(context, unpinned, auth)

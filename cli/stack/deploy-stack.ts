@@ -36,7 +36,7 @@ export async function deployStack(context: Context, request: StackRequest): Prom
     options.detach === true
       ? reportKeptImages(context, waitTargets)
       : await waitForServices(context, waitTargets, options);
-  // Prune only after a successful deploy, because a rollback after a failure may need the objects of the previous
+  // Prune only after a successful deploy. After a failure, a rollback may still need the objects from the previous
   // compose file.
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
   if (exitCode === 0) for (const line of formatStackUrls(stack, request.compose)) terminal.printLine(line);
@@ -52,6 +52,7 @@ export function findOrphanedServices(
   { stack, compose, disabled }: StackRequest,
 ): readonly Service[] {
   const kept = new Set([...Object.keys(compose.services ?? {}), ...disabled].map((key) => `${stack}_${key}`));
-  // Check the label again, so that a daemon that ignores the filter cannot cause other stacks' services to be removed.
+  // Check the stack label again. If the daemon ignored the filter, this command would otherwise remove the services of
+  // other stacks.
   return services.filter(({ Spec }) => !kept.has(Spec.Name) && Spec.Labels[namespaceLabel] === stack);
 }

@@ -88,8 +88,8 @@ function checkName(stack: string): void {
 }
 
 /**
- * Returns the stack name from the file. Unlike docker compose, never falls back to the directory name, because a
- * checkout in another directory would then deploy to a different stack.
+ * Returns the stack name from the file. Unlike docker compose, this never falls back to the directory name. With that
+ * fallback, the same project would deploy to a different stack when checked out in another directory.
  */
 function getStackName({ name }: Compose): string {
   if (name === undefined) {

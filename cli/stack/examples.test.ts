@@ -102,7 +102,7 @@ describe.each(examples)(
       await makeExternal(parse((await run("config")).stdout) as Compose);
       stub.requests.length = 0;
       const { exitCode, said: messages } = await run("deploy", "-d", "--no-build", "--resolve-image", "never", "test");
-      // Ignore warnings about the network that already exists in the stub, whose settings can differ from the file's.
+      // Ignore warnings about the stub's predefined network. Its settings can differ from the settings in the file.
       const fileWarnings = messages.filter((line) => !line.startsWith("network test_default differs"));
       expect({ exitCode, said: fileWarnings }).toEqual({
         exitCode: 0,

@@ -94,7 +94,8 @@ function loadVariables(
 const defaultFileNames = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 
 /**
- * Finds the default files of docker compose. Parent directories are not searched, to avoid deploying the wrong stack.
+ * Finds the compose files that docker compose would use by default. Does not search parent directories, because that
+ * could deploy the wrong stack.
  */
 function findDefaultFiles(directory: string, variables: Variables): readonly string[] {
   const composeFileVariable = variables["COMPOSE_FILE"] ?? "";
@@ -127,7 +128,10 @@ function readText(path: string): string | undefined {
   return content && decodeText(content);
 }
 
-/** Returns undefined if the path is missing or is a directory, such as a Python virtual environment named .env. */
+/**
+ * Reads an optional file. Returns undefined if the path does not exist or is a directory. For example, .env may be a
+ * Python virtual environment.
+ */
 function readOptionalFile(path: string, name: string): Buffer | undefined {
   try {
     return readFileLimited(path, name);

@@ -10,9 +10,9 @@ import { listStackObjects, removeIfExists, type StackObject } from "./remove.ts"
 import { versionLabel } from "./secret-config.ts";
 
 /**
- * Returns the stack's networks, secrets and configs that are not needed by the compose file or by any service. An
- * object that the file declares as external is considered needed, even if the stack created it. `isUser` selects the
- * services whose references are checked.
+ * Returns the stack's networks, secrets and configs that neither the compose file nor any service needs. If the file
+ * declares an object as external, that object is needed, even if the stack created it. `isUser` selects the services
+ * whose references are checked.
  */
 export async function findUnusedObjects(
   api: Api,
@@ -42,8 +42,9 @@ export async function findUnusedObjects(
 }
 
 /**
- * Returns the specs that the service may still run. The previous spec is included if an unfinished update could still
- * roll back automatically (with `--detach`), or if the update is in its release or canary phase.
+ * Returns the specs that the service may still run. Includes the previous spec if an unfinished update could still roll
+ * back automatically, which can happen with `--detach`. Also includes it while the update is running its release
+ * command or canary tasks.
  */
 function getActiveSpecs({ Spec, PreviousSpec, UpdateStatus }: Service): readonly Service["Spec"][] {
   const mayRollBack = UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";

@@ -11,8 +11,8 @@ import { compareStrings } from "../text/strings.ts";
 
 const pollMs = 200;
 /**
- * The maximum number of passes that remove the stack's objects. A deploy makes more attempts than this. If both
- * commands run concurrently, the deploy therefore finishes last and leaves a complete stack.
+ * The maximum number of attempts to remove the stack's objects. `stack deploy` has a higher limit. If the two commands
+ * run concurrently, the deploy therefore finishes last and leaves a complete stack.
  */
 const maxRounds = 3;
 
@@ -73,7 +73,10 @@ export interface StackObject {
   readonly labels: Labels;
 }
 
-/** Lists the stack's objects. Services come first, because managers do not remove objects that are in use. */
+/**
+ * Lists the stack's objects in removal order. Services come first, because the managers refuse to remove an object that
+ * a service still uses.
+ */
 export async function listStackObjects(api: Api, stack: string): Promise<readonly StackObject[]> {
   const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
   // Check the stack label again. If a daemon or proxy ignored the filter, this command would otherwise remove the

@@ -10,7 +10,9 @@ import { removeIfExists } from "./remove.ts";
 
 type Kind = "secret" | "config";
 
-/** The label on later versions of a secret or config. Its value is the name of the first version. */
+/**
+ * The label that marks the second and later versions of a secret or config. Its value is the name of the first version.
+ */
 export const versionLabel = "skein.version-of";
 
 /** The stored secrets or configs of a stack. */
@@ -23,8 +25,8 @@ export interface StoredVersions {
 }
 
 /**
- * Stores the secrets or configs. Their content is immutable, so a changed file becomes a new version with a numeric
- * suffix. Deploying a service with the new name then triggers an update.
+ * Stores the secrets or configs. Their content is immutable, so a changed file is stored as a new version, whose name
+ * has a numeric suffix. Each service is then deployed with the new name, which triggers an update.
  */
 export async function storeFiles(
   context: Context,
@@ -83,9 +85,9 @@ export interface FilePreview extends StoredFile {
 }
 
 /**
- * Predicts the result of `storeFile`. Managers never return a secret's content, so this function cannot compare the
- * content directly. Instead it sends an update with the file's content and the existing labels. That update changes
- * nothing, and is rejected if the content differs.
+ * Predicts the result of `storeFile`. The managers never return a secret's content, so this function cannot compare the
+ * content directly. Instead, it sends an update that has the file's content and the existing labels. The managers
+ * reject that update if the content differs. Otherwise the update changes nothing.
  */
 export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
   const versions = await listVersions(api, kind, spec.Name);
@@ -144,7 +146,10 @@ function toVersionSpec(spec: SecretOrConfigSpec, name: string): SecretOrConfigSp
   return name === spec.Name ? spec : { ...spec, Name: name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
 }
 
-/** Updates a version's labels. Returns false if the immutable content differs. */
+/**
+ * Updates the labels of one version. Returns false if the stored content differs from the given content, because
+ * content cannot be updated.
+ */
 async function tryUpdateLabels(
   api: Api,
   kind: Kind,

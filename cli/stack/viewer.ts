@@ -1,7 +1,7 @@
 import type { Whoami } from "../../model/api/responses.ts";
 import { type Api, ApiError } from "../api/client.ts";
 
-/** Whether the caller has the view role, which hides environment variable values and driver options. */
+/** Whether the caller has the `view` role. That role cannot see environment variable values or driver options. */
 export async function isViewer(api: Api): Promise<boolean> {
   try {
     return (await api.get<Whoami>("/skein/v1/access/whoami")).Role === "view";

@@ -54,8 +54,8 @@ function formatVersions(
 ) {
   const clientSection = `Client: Skein\n Version:           ${client.Version}\n API version:       ${client.ApiVersion}\n`;
   if (server === undefined) return clientSection;
-  // A Skein daemon lists itself as a component, and its top-level fields describe the local engine. A plain Docker
-  // Engine has no such component.
+  // In a Skein daemon's response, Skein is one of the components, and the top-level fields describe the local engine.
+  // The response of a plain Docker Engine has no Skein component.
   const skein = server.Components?.find(({ Name: name }) => name === "Skein");
   const name = skein === undefined ? escapeLine(server.Platform?.Name ?? "Engine") : "Skein";
   const range = server.MinAPIVersion === undefined ? "" : ` (minimum version ${server.MinAPIVersion})`;

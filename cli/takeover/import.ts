@@ -47,7 +47,7 @@ export async function createCluster(takeover: Takeover, { cluster, nodes }: Snap
     });
     const spec = nodes.find(({ ID }) => ID === member.id)?.Spec;
     const Labels = { ...spec?.Labels, [sshLabel]: member.host.name };
-    // Skein must not start any task while Swarm runs the services.
+    // Pause the node, because Skein must not start any task while Swarm is still running the services.
     const Availability = spec?.Availability === "drain" ? "drain" : "pause";
     await updateNode(skein, ids[member.id] ?? "", (current) => ({ ...current, ...spec, Labels, Availability }));
   }
@@ -62,7 +62,10 @@ function formatAddress(address: Member["address"]): string {
   return `${address.includes(":") ? `[${address}]` : address}:${ports.cluster}`;
 }
 
-/** Throws if the nodes cannot reach each other on Skein's ports. Otherwise, a firewall would cause an outage later. */
+/**
+ * Throws if the nodes cannot reach each other on Skein's ports. Without this check, a firewall could cause an outage
+ * later in the takeover.
+ */
 export async function checkNetwork({ skein }: Takeover): Promise<void> {
   const { Findings } = await skein.post<DoctorReport>("/skein/v1/doctor", { Nodes: [] });
   const errors = Findings.filter(({ Severity, To }) => Severity === "error" && To !== undefined);
@@ -105,7 +108,7 @@ export async function importObjects(
     });
   }
   if (!keepsIngress) {
-    // Skein chooses a subnet that the imported networks have left free.
+    // Skein chooses a subnet that none of the imported networks uses.
     const Options = hasEncryptedIngress(snapshot.networks) ? { encrypted: "" } : {};
     const Name = snapshot.networks.find(({ Ingress }) => Ingress)?.Name ?? "ingress";
     const request = { Name, Driver: "overlay", Ingress: true, Options };
@@ -162,8 +165,8 @@ export async function abandonUnusedCopies({ skein, state, session }: Takeover, {
 }
 
 /**
- * Skein's ingress network has the first subnet of the address pool. In a Swarm with an older or a custom ingress
- * network, that subnet can belong to another network.
+ * Whether Skein's ingress network can be kept. By default, it uses the first subnet of the address pool. In a Swarm
+ * with an older or a custom ingress network, another network may already use that subnet.
  */
 function isSuitableIngress(ingress: Network, snapshot: Snapshot): boolean {
   const needed = getUserNetworks(snapshot).flatMap(listIpv4Subnets);

@@ -19,7 +19,7 @@ import {
   toNetworkRequest,
 } from "./specs.ts";
 
-/** Skein uses these alternative ports, because Docker Swarm occupies the default ports until it is removed. */
+/** Skein uses these ports instead of the default ports, which Docker Swarm occupies until it is removed. */
 export const ports = { cluster: 2378, dataPath: 4791, encryption: 4792 } as const;
 
 export interface Plan {
@@ -123,7 +123,10 @@ function checkNetworks(snapshot: Snapshot): readonly string[] {
   );
 }
 
-/** Swarm allocates subnets from 10.0.0.0/8 even if the hosts use them. Skein rejects such a subnet. */
+/**
+ * Describes an overlap between the network's subnet and a node's address. Swarm allocates subnets from 10.0.0.0/8 even
+ * if the hosts use those addresses, but Skein rejects such a subnet.
+ */
 function describeNodeOverlap(network: Network, { nodes }: Snapshot): string | undefined {
   const subnets = listIpv4Subnets(network);
   const node = nodes.find(
@@ -175,7 +178,10 @@ function checkService(service: Service, { tasks }: Snapshot): readonly (string |
   ];
 }
 
-/** Detects one-time services, such as database migrations, which were the usual way to run a job before Docker 20.10. */
+/**
+ * Detects services that run only once, such as database migrations. Before Docker 20.10, such a service was the usual
+ * way to run a job.
+ */
 function hasFinishedTask({ spec, running }: ServiceRecord, tasks: readonly Task[]): boolean {
   const { Condition = "any" } = spec.TaskTemplate.RestartPolicy ?? {};
   if (isJob(spec) || Condition === "any" || running >= (spec.Mode.Replicated?.Replicas ?? 1)) return false;

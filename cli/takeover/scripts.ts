@@ -7,8 +7,9 @@ export const statePath = `${stateDirectory}/state.json`;
 export const archivePath = `${stateDirectory}/swarm.tar.gz`;
 
 /**
- * Argument: SOCKET. Sends the HTTP request on standard input, and prints the response. The engine cancels a request when
- * the client closes its half of the connection, so the request passes through a FIFO that stays open.
+ * Argument: SOCKET. Reads an HTTP request from standard input, sends it to the socket, and prints the response. The
+ * request passes through a FIFO that stays open, because the engine cancels a request if the client half-closes the
+ * connection.
  */
 const request = `
 directory=$(mktemp -d)
@@ -20,7 +21,10 @@ timeout 120 docker --host "unix://$1" system dial-stdio <&3`;
 
 const readState = `[ ! -e ${statePath} ] || cat ${statePath}`;
 
-/** Argument: SHA256. A lost connection truncates the input, which must not replace the file. */
+/**
+ * Argument: SHA256. Replaces the state file only if the input matches the checksum, because a lost connection truncates
+ * the input.
+ */
 const writeState = `
 umask 077
 mkdir -p ${stateDirectory}

@@ -8,8 +8,8 @@ import { isRunning } from "./specs.ts";
 import type { Takeover } from "./takeover.ts";
 
 /**
- * Returns the content of each secret in base64. Swarm reveals secrets only to tasks, so a temporary service mounts
- * them. That service runs the host's binaries in an empty image, so it needs no registry.
+ * Returns the content of each secret in base64. Swarm reveals secrets only to tasks, so this function creates a
+ * temporary service that mounts them. The service runs the host's binaries in an empty image, so no registry is needed.
  */
 export async function readSecrets(takeover: Takeover, secrets: readonly SecretOrConfig[]): Promise<readonly string[]> {
   if (secrets.length === 0) return [];

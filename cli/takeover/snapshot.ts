@@ -26,7 +26,7 @@ export interface Snapshot {
   readonly containers: ReadonlyMap<string, readonly Container[]>;
 }
 
-/** The name of the temporary service that mounts the secrets, and of its image. */
+/** The name of the temporary service that mounts the secrets. The service's image has the same name. */
 export const secretReaderName = "skein-takeover-secrets";
 
 export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, NodeApi>): Promise<Snapshot> {
@@ -42,7 +42,7 @@ export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, 
   const containers = await Promise.all(
     [...engines].map(async ([id, engine]) => [id, await listContainers(engine)] as const),
   );
-  // The network list omits the IDs that services use to refer to the predefined networks.
+  // Services refer to the predefined networks by IDs that do not appear in the network list.
   const listedNetworkIds = new Set(networks.map(({ Id }) => Id));
   const unlistedNetworkIds = new Set(services.flatMap(getNetworkIds).filter((id) => !listedNetworkIds.has(id)));
   const predefinedNetworks: Network[] = [];
@@ -75,7 +75,10 @@ export function getOrchestrator(container: Container): "Swarm" | "Skein" | undef
   return container.Labels?.["skein.managed"] === undefined ? "Swarm" : "Skein";
 }
 
-/** Returns the networks that Skein has to create. Skein has its own ingress network and predefined networks. */
+/**
+ * Returns the networks that must be created in Skein. Excludes the ingress network and the predefined networks, because
+ * Skein has its own.
+ */
 export function getUserNetworks({ networks }: Pick<Snapshot, "networks">): readonly Network[] {
   return networks.filter(({ Name, Ingress }) => !Ingress && !["host", "bridge", "none"].includes(Name));
 }

@@ -11,8 +11,8 @@ export interface ServiceRecord {
   /** The node of each replica that was running, by slot number. Empty unless the service is replicated. */
   readonly slots: Readonly<Record<string, string>>;
   /**
-   * The number of tasks that were running. Switching the service to the other orchestrator is complete when the same
-   * number of tasks is running again.
+   * The number of tasks that were running. The service has fully moved to the other orchestrator when this many tasks
+   * are running again.
    */
   readonly running: number;
 }
@@ -20,7 +20,7 @@ export interface ServiceRecord {
 export function recordService({ ID, Spec, Endpoint }: Service, tasks: readonly Task[]): ServiceRecord {
   const running = tasks.filter((task) => task.ServiceID === ID && isRunning(task));
   const slots = running.flatMap(({ Slot, NodeID }) => (Slot && NodeID ? [[`${Slot}`, NodeID] as const] : []));
-  // Add the ports that Swarm assigned automatically to the spec, because clients already use them.
+  // Add the automatically assigned ports to the spec. They must stay the same, because clients already use them.
   const Ports = Endpoint.Ports ?? Spec.EndpointSpec?.Ports;
   return {
     spec: {
@@ -67,9 +67,10 @@ export interface Stage {
 }
 
 /**
- * Returns the scaling steps that put each replica back on its node, or undefined if that is impossible. Neither Swarm's
- * nor Skein's API can assign a replica slot to a node. However, both schedulers fill the lowest free slot and choose
- * the node with the fewest tasks of the service, so adding one replica and one node at a time has the same effect.
+ * Returns the scaling steps that put each replica back on its original node, or undefined if that is impossible.
+ * Neither API can assign a replica slot to a node directly. However, both schedulers fill the lowest free slot, and
+ * choose the node that has the fewest tasks of the service. Each step therefore adds one replica and allows one more
+ * node, which has the same effect.
  */
 export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | undefined {
   const replicas = spec.Mode.Replicated?.Replicas ?? 0;
@@ -124,8 +125,8 @@ export function toStoppedSwarmSpec(spec: ServiceSpec): ServiceSpec {
 }
 
 /**
- * Returns a spec that makes Skein stop the service's tasks. A stopped service keeps its published ports, so the ports
- * that Swarm needs are removed from the spec.
+ * Returns a spec that makes Skein stop the service's tasks. Also removes the published ports that Swarm needs, because
+ * a stopped service would keep them reserved.
  */
 export function toStoppedSkeinSpec(spec: ServiceSpec, swarmPorts: readonly number[]): ServiceSpec {
   const Ports = (spec.EndpointSpec?.Ports ?? []).filter(({ PublishedPort = 0 }) => !swarmPorts.includes(PublishedPort));
@@ -166,8 +167,8 @@ export function translateSpec({ Networks, ...spec }: ServiceSpec, ids: Readonly<
 }
 
 /**
- * Returns the request that creates the network in Skein. The subnets are kept, because Swarm and Skein never use them
- * at the same time.
+ * Returns the request that creates the network in Skein. The network keeps its subnets. That is safe, because Swarm and
+ * Skein never use the subnets at the same time.
  */
 export function toNetworkRequest({ Id, Name, Driver, EnableIPv6, Internal, Attachable, IPAM, ...network }: Network) {
   const { "com.docker.network.driver.overlay.vxlanid_list": _, ...Options } = network.Options ?? {};

@@ -10,8 +10,8 @@ import type { ServiceRecord } from "./specs.ts";
  */
 export interface State {
   /**
-   * In the phases "swarm" and "skein", that orchestrator runs the services. In "starting", the services are moving to
-   * Skein. In "returning", they are moving back to Swarm.
+   * The current phase. In the phase "swarm", Swarm runs the services. In the phase "skein", Skein runs them. In
+   * "starting", the services are moving to Skein. In "returning", they are moving back to Swarm.
    */
   readonly phase: "swarm" | "starting" | "skein" | "returning" | "finishing" | "finished";
   /** The nodes, keyed by their Swarm node ID. */

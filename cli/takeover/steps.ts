@@ -53,8 +53,9 @@ export async function saveSwarmState(
 }
 
 /**
- * Returns to the phase "swarm" if a switch was interrupted while Swarm had its original specs. Swarm has kept running
- * since then, so a deployment or a rescheduled task may have outdated the stored specs and nodes.
+ * Resets the phase to "swarm" if a takeover was interrupted while Swarm still had its original specs. Swarm has kept
+ * running since the interruption. The saved specs and task locations may therefore be out of date, because of a
+ * deployment or a rescheduled task.
  */
 export async function discardUnusedRecord(takeover: Takeover): Promise<void> {
   const { phase } = takeover.state;
@@ -95,7 +96,8 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
 /** Checks that Swarm can run the services again, and saves which nodes currently have each service's data. */
 export async function saveSkeinState(takeover: Takeover): Promise<void> {
   const { skein, swarm, state, session } = takeover;
-  // After an interruption, data can have moved only if Skein has kept running.
+  // When resuming after an interruption, save the state again only if Skein has kept running. Otherwise no data can
+  // have moved.
   if (state.phase === "returning" && !(await isSkeinActive(takeover))) return;
   const [services, nodes, swarmServices] = await Promise.all([
     skein.get<readonly Service[]>("/services"),
@@ -139,8 +141,8 @@ export function getSwitchBackSteps(takeover: Takeover): readonly Step[] {
       title: "Stopping the services in Skein",
       run: async () => {
         await stopSkein(takeover);
-        // Stop Swarm's services again. Deploying to the paused Swarm creates pending tasks, which would otherwise start
-        // on arbitrary nodes.
+        // Stop Swarm's services again. A deploy to the paused Swarm creates pending tasks, and those tasks would
+        // otherwise start on arbitrary nodes.
         if (await isSwarmPaused(takeover)) await stopSwarm(takeover);
       },
     },
@@ -185,8 +187,8 @@ async function locateReplicas(takeover: Takeover, side: Side): Promise<readonly 
     const slots = { ...record.slots };
     for (const [slot, before] of Object.entries(record.slots)) {
       const task = started.findLast(({ Slot }) => `${Slot}` === slot);
-      // On Swarm, use only running tasks. Its task history includes tasks from before the takeover, and their nodes may
-      // be outdated.
+      // On Swarm, consider only running tasks. Swarm's task history includes tasks from before the takeover, and the
+      // data may have moved from their nodes since then.
       const isCurrent = task !== undefined && (side === "Skein" || isRunning(task));
       slots[slot] = isCurrent ? toSwarmId(task.NodeID) : before;
       const outdatedCopy = copies.find(

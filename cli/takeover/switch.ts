@@ -31,8 +31,8 @@ export function getApi({ swarm, skein }: Takeover, side: Side): NodeApi {
 }
 
 /**
- * Stops Swarm's services. The nodes are paused first, so that Swarm starts no new tasks. Otherwise, it could replace a
- * failed task on a node without the task's data, or start tasks for a deploy that is still sent to Swarm.
+ * Stops Swarm's services. Pauses the nodes first, so that Swarm starts no new tasks. Otherwise, Swarm could replace a
+ * failed task on a node that lacks the task's data. It could also start tasks if a client still deploys to Swarm.
  */
 export async function stopSwarm(takeover: Takeover): Promise<void> {
   await setAvailability(takeover, "Swarm", "pause");
@@ -57,20 +57,20 @@ export async function stopSkein(takeover: Takeover): Promise<void> {
   await updateServices(skein, (spec) => (isStopped(spec) ? undefined : toStoppedSkeinSpec(spec, swarmPorts)));
 }
 
-/** Whether `startServices` has activated Skein's nodes, and `stopSkein` has not paused all of them since. */
+/** Whether Skein's nodes are active. This is true from `startServices` until `stopSkein` has paused all nodes. */
 export async function isSkeinActive({ skein, state: { nodes, ids } }: Takeover): Promise<boolean> {
   const switched = Object.entries(nodes).flatMap(([swarmId, { isActive }]) => (isActive ? [ids[swarmId]] : []));
   return (await listNodes(skein)).some(({ ID, Spec }) => switched.includes(ID) && Spec.Availability === "active");
 }
 
-/** Whether `stopSwarm` has begun, and the nodes have not been reactivated since. */
+/** Whether Swarm's nodes are paused. This is true from the start of `stopSwarm` until the nodes are reactivated. */
 export async function isSwarmPaused({ swarm, state }: Takeover): Promise<boolean> {
   return (await listNodes(swarm)).some(({ ID, Spec }) => state.nodes[ID]?.isActive && Spec.Availability === "pause");
 }
 
 /**
- * Sets the availability of the nodes that were originally active in Swarm. Nodes are kept paused in whichever cluster
- * is not running the services.
+ * Sets the availability of the nodes that were originally active in Swarm. In the cluster that is not running the
+ * services, the nodes stay paused.
  */
 async function setAvailability(takeover: Takeover, side: Side, Availability: "active" | "pause"): Promise<void> {
   const { nodes, ids } = takeover.state;
@@ -141,8 +141,8 @@ export async function startServices(takeover: Takeover, side: Side): Promise<voi
       const stage = service && getNextStage(record, service.Spec, own);
       if (service !== undefined && stage !== undefined) {
         const spec = applyStage(record.spec, stage, allNodes);
-        // Skip Skein's port conflict check, because its list of a host's listening ports may still include the ports
-        // that Swarm has just released.
+        // Skip Skein's check for port conflicts. Skein's list of a host's listening ports may still include ports that
+        // Swarm has just released.
         const Labels = { ...spec.Labels, ...(side === "Skein" && { "skein.take-ports": "true" }) };
         await writeSpec(api, service, { ...spec, Labels });
       }
@@ -208,8 +208,8 @@ function translateRecord({ state: { ids } }: Takeover, side: Side, record: Servi
 const maxUpdateRounds = 5;
 
 /**
- * Applies `change` repeatedly until it returns undefined for every service. Repeating handles version conflicts, which
- * occur because the managers also update services.
+ * Applies `change` repeatedly, until it returns undefined for every service. The repetition resolves version conflicts,
+ * which occur because the managers also update services.
  */
 async function updateServices(api: NodeApi, change: (spec: ServiceSpec) => ServiceSpec | undefined): Promise<void> {
   for (let round = 0; round < maxUpdateRounds; round += 1) {

@@ -36,7 +36,10 @@ export interface Takeover {
   confirmLock(): Promise<void>;
 }
 
-/** Every step checks the current state before it acts, so that an interrupted command can be repeated. */
+/**
+ * One step of a takeover. Every step checks the current state before it acts, so that an interrupted command can be run
+ * again.
+ */
 export interface Step {
   readonly title: string;
   readonly run: () => Promise<void>;
@@ -51,8 +54,9 @@ export async function runSteps({ session, confirmLock }: Takeover, steps: readon
 }
 
 /**
- * Connects over SSH to every node of the Swarm. The first entry of `hosts` must be a manager. Each other node is
- * reached at its saved SSH address. If it has none, its Swarm address is used with the manager's SSH user and port.
+ * Connects over SSH to every node of the Swarm. The first entry of `hosts` must be a manager. For each other node, uses
+ * the node's saved SSH address. If no address is saved, uses the node's Swarm address with the manager's SSH user and
+ * port.
  */
 export async function connectMembers(
   hosts: readonly [Host, ...Host[]],

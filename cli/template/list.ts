@@ -31,8 +31,9 @@ export function printTemplate(terminal: Terminal, template: string, object: unkn
 }
 
 /**
- * Formats a list as a table with titles, or as one line per row. Quiet mode prints only IDs. `sanitize` escapes values
- * for a terminal. Tables are always escaped, because they are meant for people even when piped.
+ * Formats a list as a table with column titles, or as one line per row. Quiet mode prints only IDs. `sanitize` escapes
+ * values for a terminal. Values in a table are escaped even when the output is piped, because tables are meant for
+ * people to read.
  */
 export function formatList(listing: Listing, options: ListOptions, sanitize?: (text: string) => string): string {
   const format = options.format ?? "table";

@@ -10,7 +10,7 @@ type Sanitizer = (text: string) => string;
 interface Options {
   /** If true, an unknown top-level field is an error, as in the docker CLI's list commands. */
   readonly strict?: boolean;
-  /** Sanitizes the strings from `data` that reach the output. Text written in the template is left unchanged. */
+  /** Sanitizes each string from `data` before it is written to the output. The template's own text is not sanitized. */
   readonly sanitize?: Sanitizer | undefined;
 }
 

@@ -72,7 +72,7 @@ export class Cluster {
   }
 
   /**
-   * Runs the commands concurrently. Each write is held until every other command has also read the state and is about
+   * Runs the commands concurrently. Delays each write until all other commands have also read the state and are ready
    * to write.
    */
   async runConcurrently(runs: readonly (() => Promise<Outcome>)[]): Promise<readonly Outcome[]> {

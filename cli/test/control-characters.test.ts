@@ -6,8 +6,8 @@ import type { Row } from "./stub-state.ts";
 
 /*
  * Text from nodes, containers and other users is untrusted. These tests append malicious control characters to every
- * response string. If printed unescaped, they would set the terminal title, move the cursor, reverse the text direction
- * and start a new line.
+ * string in the responses. If the CLI printed these characters unescaped, they would set the terminal title, move the
+ * cursor, reverse the text direction and start a new line.
  */
 
 const hostile = `\u001b]0;owned\u0007\u001b[2J\u009b1A\u007f\u202e\u2066\r\nfalse\tline`;

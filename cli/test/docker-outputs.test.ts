@@ -7,8 +7,9 @@ import { type Stub, startStub } from "./stub.ts";
 import { getLoggingTaskId, type Row } from "./stub-state.ts";
 
 /*
- * docker-outputs.json records the output of docker 28.2.2 for each command line. Skein must print the same, apart from
- * its name. If the docker CLI is installed, the file is verified against it. Set REWRITE=1 to regenerate the file.
+ * docker-outputs.json records the output of docker 28.2.2 for each command line. Skein must print the same output,
+ * except for the program name. If the docker CLI is installed, the test also verifies the file against that CLI. Set
+ * REWRITE=1 to regenerate the file.
  */
 
 const file = new URL("./docker-outputs.json", import.meta.url);
@@ -144,7 +145,10 @@ function withHistory({ state }: Stub): void {
     ]);
 }
 
-/** Splits a command line at spaces. The only spaces inside the templates in this file follow `json`. */
+/**
+ * Splits a command line at spaces. A space after `json` is not a separator, because it is part of a template. The
+ * templates in this file contain no other spaces.
+ */
 function splitArguments(line: string): readonly string[] {
   return line.split(" ").map((word) => word.replaceAll("{{json.", "{{json ."));
 }

@@ -32,8 +32,8 @@ test("has recorded requests for every command line", () => {
 });
 
 /**
- * Flags that have no recorded request. These flags either only control waiting, or make the docker CLI send a different
- * request (docker drops the health check start interval).
+ * Flags that have no recorded request. Some of these flags only control waiting. For the others, the docker CLI sends a
+ * different request. For example, it drops the health check start interval.
  */
 const unrecorded = {
   create: ["quiet", "timeout"],
@@ -41,8 +41,8 @@ const unrecorded = {
 };
 
 /**
- * Every flag must appear in a recorded command line. This detects unimplemented flags, because docker's recorded
- * request would then have a field that Skein's request lacks.
+ * Every flag must appear in a recorded command line. An unimplemented flag then causes a failure, because Skein's
+ * request lacks a field that docker's recorded request has.
  */
 test.each([
   ["create", createFlags],
@@ -117,7 +117,7 @@ function getObjectName(write: RecordedRequest): unknown {
   return typeof write.body === "object" && write.body !== null && "Name" in write.body ? write.body["Name"] : "";
 }
 
-/** Removes this checkout's path from the request, so that it is the same on every host. */
+/** Removes the repository's path from the request, so that the request is the same on every host. */
 function stripCheckoutPath(write: RecordedRequest): RecordedRequest {
   // The cast is safe, because the replacement does not change the type.
   return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as RecordedRequest;

@@ -87,8 +87,8 @@ function transformStrings(value: Json, transformString: (text: string) => string
   if (Array.isArray(value)) return value.map((item) => transformStrings(item, transformString));
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.entries(value).map(([key, item]) => {
-    // Label keys and values are untrusted, so add one transformed label. Keep the existing labels, because one of them
-    // identifies the stack.
+    // Add one label with a transformed key and value, because labels are untrusted. Keep the existing labels, because
+    // one of them identifies the stack.
     if (key === "Labels") return [key, { ...(item as object), [transformString("label")]: transformString("value") }];
     return [key, interpretedFields.test(key) ? item : transformStrings(item, transformString)];
   });

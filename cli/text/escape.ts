@@ -3,12 +3,15 @@ const controlPattern = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 const controlExceptLayoutPattern = /[\u2028\u2029\u202a-\u202e\u2066-\u2069]|(?![\n\t])\p{Cc}/gu;
 const controlOrColorPattern = /\p{Cc}\[[0-9;:]*m|\r?\n|\t|[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 
-/** Escapes control characters except newlines and tabs. Uses JSON escapes, so that JSON output keeps its meaning. */
+/**
+ * Escapes control characters, except for newlines and tabs. Uses JSON escape sequences, so that JSON output stays valid
+ * and keeps its meaning.
+ */
 export function escapeControls(text: string): string {
   return text.replace(controlExceptLayoutPattern, escapeCharacter);
 }
 
-/** Like `escapeControls`, but also escapes newlines and tabs. For table cells and other single-line output. */
+/** Like `escapeControls`, but also escapes newlines and tabs. Use this for table cells and other single-line output. */
 export function escapeLine(text: string): string {
   return text.replace(controlPattern, escapeCharacter);
 }

@@ -34,7 +34,7 @@ export function parseKeyValues(lines: readonly string[]): Readonly<Record<string
   return Object.fromEntries(lines.map((line) => cut(line, "=")).map(({ key, value }) => [key, value ?? ""]));
 }
 
-/** Returns `{ [key]: value }`, or `{}` if the value is undefined. For optional request fields. */
+/** Returns `{ [key]: value }`, or `{}` if the value is undefined. Use this to build optional request fields. */
 export function optionalField<Key extends string, Value>(
   key: Key,
   value: Value | undefined,
@@ -44,8 +44,8 @@ export function optionalField<Key extends string, Value>(
 }
 
 /**
- * Compares strings in natural order, so that web.2 sorts before web.10. Avoids Intl.Collator, which takes longer to
- * load than the rest of a list command.
+ * Compares strings in natural order, so that web.2 sorts before web.10. Does not use Intl.Collator, because loading it
+ * takes longer than running the rest of a list command.
  */
 export function compareNatural(left: string, right: string): number {
   // The parts at odd indexes are numbers.

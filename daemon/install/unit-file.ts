@@ -3,7 +3,10 @@ import { SkeinError } from "../../base/error.ts";
 export interface Installation {
   /** The absolute path of the `skeind` script. */
   readonly program: string;
-  /** The directory of the Node.js binary, if it is not bundled. systemd's default PATH may not contain it. */
+  /**
+   * The directory of the Node.js binary. Set only if Node.js is not bundled, because systemd's default PATH may not
+   * contain that directory.
+   */
   readonly nodeDirectory?: string;
 }
 

@@ -86,7 +86,7 @@ test("bundles contain only Latin-1 characters", () => {
   for (const file of files) expect(readFileSync(join(built, file), "utf8")).not.toMatch(/[\u0100-\uffff]/);
 });
 
-/** Returns the source files in a bundle and in the bundles that it imports statically. */
+/** Returns the source files that are included in a bundle, or in any bundle that it imports statically. */
 function listLoadedSources(file: string, seen = new Set<string>()): readonly string[] {
   if (seen.has(file)) return [];
   seen.add(file);

@@ -9,7 +9,8 @@ import { run } from "../tools/command.ts";
 import { until } from "../tools/until.ts";
 
 /*
- * Installs the npm packages outside the checkout, from a tarball and from a git URL, and runs a node from the result.
+ * Installs the npm packages outside the checkout, both from a tarball and from a git URL. Then runs a Skein node from
+ * the installed package.
  */
 
 const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");

@@ -17,7 +17,7 @@ import { type BundledPackage, findPackageDirectories, formatNotices } from "./no
 const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
 const isCliOnly = process.argv.includes("--cli");
 const target = `${root}/dist/${isCliOnly ? "skein-cli" : "skein"}`;
-// The build goes to a temporary directory first, so that a process running from the previous build never sees partially
+// Build into a temporary directory first, so that a process that is running the previous build never sees partially
 // written files.
 const temporaryDirectory = `${target}-${process.pid}`;
 
@@ -52,16 +52,18 @@ async function bundle(program: string): Promise<readonly string[]> {
   });
   const { output } = await build.write({
     dir: temporaryDirectory,
-    // CommonJS, because an ES import of node:http also loads its fetch implementation, which takes 35 ms.
+    // Use CommonJS. Importing node:http as an ES module also loads Node's fetch implementation, which takes 35 ms.
     format: "cjs",
-    // Code shared by most subcommands goes into a single file, because each extra file slows a short command by 1%.
+    // Put the code that most subcommands use into a single file, because each extra file slows down a short command by
+    // 1%.
     codeSplitting: { groups: [{ name: "common", test: /\/(base|cli)\/(?!compose\/|stack\/)/, minShareCount: 8 }] },
-    // For stack traces with NODE_OPTIONS=--enable-source-maps.
+    // Generate source maps, so that NODE_OPTIONS=--enable-source-maps gives readable stack traces.
     sourcemap: true,
     sourcemapExcludeSources: true,
     entryFileNames: `${program}/main.cjs`,
     chunkFileNames: (chunk) => getChunkName(program, chunk),
-    // V8 keeps source text in memory, and uses two bytes per character if any character is outside Latin-1.
+    // Emit only ASCII to save memory. V8 keeps the source text in memory, and uses two bytes per character if any
+    // character is outside Latin-1.
     charset: "ascii",
     comments: { jsdoc: false },
   });
@@ -98,7 +100,7 @@ function getChunkName(program: string, { facadeModuleId }: PreRenderedChunk): st
 function copyHostFiles(): void {
   for (const name of ["apply-sysctl", "create-proxy-user", "find-node", "skein", "skeind", "start-standby-dns"])
     copyScript(`bin/${name}`);
-  // `skeind --install-systemd` reads these files, so they have the same paths as in a clone.
+  // `skeind --install-systemd` reads these files. Keep them at the same relative paths as in a git clone.
   for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
     cpSync(`${root}/${path}`, `${temporaryDirectory}/${path}`, { recursive: true });
   }

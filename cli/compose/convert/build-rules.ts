@@ -4,7 +4,10 @@ import type { Compose, Service } from "../schema/compose-file.ts";
 
 /* The effects of a `build` section on the rest of a stack. cli/build/ runs the builds. */
 
-/** Returns the service's image. A service that has only a build section gets an image that is named after it. */
+/**
+ * Returns the service's image name. If the service has a build section but no image, the name is derived from the
+ * service name.
+ */
 export function getImageName(stack: string, key: string, { image = "", build }: Service): string {
   if (image !== "" || build === undefined) return image;
   // Service names may contain consecutive separators, such as "_-", which are not valid in image names.
@@ -12,8 +15,8 @@ export function getImageName(stack: string, key: string, { image = "", build }: 
 }
 
 /**
- * Removes the secrets that are used only by builds, such as a token for a package registry. These secrets are never
- * sent to the cluster.
+ * Removes the secrets that only builds use, such as a token for a package registry. These secrets are never sent to the
+ * cluster.
  */
 export function withoutBuildSecrets(compose: Compose): Compose {
   const services = Object.values(compose.services ?? {});

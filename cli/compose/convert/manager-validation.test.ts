@@ -8,8 +8,8 @@ import { parseConstraints } from "../../../scheduler/constraint.ts";
 import { buildDocumentWithKey, everyKey, getDeployRequests } from "../test/every-key.ts";
 
 /*
- * The CLI must detect invalid input before it makes any change to the swarm. These tests try unusual values for every
- * key. For each value, either the CLI must reject the file, or the managers must accept all resulting requests.
+ * The CLI must detect invalid input before it changes the swarm. These tests try unusual values for every key. If the
+ * CLI accepts a value, the managers must also accept all the resulting requests.
  */
 
 const unusualValues = [

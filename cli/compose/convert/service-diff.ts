@@ -41,8 +41,8 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
     ),
     ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
   ];
-  // If no other difference was found, the change must be in the label that records the image name from the compose
-  // file.
+  // If no other difference was found, only one label can have changed: the label that records the image name from the
+  // compose file.
   return { effect, details: details.length > 0 ? details : ["labels"], before, after };
 }
 
@@ -57,11 +57,11 @@ function withReplicas(requestedSpec: ServiceSpec, before: ServiceSpec): ServiceS
 
 function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   if (isStopped(after)) return false;
-  // Any change reruns a job, unless the job is scheduled.
+  // Any change to a job runs the job again, unless the job has a schedule.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
   if (hasSameTasks(before, after)) return false;
-  // Tasks restart if a container setting changes or the image loses its pinned digest. A deploy keeps the stored digest
-  // only if nothing else in the task spec changes.
+  // Tasks restart if a container setting changes, or if the image is no longer pinned to a digest. A deploy keeps the
+  // stored digest only if the rest of the task spec is unchanged.
   return isUnpinned(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
 }
 
@@ -76,8 +76,8 @@ function toContainerSettings(spec: ServiceSpec): ServiceSpec {
 }
 
 /**
- * Normalizes the spec for a diff against `other`. Hides changes that have no effect. Also hides the image label, which
- * would report an image change a second time.
+ * Normalizes the spec before it is compared with `other`. Removes differences that have no effect. Also removes the
+ * image label, so that an image change is not reported twice.
  */
 function normalizeForDiff(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
   const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;

@@ -40,7 +40,7 @@ export interface References {
   readonly getNewestName?: (reference: RouteReference) => string | undefined;
 }
 
-/** Returns the secrets and configs that a service references, by their swarm names. */
+/** Returns the secrets and configs that a service references. They are identified by their names in the swarm. */
 export function getRequestedFiles(stack: string, service: Service, compose: Compose) {
   return {
     secrets: (service.secrets ?? []).map((use) => toRequestedFile(stack, use, compose.secrets)),
@@ -213,8 +213,8 @@ function toPullLabels(policy: string | undefined): Readonly<Record<string, strin
 }
 
 /**
- * Parses a platform such as "linux/arm64/v8". For 32-bit ARM, the architecture is dropped, because nodes report it
- * under many different names. Image pinning does the same.
+ * Parses a platform such as "linux/arm64/v8". Drops the architecture if it is 32-bit ARM, because nodes report that
+ * architecture under many different names. Image pinning drops it for the same reason.
  */
 function toPlatform(platform: string): NonNullable<Placement["Platforms"]>[number] {
   const [OS = "", Architecture] = platform.split("/");
@@ -303,8 +303,8 @@ function toNanoCpus(text: string | undefined): number | undefined {
 }
 
 /**
- * Returns the label that makes the managers delay the release command until the services in `depends_on` are ready. The
- * managers must do this, because with --detach the CLI does not wait for dependencies.
+ * Returns a label that lists the services in `depends_on`. The managers delay the release command until those services
+ * are ready. The CLI cannot do this itself, because with --detach it does not wait for dependencies.
  */
 function toReleaseDependencies({ depends_on = {} }: Service, labels: Record<string, string>): Record<string, string> {
   const names = Object.keys(depends_on);

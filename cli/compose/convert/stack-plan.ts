@@ -62,7 +62,7 @@ export function planStack(stack: string, compose: Compose, readData: (file: stri
   };
 }
 
-/** Returns the name in the swarm of the object that has this key in the compose file. */
+/** Converts an object's key in the compose file to the object's name in the swarm. */
 export function getObjectName(
   stack: string,
   key: string,

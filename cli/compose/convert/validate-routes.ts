@@ -10,7 +10,7 @@ import { toServiceSpec } from "./service-spec.ts";
 type Labels = Readonly<Record<string, string>>;
 type Locate = (path: Path) => SourceLocation;
 
-/** Valid values for the required keys, so that every other key can be validated on its own. */
+/** Placeholder values for the required route keys. They allow each of the other keys to be validated separately. */
 const requiredKeys = { host: "placeholder.invalid", port: "80" } as const;
 
 /** Records an error at the line of each invalid key under `x-skein.http`. `locate` takes a path within the service. */
@@ -25,7 +25,7 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
     const hostLabel = getRouteLabel(name, "host");
     const minimalLabels = { [hostLabel]: requiredKeys.host, [getRouteLabel(name, "port")]: requiredKeys.port };
     const host = { [hostLabel]: labels[hostLabel] ?? requiredKeys.host };
-    // Validate `redirect-from` together with the route's hosts, because its validity depends on them.
+    // Validate `redirect-from` together with the route's hosts, because the hosts determine which values are valid.
     const needsHost = setting === "redirect-from" && findRouteError({ ...minimalLabels, ...host }) === undefined;
     const error =
       findReferenceError(key, value, compose) ??
@@ -42,7 +42,7 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
 
 /**
  * Records an error for each route that conflicts with an earlier route in the same file. The managers only warn about
- * conflicts within a stack, because a deploy updates the stack's services one at a time.
+ * conflicts within a stack. They cannot reject them, because a deploy updates the stack's services one at a time.
  */
 export function checkRouteConflicts(stack: string, compose: Compose, locate: Locate): void {
   const hostClaims = Object.keys(compose.services ?? {}).flatMap((key) => {
@@ -83,7 +83,10 @@ function findRouteError(labels: Labels): string | undefined {
   }
 }
 
-/** A flattened key may be written as nested mappings, with dots, or as a mix of both. */
+/**
+ * Returns the location of a flattened key. The file may write the key as nested mappings, as one dotted key, or as a
+ * mix of both.
+ */
 function locateKey(key: string, locate: Locate): SourceLocation {
   const [first = "", ...rest] = key.split(".");
   const spellings = [[first, ...rest], [key], [first, rest.join(".")], key.split(/\.(?=[^.]*$)/)];

@@ -35,12 +35,12 @@ function validate(sent: ServiceSpec): string | undefined {
 }
 
 /**
- * Finds the compose key that causes a validation error. Validators do not report which field is invalid, so this
- * function removes fields until the error goes away. If no removal helps, returns an empty path, which refers to the
+ * Finds the compose key that causes a validation error. The validators do not report which field is invalid, so this
+ * function removes fields until the error disappears. If the error persists, returns an empty path, which refers to the
  * whole service.
  */
 function locateError(spec: ServiceSpec, reason: string): Path {
-  // The image is a required field, so test it by substituting a valid image instead of removing it.
+  // The image cannot be removed, because it is a required field. Replace it with a valid image instead.
   const { TaskTemplate: task } = spec;
   const withValidImage = {
     ...spec,

@@ -14,8 +14,8 @@ import { checkRouteConflicts, checkRoutes } from "./validate-routes.ts";
 import { findSpecError } from "./validate-spec.ts";
 
 /*
- * Validation of the rules that involve several keys of a stack. Both `stack config` and `stack deploy` run these
- * checks, so `stack config` reports the same errors that would stop a deploy before its first change.
+ * Validates the rules that involve several keys of a stack. Both `stack config` and `stack deploy` run these checks.
+ * `stack config` therefore reports the same errors that would stop a deploy before it changes anything.
  */
 
 /** Returns a file's content as base64. Throws CliError if the file does not exist. */
@@ -25,8 +25,8 @@ interface Stack {
   readonly name: string;
   readonly compose: Compose;
   /**
-   * Returns the source location of `part` if it is a list item or mapping value, and otherwise the location of the
-   * path.
+   * Returns the source location of `part`, if `part` is a list item or a mapping value. Otherwise returns the location
+   * of `path`.
    */
   readonly locate: (path: Path, part?: unknown) => SourceLocation;
 }
@@ -62,8 +62,8 @@ export function checkStack(loaded: LoadResult, name: string, readData: ReadData)
 }
 
 /**
- * Returns the reason why managers would reject the name, if any. A name must be one DNS label, but may contain
- * underscores.
+ * Returns the reason why the managers would reject the name, or undefined if it is valid. A name must be a single DNS
+ * label, except that underscores are allowed.
  */
 function getNameError(name: string): string | undefined {
   if (!/^[a-zA-Z0-9](?:[-_A-Za-z0-9]*[A-Za-z0-9])?$/.test(name)) {

@@ -15,8 +15,8 @@ export function exportRoutes(
     return { name, setting, value: exportValue(setting, value) };
   });
   const entries = [...Map.groupBy(settings, ({ name }) => name)].flatMap(([name, route]): [string, unknown][] => {
-    // If a route has the same name as a setting, such as "auth", write its settings as dotted keys. A nested mapping
-    // would collide with that setting of the unnamed route.
+    // If a route has the same name as a setting, such as "auth", write the route's settings as dotted keys. A nested
+    // `auth` mapping would collide with the `auth` setting of the unnamed route.
     const prefix = routeKeys.some((key) => key === name) ? `${name}.` : "";
     const fields = route.map(({ setting, value }): [string, unknown] => [`${prefix}${setting}`, value]);
     return name === "" || prefix !== "" ? fields : [[name, Object.fromEntries(fields)]];

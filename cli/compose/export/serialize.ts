@@ -20,7 +20,7 @@ export function serializeCompose(compose: Compose, hasVariables: boolean): strin
     secrets: withoutValues(compose.secrets),
     configs: withoutValues(compose.configs),
   };
-  // Anchors would be valid but would make the output hard to read.
+  // Do not use YAML anchors, because they would make the output hard to read.
   const options = { sortMapEntries: true, lineWidth: 0, aliasDuplicateObjects: false };
   return stringify(hasVariables ? document : escapeDollars(document), options);
 }

@@ -27,9 +27,7 @@ export interface Declarations {
   declare(section: "volumes" | "secrets" | "configs", name: string, settings?: object): string;
   /** Declares a network by ID or name, and returns its key. */
   network(target: string): string;
-  /**
-   * Records the fields that have a value but no equivalent compose key, so that the export can list them as omitted.
-   */
+  /** Records the fields that are set but have no equivalent compose key. The export lists these fields as omitted. */
   omit(fields: object): void;
 }
 
@@ -45,7 +43,7 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
   const { SwapBytes: swap, Limits } = Resources;
   const networks = Networks.map(({ Target, Aliases = [], DriverOpts, ...rest }) => {
     file.omit(rest);
-    // Every deploy adds the service's key as an alias, so that alias is not exported.
+    // Do not export the alias that equals the service's key, because every deploy adds that alias automatically.
     const defaultAliasIndex = Aliases.lastIndexOf(key);
     return [
       file.network(Target),
@@ -69,8 +67,8 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
 }
 
 /**
- * Exports the platform only if there is exactly one. Multiple platforms on a pinned image come from the registry, and
- * need no export because every deploy resolves them again.
+ * Exports the platform only if there is exactly one. If a pinned image has several platforms, they came from the
+ * registry. They need not be exported, because every deploy looks them up again.
  */
 function exportPlatform({ Platforms = [] }: Placement, image: string, file: Declarations): string | undefined {
   const [first] = Platforms;

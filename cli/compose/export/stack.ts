@@ -11,9 +11,9 @@ import { type Declarations, exportService, withoutStackLabels } from "./service.
 type Section = "networks" | "volumes" | "secrets" | "configs";
 
 /**
- * Exports services as a compose file. Deploying that file under the same stack name normally changes nothing. The
- * exception is settings that have no compose key, which are listed in a comment at the top of the file. Secrets and
- * configs are declared external, so their contents are not included.
+ * Exports services as a compose file. Deploying that file under the same stack name normally changes nothing. However,
+ * settings that have no compose key cannot be exported. A comment at the top of the file lists those settings. Secrets
+ * and configs are declared as external, so the file does not include their contents.
  */
 export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {
   const stack = specs[0]?.Labels[namespaceLabel];
@@ -55,7 +55,7 @@ class TopLevelDeclarations implements Declarations {
     const existingObject = sectionObjects.find((object) => object.name === name);
     if (existingObject !== undefined) return existingObject.key;
     const usedKeys = new Set(sectionObjects.map((object) => object.key));
-    // Strip the characters that are invalid in a compose key, because a volume name may contain a template.
+    // A volume name may contain a template, so strip any characters that are invalid in a compose key.
     let key = this.shortName(name).replace(/[^\w.-]|^\./g, "");
     while (key === "" || usedKeys.has(key)) key += "_";
     const impliedName = settings === undefined ? key : `${this.#stack}_${key}`;
@@ -84,8 +84,8 @@ class TopLevelDeclarations implements Declarations {
 }
 
 /**
- * Returns a network's compose settings, or undefined if a compose file cannot create the network. Overlay subnets and
- * VXLAN IDs are omitted. Managers usually assign those values, and a copy of the stack could not reuse them.
+ * Returns a network's compose settings, or undefined if a compose file cannot create the network. Omits overlay subnets
+ * and VXLAN IDs, because the managers usually assign them and a copy of the stack could not reuse them.
  */
 function exportNetworkSettings(network: Network): object | undefined {
   const { Driver, ConfigFrom, IPAM, Internal, Attachable, EnableIPv6, Options, Labels } = network;

@@ -10,9 +10,9 @@ export interface NamedText {
 }
 
 /**
- * Parses `.env` files: KEY=VALUE lines with an optional `export`. Strips quotes, and skips comments and blank lines.
- * Quoted values may span lines. Unless single-quoted, values may refer to the caller's environment and to earlier
- * lines.
+ * Parses a `.env` file, which consists of KEY=VALUE lines with an optional `export` prefix. Strips quotes, and skips
+ * comments and blank lines. Quoted values may span lines. A value may refer to the caller's environment variables and
+ * to variables from earlier lines, unless it is single-quoted.
  */
 export function parseDotenv(
   files: readonly NamedText[],
@@ -49,8 +49,8 @@ const maxFileLength = 2 * 1024 * 1024;
 interface QuotedValue {
   readonly quote: string;
   /**
-   * The text between the quotes. For a single-quoted value, escape sequences have been resolved. For a double-quoted
-   * value, they have not been resolved yet.
+   * The text between the quotes. Escape sequences have already been resolved in a single-quoted value, but not yet in a
+   * double-quoted value.
    */
   readonly text: string;
 }
@@ -133,8 +133,8 @@ function failAt(position: string, message: string): never {
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
 
 /**
- * Prepares a value for interpolation. A dollar sign that does not start a variable is kept, because passwords may
- * contain one.
+ * Prepares a value for interpolation by escaping each dollar sign that does not start a variable. Passwords may contain
+ * such dollar signs.
  */
 function escapeLiteralDollars(quotedValue: QuotedValue | undefined, raw: string): string {
   const value =

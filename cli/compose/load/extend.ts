@@ -14,7 +14,10 @@ type Services = Readonly<Record<string, Service>>;
 interface ExtendsSource {
   readonly file: ParsedFile;
   readonly find: (name: string) => Service | undefined;
-  /** A cache of opened files by path, because hundreds of services may extend services from one file. */
+  /**
+   * The files that have been opened, by path. They are cached because hundreds of services may extend services from the
+   * same file.
+   */
   readonly opened: Map<string, ExtendsSource>;
 }
 
@@ -49,8 +52,8 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
     from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
   const inheritedCompose = { services: { [name]: resolveService(baseService, baseName, from, chain) } };
   consumeBudget(location.source.budget, budgetPerCopiedLine * estimateLineCount(inheritedCompose.services[name] ?? {}));
-  // An !override or !reset tag on the whole service discards the service's definition in earlier files. It does not
-  // discard the values inherited through `extends`.
+  // An !override or !reset tag on a whole service discards the definition of that service in earlier files. The tag
+  // does not discard values that the service inherits through `extends`.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
   return removeDuplicates(mergeService(omitReplacedPaths(inheritedCompose, replaced).services?.[name] ?? {}, local));
 }
@@ -64,8 +67,8 @@ const uniqueListPaths: readonly Path[] = [
 ];
 
 /**
- * Removes duplicate list items, which occur when a service repeats an item that it inherits. Otherwise a repeated GPU
- * reservation would reserve two GPUs.
+ * Removes duplicate list items. Duplicates occur when a service repeats an item that it also inherits. A duplicated GPU
+ * reservation, for example, would reserve two GPUs.
  */
 function removeDuplicates(service: Service): Service {
   return uniqueListPaths.reduce((resolved: Service, path) => {

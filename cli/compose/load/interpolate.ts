@@ -70,7 +70,8 @@ function readToken(text: string, dollar: number, report: Reporter): Token {
   if (unbracedName !== undefined) {
     return { kind: "variable", name: unbracedName, operator: "", operand: "", end: dollar + 1 + unbracedName.length };
   }
-  // The Compose Specification keeps a dollar sign that does not start a variable, as in $(date), $? and $1.
+  // As the Compose Specification requires, a dollar sign that does not start a variable is kept. Examples are $(date),
+  // $? and $1.
   if (!rest.startsWith("{")) return { kind: "dollar", end: dollar + 1 };
   const closingBraceIndex = findClosingBrace(rest);
   const body = rest.slice(1, Math.max(closingBraceIndex, 1));

@@ -19,8 +19,8 @@ interface LinkContext {
 }
 
 /**
- * Removes `links`, because services on the same network already resolve each other by name. A link alias becomes a
- * network alias, which is visible to every service on that network.
+ * Removes `links`, because services on the same network can already resolve each other by name. Each link alias becomes
+ * a network alias. Every service on the network can resolve that alias.
  */
 export function convertLinksToAliases(context: LinkContext): Services {
   const { services, locate } = context;

@@ -31,7 +31,7 @@ export interface ComposeInput extends LoadContext {
   readonly files: readonly { readonly name: string; readonly path?: string; readonly text: string }[];
   /** The stack name. Defaults to the `name` in the files. */
   readonly stack?: string | undefined;
-  /** The active profiles. A service with profiles is loaded only if one of them is active. */
+  /** The active profiles. If a service lists profiles, it is loaded only if one of its profiles is active. */
   readonly profiles?: readonly string[];
 }
 
@@ -100,8 +100,8 @@ function resolveCrossServiceSettings(
 }
 
 /**
- * Reads the stack name from the file. This happens before the rest is interpolated, because other values may refer to
- * the name as COMPOSE_PROJECT_NAME.
+ * Reads the stack name from the file. The name is read before the rest of the file is interpolated, because other
+ * values may refer to it as COMPOSE_PROJECT_NAME.
  */
 function readStackName({ value, source }: ParsedFile): string | undefined {
   if (typeof value !== "object" || value === null || !("name" in value)) return undefined;

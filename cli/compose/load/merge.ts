@@ -4,7 +4,10 @@ import { getCanonicalPath } from "../schema/shorthand-keys.ts";
 import type { Path } from "../source-location.ts";
 import { isMapping, withoutValueAt } from "../tree.ts";
 
-/** Merges two files. Scalars in `right` win, mappings are merged, and lists are merged by item identity. */
+/**
+ * Merges two files. Scalars in `right` override those in `left`. Mappings are merged by key, and lists are merged by
+ * matching up their items.
+ */
 export function mergeCompose(left: Compose, right: Compose): Compose {
   return {
     ...left,
@@ -97,8 +100,8 @@ function omitUndefined<Fields extends object>(
 }
 
 /**
- * Removes the values that a later file tags with !override or !reset from `earlier`, which is the merged result of the
- * preceding files.
+ * Removes from `earlier` each value that a later file tags with !override or !reset. `earlier` is the result of merging
+ * the preceding files.
  */
 export function omitReplacedPaths(earlier: Compose, replaced: readonly Path[]): Compose {
   const keptEntries = replaced.map((path) =>

@@ -1,8 +1,8 @@
 import { CliError } from "../../error.ts";
 
 /**
- * The remaining work allowed for parsing a stack's files, in characters. Includes, anchors and variables can expand a
- * tiny file into a huge document.
+ * Limits the work of parsing a stack's files, measured in characters. The limit is needed because includes, anchors and
+ * variables can expand a tiny file into a huge document.
  */
 export interface ParseBudget {
   remaining: number;
@@ -15,7 +15,10 @@ export function createParseBudget(): ParseBudget {
   return { remaining: maxParseBudget };
 }
 
-/** Thrown when the parse budget is exhausted. Unlike an error in a single value, it aborts the parsing of all files. */
+/**
+ * Thrown when the parse budget is exhausted. This error aborts the parsing of all files, whereas an invalid value does
+ * not.
+ */
 export class ParseLimitError extends CliError {}
 
 export function consumeBudget(budget: ParseBudget, characters: number): void {

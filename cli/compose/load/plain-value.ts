@@ -18,7 +18,10 @@ interface ConversionContext {
   readonly reject: (node: unknown, reason: string, path?: Path) => never;
 }
 
-/** A node's path as a linked list. Most paths are never used, so this avoids building arrays. */
+/**
+ * The path of a YAML node, stored as a linked list. Most paths are never used, so building an array for each would be
+ * wasteful.
+ */
 interface PathNode {
   readonly key: string | number;
   readonly ancestors: PathNode | undefined;
@@ -31,8 +34,8 @@ interface AnchorValue {
 }
 
 /**
- * Converts a YAML node to a plain value, resolving anchors and merge keys. The library's own conversion takes cubic
- * time on a chain of merge keys.
+ * Converts a YAML node to a plain value, resolving anchors and merge keys. The YAML library's conversion is not used,
+ * because it takes cubic time on a chain of merge keys.
  */
 export function toPlainValue(top: unknown, { budget, reject }: ConversionContext): unknown {
   const anchors = new Map<string, AnchorValue>();

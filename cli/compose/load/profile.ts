@@ -16,7 +16,7 @@ export function selectEnabledServices(
   const enabledServices = Object.entries(all).filter(([, service]) => isEnabled(service));
   const names = new Set(enabledServices.map(([name]) => name));
   return {
-    // Drop `profiles`, so that any tool that reads the printed file enables all of its services.
+    // Drop the `profiles` key, so that every service in the printed file is enabled when another tool reads that file.
     services: Object.fromEntries(enabledServices.map(([name, { profiles: _, ...service }]) => [name, service])),
     disabled: Object.keys(all).filter((name) => !names.has(name)),
   };

@@ -13,9 +13,9 @@ const maxIncludeDepth = 20;
 type Include = NonNullable<Compose["include"]>[number];
 
 /**
- * Merges files, after resolving `extends` and `include` in each file. An override file can change included services,
- * because the earlier file's includes are resolved before the override is merged. `ancestors` lists the files that
- * include these files.
+ * Resolves `extends` and `include` in each file, and then merges the files. Because includes are resolved first, an
+ * override file can change a service that an earlier file includes. `ancestors` is the chain of files that led to
+ * including `files`.
  */
 export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
   let merged: Compose | undefined;
@@ -33,7 +33,10 @@ export function readProject(files: readonly ParsedFile[], ancestors: readonly So
   return merged ?? {};
 }
 
-/** An included project has its own directory and .env file. The including project's variables take precedence. */
+/**
+ * Reads an included project, which has its own directory and .env file. Variables from the including project take
+ * precedence.
+ */
 function readIncludedProject(entry: Include, location: SourceLocation, ancestors: readonly SourceFile[]): Compose {
   const { source } = location;
   const paths = entry.path.map((path) => resolve(source.directory, path));
@@ -75,8 +78,8 @@ function readIncludeVariables(
 const sections = ["services", "networks", "volumes", "secrets", "configs"] as const;
 
 /**
- * Adds the included objects to the including file. As the Compose Specification requires, objects with the same name
- * are not merged: the included object is ignored.
+ * Adds the included objects to the including file. If both files define an object with the same name, the included
+ * object is ignored. The Compose Specification forbids merging the two.
  */
 function mergeIncludedProject(local: Compose, included: Compose, location: SourceLocation): Compose {
   const mergedSections = sections.map((section) => {

@@ -64,8 +64,8 @@ function interpolateSections({ value, source }: ParsedFile): unknown {
 }
 
 /**
- * The Compose Specification no longer has file format versions. Warn about versions that docker stack deploy never
- * accepted, because keys may have had different meanings in those versions.
+ * Warns about file format versions that docker stack deploy never accepted, because keys may have had different
+ * meanings in those versions. The current Compose Specification has no versions.
  */
 function checkVersion(version: string | undefined, top: SourceLocation): void {
   if (version === undefined || /^3(\.\d+)?$/.test(version)) return;

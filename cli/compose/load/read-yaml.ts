@@ -18,13 +18,14 @@ interface YamlInput {
   readonly text: string;
 }
 
-/** The maximum file length. Very large real-world files are about a tenth of this size. */
+/** The maximum file length. Even very large real-world files are only about a tenth of this size. */
 const maxFileLength = 1024 * 1024;
 /** The fixed cost of one file. It is charged to the parse budget in addition to the file's length. */
 const fileCost = 10_000;
 
 /**
- * Parses YAML into plain values with anchors and merge keys resolved, plus a function that finds each value's position.
+ * Parses YAML into plain values, resolving anchors and merge keys. Also returns a function that finds the position of
+ * each value.
  */
 export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): ParsedFile {
   const { name: file, path, text } = input;
@@ -102,8 +103,8 @@ const octalTag: ScalarTag = {
 };
 
 /**
- * Finds the position of the path's key. For a key that comes from a merge key or short syntax, uses the nearest
- * ancestor key.
+ * Finds the position of the key at `path`. If the key comes from a merge key or from short syntax, returns the position
+ * of its nearest ancestor.
  */
 function findNearestKey(document: Document, path: Path): { readonly offset: number; readonly depth: number } {
   for (let depth = path.length; depth > 0; depth -= 1) {

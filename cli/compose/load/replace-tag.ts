@@ -2,8 +2,9 @@ import { isMap, isNode, isScalar, isSeq, type Node, parse } from "yaml";
 import type { Path } from "../source-location.ts";
 
 /**
- * Returns the paths of values whose tag disables merging with earlier files. `!override` replaces the earlier value.
- * `!reset` removes it, and the tagged value is deleted from the document here. `onMisplacedTag` must throw.
+ * Returns the paths of values that are tagged with `!override` or `!reset`. These values are not merged with earlier
+ * files. `!override` replaces the earlier value, and `!reset` removes it. This function also deletes `!reset` values
+ * from the document. `onMisplacedTag` must throw.
  */
 export function findReplacedPaths(
   node: unknown,

@@ -1,8 +1,8 @@
 import { type Document, visit } from "yaml";
 
 /*
- * A common mistake made when pasting or saving a file. The YAML parser reports only the resulting syntax error, often
- * on a different line.
+ * A common mistake that users make when they paste or save a file. The YAML parser reports only the resulting syntax
+ * error, and often reports it on a different line.
  */
 
 export interface YamlMistake {
@@ -10,7 +10,7 @@ export interface YamlMistake {
   readonly message: string;
 }
 
-/** Spaces other than U+0020, and invisible characters. YAML reads all of them as letters. */
+/** Matches invisible characters and all spaces other than U+0020. YAML treats these characters like letters. */
 const unusualSpace = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u2060\u3000]/;
 
 const mistakes: readonly (readonly [RegExp, (found: string) => string])[] = [

@@ -19,14 +19,14 @@ import {
 } from "./parsers.ts";
 
 /*
- * The `build` section of a service. All build keys in the Compose Specification are parsed here. Unsupported settings
- * are rejected only when the image is built, because a compose file can also be deployed without building.
+ * Parses the `build` section of a service, including all keys in the Compose Specification. Unsupported settings are
+ * not rejected until the image is built, because a compose file can also be deployed without building.
  */
 
 export type Build = ParserOutput<typeof longBuild> & {
   /**
-   * The default build context. It is stored separately from `context` until all files are merged, so that a default
-   * never overrides an explicit value from another file.
+   * The default build context. It is kept separate from `context` until all files are merged. Otherwise the default
+   * could override an explicit value from another file.
    */
   readonly directory?: string;
 };

@@ -3,8 +3,8 @@ import { compose } from "./compose-file.ts";
 import { ignoredKeys } from "./keys.ts";
 
 /**
- * Returns the keys or enum values allowed at this path. This function builds a minimal document that contains only the
- * path, and runs the schema on that document. This avoids maintaining a second list of keys.
+ * Returns the keys or enum values that are allowed at this path. To find them, this function runs the schema on a
+ * minimal document that contains only the path. This avoids maintaining a second list of keys.
  */
 export function getCompletions(path: Path, kind: "key" | "value"): readonly string[] {
   const completions = new Set<string>();

@@ -22,7 +22,10 @@ export const dependsOn: Parser<Dependencies> = (value, location) => {
 
 type Services = Readonly<Record<string, Service>>;
 
-/** Turns a service into a job if other services wait for it to complete, unless the file sets its mode. */
+/**
+ * If other services wait for a service to complete, turns that service into a job. Does not change a service whose mode
+ * is set in the file.
+ */
 export function convertCompletionDependenciesToJobs(services: Services): Services {
   const jobs = new Set(
     Object.values(services).flatMap(({ depends_on = {} }) =>
@@ -33,7 +36,8 @@ export function convertCompletionDependenciesToJobs(services: Services): Service
     const { deploy, restart = "no" } = service;
     if (!jobs.has(name) || (deploy?.mode ?? undefined) !== undefined) return [name, service];
     const policy = restart === "no" ? { restart_policy: { condition: "none" as const } } : {};
-    // Drop update_config. Compose files often share it across all services, but the managers reject it for jobs.
+    // Drop update_config, because the managers reject it for jobs. Compose files often apply the same update_config to
+    // all services.
     const { update_config: _, ...rest } = deploy ?? {};
     return [name, { ...service, deploy: { ...policy, ...rest, mode: "replicated-job" } }];
   });
@@ -103,7 +107,7 @@ export function getDependencies(name: string, services: Services): readonly stri
   return Object.keys(services[name]?.depends_on ?? {}).filter((other) => Object.hasOwn(services, other));
 }
 
-/** Finds a dependency cycle such as a, b, a. Returns an empty list if all services could be ordered. */
+/** Finds a dependency cycle, and returns it as a list such as [a, b, a]. Returns an empty list if there is no cycle. */
 function findCycle(services: Services, orderedServices: ReadonlySet<string>): readonly string[] {
   const findUnorderedDependency = (name: string): string | undefined =>
     Object.keys(services[name]?.depends_on ?? {}).find(

@@ -51,8 +51,8 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
 
 /**
  * Splits an env file into single-line entries and multi-line values. Single-line entries are read literally. Multi-line
- * values follow docker compose's rules, because reading them literally would turn each line into a separate variable.
- * Both parts keep their line numbers for error messages.
+ * values are read with docker compose's rules, because a literal reading would turn each line into a separate variable.
+ * Both results preserve the original line numbers, for error messages.
  */
 function splitMultilineValues(content: string): { readonly singleLine: string; readonly multiLine: string } {
   const singleLine = content.split(/\r\n?|\n/);
@@ -71,8 +71,8 @@ function splitMultilineValues(content: string): { readonly singleLine: string; r
 }
 
 /**
- * Warns about a value that docker stack deploy reads literally but docker compose interprets differently. The value may
- * be a password, where such a difference is easy to miss.
+ * Warns if docker compose would interpret a value that docker stack deploy reads literally. Such a difference is easy
+ * to miss, especially in a password.
  */
 function warnIfComposeDiffers(
   literalValues: Readonly<Record<string, string>>,

@@ -2,8 +2,8 @@ import { childLocation, fail, type SourceLocation, warn } from "../source-locati
 import { listOf, oneOfStrings, type Parser, pairs, record, stringOrNumber, text } from "./parsers.ts";
 
 /*
- * Keys that give a container access to its host. Docker's API supports them only for standalone containers, so services
- * express them as container labels (docs/reference/labels.md).
+ * Keys that give a container access to its host. Docker's API supports these settings only for standalone containers,
+ * so Skein stores them as container labels in the service spec (see docs/reference/labels.md).
  */
 
 interface HostAccess {
@@ -91,7 +91,7 @@ function parseGpuCount(
   return counts[0];
 }
 
-/** Parses `gpus`: "all", or device reservations with an implied gpu capability. */
+/** Parses `gpus`, which is either "all" or a list of device reservations. The `gpu` capability is implied. */
 export const gpus: Parser<string | undefined> = (value, location) =>
   typeof value === "string" ? oneOfStrings("all")(value, location) : parseGpuCount(value, location, ["gpu"]);
 

@@ -5,7 +5,7 @@ import { buildDocumentWithKey, everyKey, getDeployRequests } from "../test/every
 
 /*
  * docs/reference/compose.md documents how Skein handles each key of the Compose Specification. These tests try every
- * form of every key, and check that it is rejected, causes a warning, or changes the requests sent to managers.
+ * form of every key. Each key must be rejected, cause a warning, or change the requests that are sent to the managers.
  */
 
 type Outcome = "supported" | "warning" | "rejected" | "no effect";

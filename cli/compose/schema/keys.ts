@@ -2,8 +2,8 @@ import { fail, type SourceLocation, warn } from "../source-location.ts";
 import type { Parser } from "./parsers.ts";
 
 /*
- * Service keys that stacks do not support. The docker CLI silently drops some of them. Here each key causes either a
- * warning with its location or an error that suggests an alternative. docs/reference/compose.md lists all keys.
+ * Service keys that stacks do not support. The docker CLI silently drops some of these keys. Skein instead prints a
+ * warning with the key's location, or an error that suggests an alternative. docs/reference/compose.md lists all keys.
  */
 
 const anyNodeReason = "a stack's tasks can run on any node";

@@ -16,13 +16,13 @@ type ParsedRecord<Definition extends Fields> = {
 interface RecordOptions {
   /** Returns a custom error message for an unknown key, or undefined for the default message. */
   readonly explain?: (key: string) => string | undefined;
-  /** Called for every key in the file, known or not, so that it can emit warnings. */
+  /** Called for every key in the file, including unknown keys. The callback can emit warnings. */
   readonly onKey?: (key: string, location: SourceLocation) => void;
 }
 
 /**
- * Parses a mapping with known, optional keys. x-* keys are always allowed. Errors are recorded rather than thrown, so
- * that all of them are reported at once.
+ * Parses a mapping whose keys are predefined and optional. Keys that start with `x-` are always allowed. Errors are
+ * recorded instead of thrown, so that all errors can be reported together.
  */
 export function record<Definition extends Fields>(
   fields: Definition,
@@ -106,7 +106,10 @@ export function between(min: number, max = Number.POSITIVE_INFINITY): Parser<num
 /** Parses a non-negative integer. */
 export const count = between(0);
 
-/** Parses file permissions. A string such as "440", from quoting or interpolation, is also read as octal. */
+/**
+ * Parses file permissions. A string such as "440" is also read as octal. Such strings result from quoting or
+ * interpolation.
+ */
 export const fileMode: Parser<number> = (value, location) => {
   const mode =
     typeof value === "string" && /^(?:0o)?[0-7]+$/.test(value) ? Number.parseInt(value.replace("o", ""), 8) : value;
@@ -192,7 +195,7 @@ export function nullable<Value>(parser: Parser<Value>): Parser<Value | null> {
   return (value, location) => (value === null ? null : parser(value, location));
 }
 
-/** Accepts a key with a warning that it is ignored. */
+/** Returns a parser that accepts any value, and warns that the key is ignored. */
 export function ignored(reason: string): Parser<undefined> {
   // The cast is safe, because `warn` returns nothing.
   return (_, location) => warn(location, `ignored: ${reason}`) as undefined;
@@ -210,7 +213,8 @@ export function oneOfStrings<Choice extends string>(...allowed: readonly Choice[
 }
 
 /**
- * Like `oneOfStrings`, but case-insensitive, as the managers are. An empty string is equivalent to omitting the key.
+ * Like `oneOfStrings`, but ignores case, because the managers also ignore it. An empty string is equivalent to omitting
+ * the key.
  */
 export function oneOfIgnoringCase<Choice extends string>(...allowed: readonly Choice[]): Parser<Choice | undefined> {
   const caseSensitiveParser = oneOfStrings(...allowed);

@@ -69,9 +69,9 @@ type LocatePort = (port: Port) => SourceLocation;
 
 /**
  * Returns the ports that can be published as the file specifies. All ports of a service must use the same host
- * addresses. If a port is restricted to fewer addresses than the other ports, it is dropped. Publishing that port would
- * expose it more widely than intended. If a port is listed both for all addresses and for one address, the entry for
- * one address is redundant.
+ * addresses. A port that is restricted to fewer addresses than the other ports is dropped, because publishing it would
+ * expose it more widely than intended. If a port is listed once for all addresses and once for a specific address, the
+ * second entry is redundant.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
   const unrestrictedPorts = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
@@ -84,8 +84,8 @@ export function selectPublishablePorts(all: readonly Port[], locate: LocatePort)
 }
 
 /**
- * Selects a subset of ports that share the same host addresses. If the addresses differ, first drops the IPv6 ports. If
- * they still differ, drops the loopback ports, which are reachable only from the node and are usually for debugging.
+ * Drops ports until the remaining ports all use the same host addresses. IPv6 ports are dropped first. Loopback ports
+ * are dropped next, because they are reachable only from the node itself and are usually meant for debugging.
  */
 function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): readonly Port[] {
   if (haveSameAddresses(ports)) return ports;
@@ -116,7 +116,7 @@ function formatPortNotPublishedWarning(address: string, addressList: string): st
   return `not published: this port is restricted to ${address}, but all ports of a service must be published on the same addresses (here, ${addressList})`;
 }
 
-/** Warns once per entry in the file, because an entry may be a port range. */
+/** Warns once for each entry in the file instead of once for each port, because an entry may be a port range. */
 function warnPerEntry(ports: readonly Port[], locate: LocatePort, message: (address: string) => string): void {
   const entries = new Map(ports.map((port) => [locate(port), port.host_ip ?? ""]));
   for (const [location, address] of entries) warn(location, message(address));
@@ -135,7 +135,10 @@ function isLoopback({ host_ip: address = "" }: Port): boolean {
   return address.startsWith("127.") || address === "::1";
 }
 
-/** Formats a port as "8080:80/tcp". Entries that differ only in their address are the same port. */
+/**
+ * Formats a port as "8080:80/tcp". The address is omitted, so entries that differ only in their address give the same
+ * string.
+ */
 function formatPort({ published = 0, target = 0, protocol = "tcp" }: Port): string {
   return `${published}:${target}/${protocol}`;
 }

@@ -23,8 +23,8 @@ const secretRecord = record(fields);
 const configRecord = record({ ...fields, content: text });
 
 /**
- * A top-level secret or config. `value` is the value of the variable that `environment` names. It is resolved during
- * parsing, because an included file may have different variables.
+ * A top-level secret or config. If its `environment` key names a variable, `value` holds that variable's value. The
+ * variable is resolved during parsing, because each included file may have its own variables.
  */
 export type FileObject = ReturnType<typeof configRecord> & { readonly value?: string };
 

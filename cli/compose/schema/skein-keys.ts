@@ -27,8 +27,8 @@ const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /**
- * Flattens a service's `x-skein` to dotted keys: {restart: {max-delay: 2m}} becomes "restart.max-delay". The managers
- * validate the names and values.
+ * Flattens a service's `x-skein` section to dotted keys. For example, {restart: {max-delay: 2m}} becomes
+ * "restart.max-delay". The managers validate the names and values.
  */
 export const skeinKeys: Parser<Labels> = (value, location) => {
   if (!isMapping(value)) return fail(location, "must be a mapping such as {restart: {max-delay: 2m}}");
@@ -60,8 +60,8 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
   if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
   if (key === "backup.volumes" && Array.isArray(value) && value.every(isScalar)) return [[key, value.join(",")]];
-  // Map `canary.replicas` to the label `canary`, because in YAML `canary` cannot be both a scalar and a mapping of
-  // other settings.
+  // Map the key `canary.replicas` to the label `canary`. The key needs a different name, because in YAML `canary`
+  // cannot be both a scalar and a mapping of other settings.
   if (key === "canary.replicas" && isScalar(value)) return [["canary", String(value)]];
   const formatList = listFormats.get(key);
   if (formatList !== undefined && Array.isArray(value))

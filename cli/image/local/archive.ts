@@ -31,8 +31,8 @@ export async function readArchive(file: FileHandle, imageId: string): Promise<Ex
     files,
     (await readJson<readonly ManifestEntry[] | null>(files, "manifest.json")) ?? [],
   );
-  // Detect which image store wrote the archive. In the classic store, the image ID is the digest of the image config.
-  // In the containerd store, manifest.json lists only one of the image's platforms.
+  // Detect which image store wrote the archive. With the classic store, the image ID is the digest of the image config.
+  // The distinction matters because with the containerd store, manifest.json lists only one of the image's platforms.
   const isClassicStore = manifestVariants.some(({ config }) => config.id === imageId) || !files.has("index.json");
   const variants = isClassicStore
     ? manifestVariants
@@ -71,6 +71,6 @@ function toBlobPath({ digest }: { readonly digest: string }): string {
 
 async function readJson<Document>(files: Files, path: string): Promise<Document | undefined> {
   const range = files.get(path);
-  // The cast follows the format of the archive, which the user's own Docker wrote.
+  // The cast follows the archive format. The archive is trusted, because the user's own Docker wrote it.
   return range && (JSON.parse((await readRange(range)).toString()) as Document);
 }

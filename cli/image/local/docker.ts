@@ -11,7 +11,10 @@ type Environment = Context["environment"];
 
 /** The fields of `docker image inspect` that a push needs. */
 export interface LocalImage {
-  /** The digest of the config in the classic image store, and of the manifest or index in the containerd image store. */
+  /**
+   * The image ID. With the classic image store, it is the digest of the image config. With the containerd image store,
+   * it is the digest of the manifest or index.
+   */
   readonly Id: string;
   readonly Architecture: string;
 }
@@ -99,9 +102,9 @@ export class LocalDocker {
 }
 
 /**
- * Finds the Docker Engine that has the user's images. DOCKER_HOST or the current context often points at the cluster
- * instead. A remote cluster is skipped, so that a build never runs on a manager by accident. The local skeind socket
- * can be used, because skeind forwards image requests to the engine on the same host.
+ * Finds the Docker Engine that has the user's images. DOCKER_HOST or the current context often points at the cluster,
+ * and not at that engine. This function skips a remote cluster, so that a build never runs on a manager by accident. It
+ * does accept the local skeind socket, because skeind forwards image requests to the engine on the same host.
  */
 export async function findLocalDocker(context: Context): Promise<LocalDocker> {
   const { environment, api } = context;

@@ -78,8 +78,8 @@ describe("an engine on this host", () => {
   const config = createConfig([base, app]);
 
   /**
-   * Like Docker, the fake engine asks the registry whether it has a layer only if the layer's compressed digest is
-   * known from an earlier transfer.
+   * Pushes like Docker does. The fake engine checks whether the registry has a layer only if an earlier transfer
+   * revealed the layer's compressed digest.
    */
   async function pushTo(repository: string, tag: string, sent: string[]): Promise<void> {
     const { origin, pathname } = new URL(`http://${repository}`);

@@ -7,8 +7,8 @@ export interface ExportedImage {
   /** One config for each platform. */
   readonly configs: readonly ImageConfig[];
   /**
-   * Returns the image's layers, keyed by diff ID. The result includes every requested layer that the image has, and may
-   * include more. Layers may be compressed or uncompressed.
+   * Returns the image's layers, keyed by diff ID. The result includes every requested layer that is part of the image,
+   * and may include other layers too. Each layer may be compressed or uncompressed.
    */
   readLayers(diffIds: readonly string[]): Promise<ReadonlyMap<string, FileRange>>;
 }

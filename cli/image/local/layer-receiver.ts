@@ -6,7 +6,7 @@ import { getDigest } from "./exported-image.ts";
 import type { FileRange, Spool } from "./spool.ts";
 
 /**
- * Use the same port for every push if possible. Docker remembers the digests of the layers that it has pushed to an
+ * Use the same port for every push if possible. Docker caches the digests of the layers that it has pushed to each
  * address, and does not compress those layers again.
  */
 const preferredPort = 23_770;
@@ -24,7 +24,7 @@ export class LayerReceiver {
   readonly blobs = new Map<string, FileRange>();
   /** The received manifests, by tag. */
   readonly manifests = new Map<string, Buffer>();
-  /** Decides which blobs are reported as present, so that Docker does not send them. */
+  /** Selects the blobs that this registry claims to have already. Docker does not send those blobs. */
   isSkipped: (digest: string) => boolean = () => false;
   /** Called with the reason if a blob cannot be stored. */
   onError: (error: unknown) => void = () => undefined;
@@ -55,8 +55,8 @@ export class LayerReceiver {
     switch (`${request.method} ${kind}`) {
       case "HEAD blobs":
         if (!this.blobs.has(reference) && !this.isSkipped(reference)) return reply(404);
-        // The size of a skipped blob is unknown, so report a placeholder. Docker only copies the size into the
-        // manifest, and the sizes in the manifest are never used.
+        // The size of a skipped blob is unknown, so report a placeholder size. This is harmless, because Docker only
+        // copies the size into the manifest, and Skein never reads the sizes in that manifest.
         return reply(200, {
           "content-length": this.blobs.get(reference)?.size ?? 1,
           "docker-content-digest": reference,

@@ -10,9 +10,9 @@ import { LayerReceiver } from "./layer-receiver.ts";
 import { type FileRange, readRange, type Spool } from "./spool.ts";
 
 /*
- * With the classic image store, `docker save` copies every layer twice, even if only one small layer has changed.
- * `docker push` reads only the layers that the registry lacks. If the engine runs on this host, the CLI therefore
- * starts a temporary registry and makes the engine push the image to it.
+ * Exports an image by having Docker push it to a temporary registry in the CLI. This works only if the engine runs on
+ * this host. With the classic image store, it is faster than `docker save`, which copies every layer twice even if only
+ * one small layer has changed. `docker push` reads only the layers that the registry lacks.
  */
 
 interface EngineInfo {
@@ -31,7 +31,7 @@ interface ExportSource {
 /** The engine could not push to the CLI's temporary registry. The image can still be exported with `docker save`. */
 export class LoopbackError extends CliError {}
 
-/** Returns the engine's API if the engine has the classic image store, and shares this host's loopback interface. */
+/** Returns the engine's API if the engine uses the classic image store and shares this host's loopback interface. */
 export async function findLoopbackEngine({ signal }: Context, host: string): Promise<Api | undefined> {
   if (process.platform !== "linux" || !host.startsWith("unix://")) return undefined;
   const endpoint = { kind: "unix", path: host.slice("unix://".length), text: host } as const;
@@ -39,14 +39,15 @@ export async function findLoopbackEngine({ signal }: Context, host: string): Pro
   const { Name, DriverStatus, SecurityOptions } = await engine.get<EngineInfo>("/info").catch((): EngineInfo => ({}));
   const isContainerd = (DriverStatus ?? []).flat().some((text) => text.startsWith("io.containerd.snapshotter"));
   const isRootless = (SecurityOptions ?? []).includes("name=rootless");
-  // The host name differs if the engine runs in a VM, as with Docker Desktop, or if this process runs in a container.
+  // Compare hostnames to check that the engine is on this host. They differ if the engine runs in a VM, as with Docker
+  // Desktop, or if this process runs in a container.
   return Name === hostname() && !isRootless && !isContainerd ? engine : undefined;
 }
 
 /**
- * Exports the image config, and the layers that the engine has never pushed or pulled. The other layers are skipped,
- * because the engine identifies them by their compressed digest, which cannot be mapped to a diff ID until the manifest
- * arrives. If the cluster lacks a skipped layer, `readLayers` makes the engine push again.
+ * Exports the image config, and the layers that the engine has never pushed or pulled. The engine identifies all other
+ * layers by their compressed digests. Those digests cannot be mapped to diff IDs until the manifest arrives, so these
+ * layers are skipped. If the cluster turns out to need a skipped layer, `readLayers` makes the engine push again.
  */
 export async function exportThroughLoopback(source: ExportSource): Promise<ExportedImage> {
   const first = await receivePush(source, (digest) => digest !== source.imageId);
@@ -92,7 +93,7 @@ async function receivePush(source: ExportSource, isSkipped: (digest: string) => 
     await engine.post(`/images/${imageId}/tag`, { query: { repo, tag } });
     const signal = AbortSignal.any([source.signal, failure.signal]);
     const headers = { "x-registry-auth": btoa("{}") };
-    // The response is a stream of progress messages, which closes when the push has finished.
+    // Wait for the end of the response. It is a stream of progress messages that closes when the push has finished.
     await finished(
       (await engine.stream(`/images/${repo}/push`, { tag }, signal, { method: "POST", headers })).resume(),
     );

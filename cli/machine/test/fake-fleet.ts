@@ -47,7 +47,9 @@ export class FakeFleet {
   swarmLabels: Record<string, string> | null = null;
   unlockKey = "";
   dataPathPort = 4789;
-  /** Overrides the response to a route such as "GET /services", unless it returns undefined. */
+  /**
+   * Overrides the response to a route such as "GET /services". If it returns undefined, the default response is used.
+   */
   respond: (route: string) => unknown = () => undefined;
   hasLostQuorum = false;
   now = 0;

@@ -61,7 +61,7 @@ export const create = command({
     terminal.print(`${response.ID}\n`);
     const exitCode = values.detach === true ? 0 : await waitForServices(context, [response.ID], values);
     if (exitCode !== 0 || values.quiet === true) return exitCode;
-    // Scripts read the service's ID from standard output.
+    // Do not print the URLs to standard output, because scripts read the service's ID from it.
     for (const line of await fetchServiceUrls(api, response.ID, spec.Labels)) terminal.warn(`${line}\n`);
     return 0;
   },

@@ -146,8 +146,8 @@ function createPrefixer(api: Api, values: FlagValues<typeof flags>, width: numbe
 }
 
 /**
- * Resolves to undefined if the requested service, task or node was removed, or if the managers are unavailable. The log
- * line can then still be printed without that name.
+ * Resolves to undefined if the requested service, task or node was removed, or if the managers are unavailable. The
+ * caller can then print the log line without that object's name.
  */
 async function ignoreUnavailable<ResponseBody>(request: Promise<ResponseBody>): Promise<ResponseBody | undefined> {
   try {

@@ -9,8 +9,8 @@ interface Capabilities {
 }
 
 /**
- * Normalizes a new service's capabilities to sorted CAP_X names. If a capability is in both lists, adding wins. ALL
- * replaces all other entries of its list.
+ * Normalizes a new service's capabilities to sorted CAP_X names. A capability that is in both lists is added. If a list
+ * contains ALL, its other entries are removed.
  */
 export function resolveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
   const added = collapseAll(normalizeNames(add));
@@ -19,9 +19,9 @@ export function resolveCapabilities(add: readonly string[], drop: readonly strin
 }
 
 /**
- * Applies --cap-add and --cap-drop to existing capabilities. Dropping a previously added capability only removes it
- * from the add list. Adding a previously dropped capability only removes it from the drop list. RESET clears the
- * existing list.
+ * Applies --cap-add and --cap-drop to existing capabilities. If the user drops a capability that was added earlier, it
+ * is only removed from the add list. If the user adds a capability that was dropped earlier, it is only removed from
+ * the drop list. RESET clears the existing list.
  */
 export function updateCapabilities(
   before: Capabilities,

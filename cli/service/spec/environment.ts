@@ -29,12 +29,15 @@ export function parseEnvFile(content: string, environment: Environment, file: st
   });
 }
 
-/** Removes duplicate environment variables. The last value wins and keeps its position. */
+/**
+ * Removes duplicate environment variables. Only the last occurrence of each variable is kept, in its original position.
+ */
 export function dedupeEnvironment(lines: readonly string[]): readonly string[] {
   const linesByKey = new Map<string, string>();
   for (const line of new Set(lines)) {
     const { key, value } = cut(line, "=");
-    // A bare `KEY` unsets a variable from the image, so it is kept even if a later line sets the variable.
+    // A `KEY` without a value unsets a variable that the image defines. Keep such a line even if a later line sets the
+    // variable.
     const dedupeKey = value === undefined ? key : `${key}=`;
     linesByKey.delete(`${key}=`);
     linesByKey.set(dedupeKey, line);

@@ -1,8 +1,8 @@
 import type { CommonValues } from "./flags.ts";
 
 /*
- * Maps the flags shared by `service create` and `service update` to spec fields. Create applies them to an empty spec,
- * and update applies them to the current spec.
+ * Maps the common flags of `service create` and `service update` to spec fields. `service create` applies the flags to
+ * an empty spec, and `service update` applies them to the current spec.
  */
 
 export function containerFields(values: CommonValues) {

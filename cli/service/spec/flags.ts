@@ -49,7 +49,7 @@ const updateConfigFlags = {
   "rollback-order": stringFlag('Rollback order ("start-first", "stop-first") (default "stop-first")'),
 };
 
-/** Flags that create and update share. */
+/** The flags that are common to `service create` and `service update`. */
 const commonFlags = {
   ...waitFlags,
   ...updateConfigFlags,

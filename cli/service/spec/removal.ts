@@ -4,7 +4,7 @@ import type { UpdateValues } from "./flags.ts";
 
 type RemovalFlag = Extract<keyof UpdateValues, `${string}-rm`>;
 
-/** A command's --X-rm flags, and a callback to warn when a value matches nothing. */
+/** A command's removal flags, such as --env-rm, and a callback that warns when a value matches no item. */
 export interface Removals {
   readonly values: Pick<UpdateValues, RemovalFlag>;
   readonly warn: (text: string) => void;
@@ -23,8 +23,8 @@ interface ItemMatcher<Item> {
 const maxListedValues = 20;
 
 /**
- * Returns the items that `flag` does not remove. An unmatched value is only a warning, because the docker CLI exits
- * with 0 and scripts rely on that.
+ * Returns the items that remain after applying the removal flag `flag`. A value that matches no item causes only a
+ * warning. The docker CLI also exits with 0 in that case, and scripts rely on it.
  */
 export function applyRemovals<Item>(
   current: readonly Item[],
@@ -49,7 +49,8 @@ export function applyRemovals<Item>(
 }
 
 /**
- * Returns the keys that `flag` removes. Like the docker CLI, fails on a missing key unless the same command adds it.
+ * Returns the keys that `flag` removes. As in the docker CLI, it is an error to remove a key that does not exist,
+ * unless the same command adds that key.
  */
 export function resolveRemovedKeys(
   flag: string,

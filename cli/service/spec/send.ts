@@ -14,13 +14,14 @@ interface UpdateResult {
   /** The service as it was before the update. */
   readonly before: Service;
   readonly warnings: readonly string[];
-  /** The pinned image that the service keeps, because the tag could not be resolved. */
+  /** Set if the tag could not be resolved. The service then keeps this pinned image. */
   readonly keptImage: string | undefined;
 }
 
 /**
- * Updates the spec of a service that was read earlier. Retries if only the version changed, for example because a
- * rolling update finished. Fails if another client changed the spec.
+ * Sends a new spec for a service that was read earlier. If the service's version has changed but its spec has not,
+ * retries the update. That happens, for example, when a rolling update finishes. Fails if another client has changed
+ * the spec.
  */
 export async function sendSpec(
   api: Api,

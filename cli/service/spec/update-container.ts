@@ -240,8 +240,8 @@ function updateFileReferences(
 }
 
 /**
- * The minimum length of an ID prefix, which equals the length of a truncated ID. Shorter values are not matched against
- * IDs, because such a value could be the name of an object that was already removed.
+ * The minimum length of an ID prefix, which is the length of a truncated ID. Shorter values are not compared with IDs.
+ * A short value could be the name of an already removed object, and could match an unrelated ID.
  */
 const minIdPrefixLength = 12;
 

@@ -5,8 +5,8 @@ import { tmpdir, userInfo } from "node:os";
 import { freePort } from "../../../raft/test/free-port.ts";
 
 /**
- * A real sshd on the loopback interface, with its own keys. With `environment`, ssh reads only the client configuration
- * for this server. Every hostname connects to this server, and these hostnames fail:
+ * A real sshd on the loopback interface, with its own keys. When ssh runs with `environment`, it reads only this
+ * server's client configuration. All hostnames lead to this server, but the following hostnames simulate failures:
  * - "down" refuses connections.
  * - "unknown" has no known host key.
  * - "changed" has a different host key.

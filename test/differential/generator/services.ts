@@ -162,8 +162,8 @@ function remember(service: ServiceModel): void {
 }
 
 /**
- * Returns the --detach flag where it is needed. Without that flag, the docker CLI waits for the service to converge,
- * but a service without replicas has no progress to report.
+ * Randomly chooses whether the docker CLI waits for the service to converge. Always returns --detach for a service
+ * without replicas, because such a service has no progress to report.
  */
 function detachFlag(scenario: Scenario, { replicas }: ServiceModel): string {
   return replicas === 0 || scenario.chance(0.5) ? "--detach" : "--quiet";
