@@ -3,8 +3,8 @@ import { getFreeResources } from "./free-resources.ts";
 import type { Host } from "./host.ts";
 
 /**
- * Returns how many more tasks with these requirements fit on a host, according to the load-dependent filters. Negative
- * if the host already exceeds the maximum replicas per node.
+ * Returns how many more tasks with these requirements fit on a host, according to the filters that depend on the load.
+ * The result is negative if the host already exceeds the maximum number of replicas per node.
  */
 export function getRemainingCapacity(requirements: Requirements, host: Host): number {
   const { demand, spec } = requirements;
@@ -31,8 +31,8 @@ function countFittingTasks(free: number, requested: number): number {
 }
 
 /**
- * Returns how many more tasks the anti-affinity rules allow on the node: 0 if a conflicting task is there, and at most
- * 1 if the service has anti-affinity with itself.
+ * Returns how many more tasks the anti-affinity rules allow on the node. The result is 0 if the node runs a conflicting
+ * task. The result is at most 1 if the service has anti-affinity with itself.
  */
 function getAntiAffinityCapacity({ neighbours, ofService }: Requirements, { node }: Host): number {
   if (neighbours?.apart.some((other) => other.placedOn(node.id) > 0) === true) return 0;

@@ -12,8 +12,8 @@ export interface Constraint {
   readonly value: string;
   readonly lowerValue: string;
   /**
-   * The resolved key: a function that reads the node attribute, "address" for `node.ip`, or undefined for an unknown
-   * key.
+   * The resolved key. This is a function that reads the node attribute, or "address" for `node.ip`. It is undefined for
+   * an unknown key.
    */
   readonly read: AttributeReader | "address" | undefined;
   /** The parsed address range, if the key is `node.ip`. */
@@ -21,8 +21,8 @@ export interface Constraint {
 }
 
 /**
- * Parses placement constraints. Invalid constraints throw UNKNOWN with swarmkit's exact messages, because clients
- * expect those messages with HTTP status 500 and no prefix.
+ * Parses placement constraints. Throws UNKNOWN with swarmkit's exact message if a constraint is invalid. Clients expect
+ * these messages with HTTP status 500 and without a prefix.
  */
 export function parseConstraints(expressions: readonly string[]): readonly Constraint[] {
   return expressions.map(parseConstraint);
@@ -41,8 +41,8 @@ const noConstraints: readonly Constraint[] = [];
 const constraintCache = new WeakMap<readonly string[], readonly Constraint[]>();
 
 /**
- * Whether a node satisfies all constraints. An unknown key never matches. A quarantined node always matches: it gets no
- * new tasks anyway, and must keep its current tasks.
+ * Whether a node satisfies all constraints. An unknown key never matches. A quarantined node always matches, so that it
+ * keeps its current tasks. Such a node gets no new tasks anyway.
  */
 export function satisfiesConstraints(constraints: readonly Constraint[], node: Node): boolean {
   return getNodeQuarantineReason(node) !== undefined || matchesConstraints(constraints, node);

@@ -16,8 +16,8 @@ export function buildGroup(bins: readonly Bin[], rank: number): Bin {
 }
 
 /**
- * Distributes `total` tasks evenly across groups of nodes, and across the nodes in each group, within their capacity.
- * If several distributions are equally even, returns the distribution that moves the fewest tasks.
+ * Distributes `total` tasks evenly across groups of nodes, and across the nodes in each group. Capacity limits are
+ * respected. If several distributions are equally even, returns the distribution that moves the fewest tasks.
  */
 export function distributeEvenly(bin: Bin, total: number): ReadonlyMap<Bin, number> {
   const targets = new Map<Bin, number>();
@@ -30,7 +30,10 @@ function assignTargets(bin: Bin, total: number, targets: Map<Bin, number>): void
   for (const [part, amount] of splitTotal(bin, total)) assignTargets(part, amount, targets);
 }
 
-/** Water-filling: fills all bins to the same level, up to their capacity, and then distributes the remainder. */
+/**
+ * Uses the water-filling algorithm. Fills all bins to the same level, without exceeding the capacity of any bin, and
+ * then distributes the remainder.
+ */
 function splitTotal({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   const level = findFillLevel(bins, total);
   const evenTargets = new Map(bins.map((bin) => [bin, Math.min(bin.cap, level)] as const));
@@ -56,10 +59,7 @@ function findFillLevel(bins: readonly Bin[], total: number): number {
   return low;
 }
 
-/**
- * Returns 1 if giving this bin one more task would let an existing task stay in the bin instead of moving, and 0
- * otherwise.
- */
+/** Returns 1 if one more place in this bin would save an existing task from being moved. Returns 0 otherwise. */
 function getGain(bin: Bin, level: number): number {
   return countKeptTasks(bin, level + 1) - countKeptTasks(bin, level);
 }

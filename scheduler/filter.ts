@@ -42,8 +42,9 @@ export interface Requirements {
 export interface Filter {
   readonly name: FilterName;
   /**
-   * Returns all inputs of the filter except the node, as a JSON-serializable cache key. Two equal keys mean that the
-   * filter rejects the same nodes. This method is absent if the result also depends on other tasks.
+   * Returns a JSON-serializable cache key that contains all inputs of the filter except the node. If two keys are
+   * equal, the filter rejects the same nodes for both. This method is absent if the filter's result also depends on
+   * other tasks.
    */
   cacheKey?(requirements: Requirements): unknown;
   /** True if placing a task on a node can change the filter's result for that node. */
@@ -56,8 +57,8 @@ export interface Filter {
 }
 
 /**
- * Creates a filter that depends only on the stored node, not on its load. The filter receives only the value of
- * `cacheKey`, so no other requirement can affect its result.
+ * Creates a filter that depends only on the stored node, not on the node's load. The filter receives only the value of
+ * `cacheKey`, so no other requirement can affect the filter's result.
  */
 function createNodeFilter<Key>(filter: {
   readonly name: FilterName;
@@ -153,7 +154,7 @@ const maxReplicasFilter: Filter = {
         ],
 };
 
-/** Not in swarmkit: every task needs an address in its node's mesh subnet. */
+/** Every task needs an address in the mesh subnet of its node. swarmkit has no such filter. */
 const addressFilter: Filter = {
   name: "address",
   dependsOnLoad: true,
@@ -203,8 +204,8 @@ function satisfiesAntiAffinity({ neighbours, ofService }: Requirements, node: No
 }
 
 /**
- * Keeps tasks that request the read-only Docker socket off nodes with older versions. Those versions do not support the
- * label value `view` and would mount the full socket, which grants root access.
+ * Excludes nodes with older versions for tasks that request the read-only Docker socket. Those versions do not support
+ * the label value `view`. They would mount the full socket, which grants root access.
  */
 const viewSocketFilter = createNodeFilter({
   name: "viewSocket",
@@ -217,15 +218,16 @@ const viewSocketFilter = createNodeFilter({
 });
 
 /**
- * Whether the node supports the read-only Docker socket. Support for CA rotation serves as the version check, because
- * every version with that feature also has the read-only socket.
+ * Whether the node supports the read-only Docker socket. This checks for CA rotation support instead, because every
+ * version that supports CA rotation also supports the read-only socket.
  */
 function hasViewSocket({ description }: Node): boolean {
   return description?.followsRoot === true;
 }
 
 /**
- * Keeps tasks that use secrets as environment variables off nodes with older versions, which would reject such tasks.
+ * Excludes nodes with older versions for tasks that use secrets as environment variables. Those versions would reject
+ * such tasks.
  */
 const secretEnvFilter = createNodeFilter({
   name: "secretEnv",
@@ -262,7 +264,7 @@ const diskFilter = createNodeFilter({
     getExhaustedDirectories(node).map((directory) => `disk full: no space or inodes left in ${directory}`),
 });
 
-/** swarmkit's filters in swarmkit's order, followed by Skein's own filters. */
+/** All filters. The filters from swarmkit come first, in their original order. Skein's own filters follow. */
 export const filters: readonly Filter[] = [
   ready,
   resources,
@@ -282,8 +284,8 @@ export const filters: readonly Filter[] = [
 ];
 
 /**
- * Returns a cache key for the load-independent filters: equal keys give equal results. Returns undefined if any of
- * those filters depends on other tasks.
+ * Returns a cache key for the filters that do not depend on the load. Equal keys guarantee equal filter results.
+ * Returns undefined if any of those filters depends on other tasks.
  */
 export function getCacheKey(requirements: Requirements): string | undefined {
   const staticFilters = filters.filter((filter) => !filter.dependsOnLoad && filter.appliesTo(requirements));
@@ -316,8 +318,8 @@ export interface Explanation {
 }
 
 /**
- * Builds swarmkit's "no suitable node" message. Filters are listed by the number of nodes that they rejected, most
- * first, and then in filter order.
+ * Builds swarmkit's "no suitable node" message. The filter that rejected the most nodes is listed first. Ties are
+ * listed in filter order.
  */
 export function explain(rejections: ReadonlyMap<Filter, number>): Explanation {
   const sortedRejections = [...rejections].sort(
@@ -385,8 +387,8 @@ function getPlugins(spec: TaskSpec): readonly Plugin[] {
 }
 
 /**
- * Whether the node has all required plugins. If its engine lists no plugins of a given type at all, support is unknown,
- * so the check passes.
+ * Whether the node has all required plugins. If the node's engine lists no plugins of a given type, support for that
+ * type is unknown, and the check passes.
  */
 function hasPlugins(node: Node, required: readonly Plugin[]): boolean {
   const offered = node.description?.plugins ?? [];

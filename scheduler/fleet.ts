@@ -7,7 +7,7 @@ import { Load } from "./load.ts";
 
 /**
  * The cluster's nodes and their loads, indexed by ID and ordered by load. Loads are also tracked for nodes that have
- * tasks but are not in the swarm. The load is then already correct if such a node joins or returns.
+ * tasks but are not in the swarm. If such a node joins or returns, its load is already correct.
  */
 export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();
@@ -39,8 +39,8 @@ export class Fleet {
   }
 
   /**
-   * Returns the hosts that pass the predicate. The result is cached under `key`, which must capture every input of the
-   * predicate.
+   * Returns the hosts that pass the predicate. The result is cached under `key`, so `key` must include every input of
+   * the predicate.
    */
   getEligibleHosts(key: string, isEligible: (host: Host) => boolean): readonly Host[] {
     const cached = this.#eligibleCache.get(key);
@@ -78,8 +78,8 @@ export class Fleet {
   }
 
   /**
-   * Counts a task and its waiting replacement as one task (see Load.pair). `colocated` is the replacement if it is on
-   * the same node.
+   * Counts a task and its waiting replacement as one task (see Load.pair). If the replacement is on the same node, pass
+   * it as `colocated`.
    */
   pair(id: NodeId, predecessor: Task, colocated: Task | undefined, by: 1 | -1): Host | undefined {
     const record = this.#getRecord(id);
@@ -129,7 +129,7 @@ export class Fleet {
 /** The cache is small because each entry may list all hosts. */
 const maxEligibleCacheEntries = 50;
 
-/** A node's load and, while the node is in the swarm, its entry in the heap. */
+/** A node's load. While the node is in the swarm, the record also holds the node's heap entry. */
 interface NodeRecord {
   readonly load: Load;
   entry: HeapEntry | undefined;
@@ -139,8 +139,8 @@ interface HeapEntry {
   readonly host: Host;
   readonly id: NodeId;
   /**
-   * The heap key: the host's desired task count when the entry was last sorted. It is a copy, because the key must not
-   * change while the entry is in the heap.
+   * The heap key. This is a copy of the host's desired task count from the last time the entry was sorted. A copy is
+   * needed because the key must not change while the entry is in the heap.
    */
   wanted: number;
   at: number;
@@ -149,8 +149,8 @@ interface HeapEntry {
 }
 
 /**
- * A binary heap of hosts, ordered by desired task count. Each entry stores its index, so it can be repositioned when
- * its load changes.
+ * A binary heap of hosts, ordered by desired task count. Each entry stores its position in the heap, so that the entry
+ * can be moved when the host's load changes.
  */
 class Ranking {
   readonly #entries: HeapEntry[] = [];

@@ -20,7 +20,7 @@ export interface FreeResources {
   named(name: string): "free" | "taken" | "absent";
 }
 
-/** Returns the resources available to a task, including those that its predecessor releases. */
+/** Returns the resources that are available to a task, including the resources that its predecessor releases. */
 export function getFreeResources({ node, load }: Host, released?: ReleasedResources): FreeResources {
   const { nanoCpus = 0, memoryBytes = 0, genericResources = [] } = node.description ?? {};
   const isReleasedHere = released?.node === node.id;

@@ -19,8 +19,8 @@ export interface GenericDemand {
 }
 
 /**
- * Assigns a node's generic resources to a task. For a named kind, it takes the requested names and then the first free
- * names. For a discrete kind, it takes the requested count.
+ * Assigns a node's generic resources to a task. For named resources, the task gets the names that it requested, and
+ * then the first free names. For discrete resources, the task gets the requested count.
  */
 export function claimGenericResources(
   { generic, names }: GenericDemand,

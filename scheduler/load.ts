@@ -3,7 +3,7 @@ import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spe
 import { isLive, isTerminal, type Task } from "../model/task/task.ts";
 import { countGenericResources, type GenericDemand, getNames } from "./generic-resources.ts";
 
-/** The resources that a task takes from its node. Only reservations count, not limits. */
+/** The resources that a task takes from its node. Only reservations are counted. Limits are ignored. */
 export interface Demand extends GenericDemand {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
@@ -35,8 +35,8 @@ export class Load {
   }
 
   /**
-   * Adjusts the load for a successor that starts only after its predecessor stops. Only the successor counts for
-   * ranking. If both tasks are on this node, they reserve only the larger of their two demands.
+   * Adjusts the load for a successor that starts only after its predecessor stops. For ranking, only the successor is
+   * counted. If both tasks are on this node, together they reserve only the larger of their two demands.
    */
   pair(predecessor: Task, colocated: Task | undefined, by: 1 | -1): void {
     if (isLive(predecessor)) this.wanted -= by;
@@ -65,8 +65,8 @@ export class Load {
 }
 
 /**
- * Whether a task holds resources and ports. A task that was stopped before it started holds only its address, until it
- * terminates.
+ * Whether a task holds resources and ports. False for a task that was stopped before it started. Such a task holds only
+ * its address until it terminates.
  */
 export function holdsResources(task: Task): boolean {
   return !isTerminal(task) && task.neverStarted !== true;
@@ -75,7 +75,7 @@ export function holdsResources(task: Task): boolean {
 /** Amounts of reserved node resources. */
 export type Amounts = Pick<Demand, "nanoCpus" | "memoryBytes" | "generic">;
 
-/** Returns how much a task needs in addition to the resources released by the task that it replaces. */
+/** Returns the additional resources that a task needs beyond what its predecessor releases. */
 export function getExcessDemand(demand: Amounts, other: Amounts): Amounts {
   const generic = [...demand.generic].map(([kind, count]) => [kind, count - (other.generic.get(kind) ?? 0)] as const);
   return {

@@ -31,8 +31,8 @@ export interface Group {
   readonly needsImageStore?: boolean;
   readonly neighbours?: AffinityRules;
   /**
-   * Set only if the group is a single task that waits for this predecessor to stop. The predecessor's resources count
-   * as free on its node.
+   * The predecessor that must stop first. Set only if the group consists of a single task. The predecessor's resources
+   * are treated as free on the predecessor's node.
    */
   readonly predecessor?: Task;
 }
@@ -65,7 +65,8 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
       ? own
       : { ...own, unmet: countUnmetPreferences(neighbours, id), byReserved: neighbours.byReserved };
   };
-  // Filters that depend only on the node run first, because they are cheaper than filters that depend on its load.
+  // Run the filters that depend only on the node first. They are cheaper than the filters that depend on the node's
+  // load.
   const staticFilters = activeFilters.filter(({ dependsOnLoad }) => !dependsOnLoad);
   const loadFilters = activeFilters.filter(({ dependsOnLoad }) => dependsOnLoad);
   const isEligible = (host: Host): boolean => findRejectingFilter(staticFilters, requirements, host) === undefined;
@@ -157,8 +158,9 @@ class RankedSelector implements HostSelector {
 }
 
 /**
- * Prefers hosts that have no task of this service, starting with the least loaded host. Placing a few tasks then runs
- * the filters on only a few hosts. Hosts that already run the service are ranked only after all unused hosts are taken.
+ * Prefers hosts that have no task of this service, starting with the least loaded host. To place a few tasks, the
+ * filters then have to run on only a few hosts. Hosts that already run the service are ranked only after every unused
+ * host has received a task.
  */
 class UnusedFirstSelector implements HostSelector {
   readonly #hosts: Iterator<Host>;

@@ -1,8 +1,9 @@
 import type { Node } from "../model/node/node.ts";
 
 /**
- * A placeholder that replaces a quarantined node during planning. It accepts no new tasks and keeps its current tasks.
- * It omits all other fields of the stored node, which may be corrupt. The placeholder itself is never stored.
+ * A placeholder that replaces a quarantined node during planning. The placeholder accepts no new tasks and keeps the
+ * node's current tasks. All other fields of the stored node are omitted, because they may be corrupt. The placeholder
+ * itself is never stored.
  */
 interface PlaceholderNode extends Node {
   readonly quarantineReason: string;
@@ -10,7 +11,7 @@ interface PlaceholderNode extends Node {
 
 export function createPlaceholderNode(node: Node, quarantineReason: string): Node {
   const { id, meta, slice, status, spec } = node;
-  const isDown = status?.state === "down"; // A corrupt node may lack any field.
+  const isDown = status?.state === "down"; // Use optional chaining, because any field may be missing from a corrupt node.
   const placeholder: PlaceholderNode = {
     id,
     meta,

@@ -4,8 +4,8 @@ import type { Host } from "./host.ts";
 import { getActiveFilters } from "./place.ts";
 
 /**
- * For a group of unschedulable tasks, records which filter rejected each host. When one host changes, only that host
- * has to be checked again.
+ * Records which filter rejected each host for a group of unschedulable tasks. When one host changes, only that host has
+ * to be checked again.
  */
 export class PlacementFailure {
   readonly #requirements: Requirements;
@@ -36,7 +36,7 @@ export class PlacementFailure {
 
   /**
    * Whether the filters still give the recorded result for this host. Returns false if a filter throws. The next
-   * attempt to schedule the tasks then hits the same error and handles it.
+   * attempt to schedule the tasks then encounters the same error and handles it.
    */
   isUnchanged(host: Host): boolean {
     try {

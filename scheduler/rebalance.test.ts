@@ -96,7 +96,7 @@ function placeFromScratch({ spec, spots }: Case, count: number): readonly number
 const sorted = (numbers: readonly number[]) => [...numbers].sort((left, right) => left - right);
 const sumOf = (numbers: readonly number[]) => numbers.reduce((sum, number) => sum + number, 0);
 
-/** Whether the counts on eligible nodes are as even as a fresh placement. */
+/** Whether the task counts on the eligible nodes are as even as they would be if all tasks were placed from scratch. */
 function isEven(given: Case, counts: readonly number[]): boolean {
   const spots = getEligible(given);
   const spread = (given.spec.Placement?.Preferences ?? []).length > 0;

@@ -11,9 +11,9 @@ import { buildRequirements, type Group, getActiveFilters } from "./place.ts";
 import { getLabels } from "./spread.ts";
 
 /**
- * Returns the fewest moves that make the task distribution as even as a fresh placement would be. Ineligible nodes (not
- * ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes where the service failed recently gain
- * no tasks.
+ * Returns the fewest moves that distribute the tasks as evenly as placing them from scratch would. Ineligible nodes
+ * (not ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes on which the service failed
+ * recently gain no tasks.
  */
 export function rebalance(input: {
   readonly group: Group;
@@ -55,8 +55,8 @@ function* filterEligibleHosts(requirements: Requirements, hosts: Iterable<Host>)
 }
 
 /**
- * Orders hosts by total task count, then by ID. The scheduler uses the same order for nodes that run equally many tasks
- * of the service.
+ * Orders hosts by total task count, then by ID. The scheduler uses the same order for nodes that run the same number of
+ * the service's tasks.
  */
 function byLoad(left: Host, right: Host): number {
   return left.load.wanted - right.load.wanted || (left.node.id < right.node.id ? -1 : 1);

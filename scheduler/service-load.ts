@@ -67,12 +67,12 @@ export class ServiceLoad {
     return this.#counts.get(node)?.placed ?? 0;
   }
 
-  /** The nodes that have at least one task of the service that is not being replaced. */
+  /** Returns the nodes that run the service. Tasks that are being replaced are ignored. */
   *nodes(): Generator<NodeId> {
     for (const [node, { staying }] of this.#counts) if (staying > 0) yield node;
   }
 
-  /** The number of nodes that have at least one task of the service that is not being replaced. */
+  /** The number of nodes that run the service. Tasks that are being replaced are ignored. */
   get nodesCount(): number {
     return this.#nodesCount;
   }

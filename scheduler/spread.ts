@@ -20,7 +20,10 @@ export interface Candidate {
 export interface Spread {
   /** Returns the current best candidate. */
   best(): Candidate | undefined;
-  /** Call after the best candidate received a task. Re-ranks the candidate, or removes it if it is full. */
+  /**
+   * Call this after the best candidate has received a task. Re-ranks the candidate, or removes the candidate if it has
+   * no capacity left.
+   */
   settle(full: boolean): void;
 }
 
@@ -97,8 +100,9 @@ class Leaf implements Spread {
 }
 
 /**
- * Compares hosts by recent failures, unmet affinity preferences, tasks of this service, reserved resources (if
- * enabled), all tasks, and ID. Apart from affinity and reserved resources, this is swarmkit's order.
+ * Compares two hosts. The criteria, in order, are recent failures, unmet affinity preferences, the number of this
+ * service's tasks, reserved resources (if enabled), the total number of tasks, and the ID. swarmkit uses the same
+ * order, but has no criteria for affinity or reserved resources.
  */
 function isBetter(left: Candidate, right: Candidate): boolean {
   const order =

@@ -13,7 +13,9 @@ export type Setback = Diagnosis &
     | { readonly kind: "no-proxy" }
     /** A temporary error. The order remains usable. */
     | { readonly kind: "error"; readonly retryAfterMs?: number | undefined }
-    /** The CA rejected the order. `isProbeFailing` is set if the probe shows the cause. */
+    /**
+     * The CA rejected the order. `isProbeFailing` is true if the HTTP probe also fails, which explains the rejection.
+     */
     | { readonly kind: "rejection"; readonly isProbeFailing: boolean }
     | { readonly kind: "rate-limit"; readonly retryAfterMs: number | undefined }
   );
@@ -31,7 +33,7 @@ const rejectionBackoff = { first: 2 * minuteMs, max: dayMs } as const;
 
 /**
  * Returns the certificate's stored backoff. Returns undefined if the backoff was recorded for another CA, or if the
- * clock has been set back since.
+ * clock was set back after the backoff was recorded.
  */
 function getBackoff({ backoff }: CertificateState, ingress: Settings, now: number): OrderBackoff | undefined {
   const isCurrent = backoff?.directory === getDirectory(ingress.settings) && !isFromFuture(backoff.failedAt, now);

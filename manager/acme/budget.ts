@@ -103,8 +103,8 @@ export class Budget {
   }
 
   /**
-   * Whether the rate limits allow the rest of this certificate's order, even if every running order sends all the
-   * requests that it has reserved.
+   * Whether the rate limits allow the remaining requests of this certificate's order. The check assumes that every
+   * running order will send all of its reserved requests.
    */
   canReserve(row: CertificateState): boolean {
     return this.#getLimits(row).every((limit) => {

@@ -13,7 +13,7 @@ export type Diagnosis = Pick<CertificateFailure, "code" | "message">;
 /** The result of fetching a probe token from one address of a host. */
 export type AddressProbe = { readonly address: string } & (
   | { readonly outcome: "ok" | "unreachable" | "unusable" }
-  /** The leader has no route to the address. The CA may still be able to reach it. */
+  /** The leader has no route to the address. The CA may still be able to reach that address. */
   | { readonly outcome: "unknown" }
   | { readonly outcome: "other-server"; readonly status: number }
 );
@@ -26,11 +26,11 @@ export interface Problem {
   readonly address?: string;
 }
 
-/** Names that are reserved or private, so that no public CA issues certificates for them. */
+/** Matches reserved and private domain names. Public CAs do not issue certificates for these names. */
 const privateNamePattern =
   /^[^.]+$|(^|\.)example\.(com|net|org)$|\.(example|test|invalid|localhost|local|internal|lan|home|corp|arpa)$/;
 
-/** Returns the reason why the certificate cannot be obtained with these settings, if there is such a reason. */
+/** Returns a diagnosis if these settings make it impossible to obtain the certificate. */
 export function diagnoseSettings(host: string, settings: IngressSettings): Diagnosis | undefined {
   if (isWildcard(host) && settings.dnsProvider === undefined) {
     const fix = 'ask an admin to run "skein ingress update --dns-provider", or set tls to internal or secret:NAME';
@@ -80,8 +80,8 @@ export function diagnoseProbes(
 }
 
 /**
- * Whether the address could lead to a node. If the nodes have only private addresses, any public IPv4 address may be
- * their NAT gateway.
+ * Whether traffic to this address could reach a node. If the nodes have only private addresses, any public IPv4 address
+ * could be their NAT gateway.
  */
 function mayBeNodeAddress(address: string, nodeAddresses: readonly string[]): boolean {
   if (nodeAddresses.includes(address)) return true;

@@ -216,7 +216,7 @@ describe("budgets", () => {
             const attempt = { kind: succeeds ? getIssuanceKind(row, directory) : "validation", directory, at: time };
             sent.push({ ...attempt, host: row.host });
             const next = { ...row, attempts: addAttempt(row, attempt) };
-            // These certificates expire within an hour, so the hosts keep renewing.
+            // These certificates expire within an hour, so they are renewed repeatedly.
             rows.set(
               row.id,
               succeeds

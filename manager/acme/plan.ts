@@ -14,8 +14,8 @@ export interface PlanInput {
   readonly required: readonly RequiredCertificate[];
   readonly rows: readonly CertificateState[];
   /**
-   * True from the restore of a cluster backup until `skein swarm resume`, because the original cluster may still be
-   * running.
+   * True after a cluster backup is restored, until the user runs `skein swarm resume`. The original cluster may still
+   * be running during that time.
    */
   readonly isSuspended: boolean;
   /** The running jobs, keyed by certificate ID. While a job runs, nothing else may modify its certificate. */
@@ -34,7 +34,9 @@ export interface CertificatePlan {
   readonly internal: readonly RequiredCertificate[];
   readonly saved: readonly CertificateState[];
   readonly removed: readonly string[];
-  /** The time at which the plan must be recomputed, unless a state change or a finished job triggers that earlier. */
+  /**
+   * The time at which the plan must be recomputed. A state change or a finished job can cause an earlier recomputation.
+   */
   readonly wakeAt: number;
 }
 
@@ -120,16 +122,16 @@ class Planner {
       return;
     }
     this.#isDue(limit.until);
-    // If the limit on failed validations was reached, keep showing why they failed. That is more useful than a rate
-    // limit message.
+    // If the rate limit for failed validations was reached, keep showing the validation error. That error is more
+    // useful than a rate limit message.
     const cause = limit.name === "validations" ? row.failure : undefined;
     const failure = cause ?? { code: "rate-limited", message: limit.message, at: this.#input.now };
     this.#saveFailure(row, { ...failure, retryAt: limit.until });
   }
 
   /**
-   * Handles a certificate that no route uses. Its record is kept for as long as the certificate, the recorded attempts
-   * or the backoff would still apply if the route were added again.
+   * Handles a certificate that no route uses. The route may be added again, so the stored record is kept as long as its
+   * certificate, its recorded attempts or its backoff would still apply.
    */
   #planUnused(row: CertificateState): void {
     const { issuer, issued, attempts = [], backoff, challengeRecord } = row;

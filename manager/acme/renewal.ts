@@ -10,8 +10,8 @@ export interface RenewalInfo {
 const defaultCheckMs = 6 * hourMs;
 
 /**
- * Returns the renewal time: the time chosen within the CA's suggested window if there is one, and otherwise two thirds
- * into the certificate's lifetime.
+ * Returns the renewal time. If the CA suggested a renewal window, this is the time chosen within that window. Otherwise
+ * it is two thirds into the certificate's lifetime.
  */
 export function getRenewalTime(issued: IssuedCertificate, schedule: RenewalSchedule | undefined, now: number): number {
   const { notBefore, notAfter, obtainedAt = notBefore } = issued;
@@ -20,8 +20,8 @@ export function getRenewalTime(issued: IssuedCertificate, schedule: RenewalSched
     schedule?.window?.renewAt ?? notBefore + (lifetimeMs * 2) / 3,
     notAfter - lifetimeMs / 10,
   );
-  // Enforce a minimum delay before renewal. With a wrong clock or renewal window, a new certificate could be due
-  // immediately and would be reordered in a tight loop.
+  // Enforce a minimum delay before renewal. With a wrong clock or a wrong renewal window, every new certificate could
+  // be due for renewal immediately, which would cause a tight loop of orders.
   const earliestTime = isFromFuture(obtainedAt, now) ? 0 : obtainedAt + Math.min(lifetimeMs / 10, hourMs);
   return Math.max(preferredTime, earliestTime);
 }

@@ -16,7 +16,7 @@ export function isWildcard(host: string): boolean {
   return host.startsWith("*.");
 }
 
-/** Returns the name that the CA validates, which is the parent domain of a wildcard. */
+/** Returns the domain name that the CA validates. For a wildcard, this is the parent domain. */
 export function getValidatedName(host: string): string {
   return isWildcard(host) ? host.slice(2) : host;
 }

@@ -114,8 +114,8 @@ export function createApi(options: ApiOptions): Api {
     const localMatch = matchLocalRoute(call.method, call.path);
     requireRole(call.caller, (localMatch ?? matchClusterRoute(call.method, call.path))?.route, call);
     if (localMatch === undefined) return context.cluster(call);
-    // A retried request with an idempotency key may get NOT_FOUND locally because its first attempt removed the object.
-    // In that case, forward the request to the managers, which store the result of the first attempt.
+    // A retried request with an idempotency key may get NOT_FOUND locally, because the first attempt already removed
+    // the object. In that case, forward the request to the managers. They have stored the result of the first attempt.
     const canRetryOnCluster = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
     const ignoredCodes: readonly ErrorCode[] = canRetryOnCluster ? ["NOT_FOUND"] : [];
     const restrictedContext = { ...context, engine: context.engines.getLocalEngine(call.caller) };
@@ -230,8 +230,8 @@ interface ClusterRequest {
 type Follower = ClusterAccess & { readonly kind: "follower" };
 
 /**
- * Makes one attempt to serve a cluster route. Returns undefined if the leader changed and a retry is safe, because the
- * call had no effect or is idempotent.
+ * Makes one attempt to serve a cluster route. Returns undefined if the leader changed and the call can be retried
+ * safely. A retry is safe if the call had no effect or is idempotent.
  */
 async function tryClusterRoute({ node, route, call, within }: ClusterRequest): Promise<ApiResponse | undefined> {
   const unknownOutcomeRetryCodes: readonly ErrorCode[] = isIdempotent(call) ? ["OUTCOME_UNKNOWN"] : [];
@@ -243,7 +243,7 @@ async function tryClusterRoute({ node, route, call, within }: ClusterRequest): P
     case "leader":
       return await ignoreErrors(leaderLossRetryCodes, () => route.handle(access.manager, call));
     case "follower":
-      // `forward` already waits for a leader, so its NO_LEADER error is final.
+      // Do not retry after a NO_LEADER error from `forward`, because `forward` has already waited for a leader.
       return (
         (await readOnFollower(access, route, call)) ??
         (await ignoreErrors(unknownOutcomeRetryCodes, () => forwardToLeader(access, call)))
@@ -306,8 +306,8 @@ async function serveForwardedRequest({
     return route.handle(access.manager, matchedCall);
   };
   const response = await serveAsLeader().catch((error: unknown) => {
-    // Do not turn leadership errors into a response for the client. The follower that forwarded the call needs them in
-    // order to retry with the next leader.
+    // Do not turn leadership errors into a response for the client. The follower that forwarded the call needs these
+    // errors so that it can retry with the next leader.
     if (error instanceof SkeinError && leaderLostCodes.includes(error.code)) throw error;
     return toErrorResponse(error, log);
   });

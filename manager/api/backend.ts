@@ -22,13 +22,19 @@ import type { PortBinding } from "../../model/task/standalone.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { CurrentUsage, HostUsage, Span, UsageChart } from "../../model/usage/usage.ts";
 
-/** The API's interface to the local node, regardless of its role. The daemon implements it. */
+/**
+ * The interface through which the API accesses the local node, whether it is a manager or a worker. The daemon
+ * implements this interface.
+ */
 export interface NodeBackend {
   state(): SwarmState;
   /** Returns the new node's id. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
   init(request: InitRequest, signal: AbortSignal): Promise<NodeId>;
   join(request: JoinRequest, signal: AbortSignal): Promise<void>;
-  /** Makes this node the only manager of the swarm in a backup. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
+  /**
+   * Restores a swarm from a backup, with this node as the only manager. Throws SkeinError: ALREADY_IN_SWARM,
+   * BAD_REQUEST.
+   */
   restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult>;
   /** Connects this node to a manager of its swarm at a new address. Throws SkeinError. */
   reconnect(address: string, signal: AbortSignal): Promise<void>;
@@ -49,9 +55,9 @@ export interface NodeBackend {
    */
   waitUntilSettled(): Promise<void>;
   /**
-   * Returns the backend that serves cluster API calls: the local manager if it is the leader, and otherwise a way to
-   * forward calls to the leader. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY or MANAGER_STARTING. Throws
-   * NO_LEADER if the wait for a leader times out.
+   * Returns the backend that serves cluster API calls. On the leader, this is the local manager. On a follower, the
+   * backend forwards calls to the leader. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY or MANAGER_STARTING.
+   * Throws NO_LEADER if the wait for a leader times out.
    */
   access(signal: AbortSignal): Promise<ClusterAccess>;
   /**
@@ -60,8 +66,8 @@ export interface NodeBackend {
    */
   attach(request: AttachmentRequest, signal: AbortSignal): Promise<Attachment>;
   /**
-   * Removes the network attachment of a container that could not be created. Never rejects: without a leader, the node
-   * retries later.
+   * Removes the network attachment of a container that could not be created. Never rejects. If there is no leader, the
+   * node retries later.
    */
   detach(id: ServiceId): Promise<void>;
   /**
@@ -70,8 +76,8 @@ export interface NodeBackend {
    */
   findAttachment(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /**
-   * Reports the current state of a standalone container, and waits briefly until the leader has committed the report. Does nothing for other
-   * containers. Never rejects: without a leader, the node reports the state later.
+   * Reports the current state of a standalone container, and waits briefly until the leader has committed the report.
+   * Does nothing for other containers. Never rejects. If there is no leader, the node reports the state later.
    */
   reportContainer(container: StandaloneContainer): Promise<void>;
   /** The host-mode ports of this node's running containers, by container id. */
@@ -81,7 +87,10 @@ export interface NodeBackend {
    * failure. Throws NO_LEADER or NOT_MANAGER.
    */
   connectToEngine(node: NodeId): Duplex;
-  /** Like `ManagerBackend.openChannel`, but also works on a follower. Also throws NO_LEADER or NOT_MANAGER. */
+  /**
+   * Like `ManagerBackend.openChannel`, but also works on a follower. It can additionally throw NO_LEADER or
+   * NOT_MANAGER.
+   */
   openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
   /**
    * Returns the blob stream unchanged, and also caches the blob in this node's image store for a few minutes if there
@@ -180,7 +189,7 @@ export interface SwarmState {
   readonly error?: string;
   readonly nodeId?: NodeId;
   readonly nodeAddress?: string;
-  /** Whether this node is one of the swarm's managers, even if they have no leader. */
+  /** Whether this node is one of the swarm's managers. This is true even while there is no leader. */
   readonly controlAvailable: boolean;
   /** Whether this node is a manager with a known leader. */
   readonly hasLeader: boolean;
@@ -241,7 +250,8 @@ export interface ReadBackend {
   /** Whether the task matches its service's current spec, so that a rolling update would not replace it. */
   isUpToDate(task: Task): boolean;
   /**
-   * Whether the service's last update was a no-op. A follower throws NO_LEADER if only the leader has this information.
+   * Whether the service's last update was a no-op. On a follower, this throws NO_LEADER if the answer is available only
+   * on the leader.
    */
   wasLastUpdateNoOp(service: Service): boolean;
 }
@@ -252,17 +262,19 @@ export interface ManagerBackend extends ReadBackend {
   /** Resolves when committed. Throws SkeinError. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**
-   * Records that an update changed nothing. A leader change loses this record. That is harmless, because tools read the
-   * record only immediately after their update.
+   * Records that an update changed nothing. The record is lost when the leader changes. That is harmless, because
+   * clients need the record only immediately after their update.
    */
   recordNoOpUpdate(service: Service): void;
   /** Returns the task moves that would spread the service evenly across the nodes. */
   moves(id: ServiceId): readonly Move[];
-  /** Reports for each node whether it could run the service's next task, and if not, why. */
+  /**
+   * Reports for each node whether it could run the service's next task. Gives the reason for each node that could not.
+   */
   explain(service: Service, options?: ExplainOptions): readonly NodeFit[];
   /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
-  /** Lists the snapshots in a backup repository by running restic on a node. Throws UNAVAILABLE. */
+  /** Runs restic on a node to list the snapshots in a backup repository. Throws UNAVAILABLE. */
   listSnapshots(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]>;
   /** Returns a client for sending queries to the node, or undefined while the node has no session. */
   queryClientOf(node: NodeId): NodeClient | undefined;
@@ -302,9 +314,9 @@ export interface LogsRequest {
   readonly stderr: boolean;
   /** The number of lines per task, or "all". */
   readonly tail: string;
-  /** Unix seconds with fraction, or "". */
+  /** A Unix timestamp in seconds, including the fractional part, or "". */
   readonly since: string;
-  /** In the format of `since`. Later lines are omitted. Never set together with `follow`. */
+  /** A timestamp in the same format as `since`. Lines after this time are omitted. Never set together with `follow`. */
   readonly until?: string;
   readonly resume?: LogResume;
 }
@@ -344,8 +356,8 @@ export type LogRecord =
       readonly isResumed?: boolean;
     })
   /**
-   * Signals that the task's log is complete, or that the task no longer exists. It is sent to the manager that the
-   * client is connected to.
+   * Signals that the task's log is complete, or that the task no longer exists. This record is meant for the manager
+   * that the client is connected to.
    */
   | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
   | { readonly kind: "heartbeat" };
@@ -355,7 +367,7 @@ export interface CommittedChange {
   readonly before?: NonNullable<Change["row"]>;
   /** The user who requested the change. Undefined for automatic changes by managers or nodes. */
   readonly by?: string;
-  /** The time of the Raft entry. */
+  /** The timestamp of the Raft entry. */
   readonly at: number;
 }
 
@@ -394,7 +406,7 @@ export interface UsageBackend {
 }
 
 export interface ExplainOptions {
-  /** If true, nodes are evaluated as if each of them had the service's volume data. */
+  /** If true, assume that every node has the service's volume data. */
   readonly ignoresVolumes?: boolean;
 }
 

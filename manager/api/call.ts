@@ -21,7 +21,7 @@ export interface Call {
   readonly caller: Caller;
   /** Whether this is the first request on its connection. Undefined for forwarded requests. */
   readonly opensConnection?: boolean;
-  /** Whether the client requested a protocol upgrade, so that the response may have a `tunnel`. */
+  /** Whether the client requested a protocol upgrade. If so, the response may have a `tunnel`. */
   readonly isUpgrade?: boolean;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
@@ -30,7 +30,7 @@ export interface Call {
 export interface ApiResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** If this is a stream, the headers are sent at once, before its first byte. */
+  /** If the body is a stream, the headers are sent immediately, without waiting for the first byte of the body. */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
   /** The stream to connect to the client after a protocol upgrade. The call's signal must destroy the stream. */
   readonly tunnel?: Duplex;

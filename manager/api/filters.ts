@@ -4,7 +4,7 @@ import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 
-/** The parsed `filters` parameter of a list request, as values by key. */
+/** The parsed `filters` parameter of a list request. It maps each filter key to its values. */
 export type Filters = ReadonlyMap<string, readonly string[]>;
 
 /**

@@ -27,8 +27,8 @@ test("releases the cached items of a network when the network is removed", async
   const useNetwork = (name: string): readonly WeakRef<object>[] => {
     run(`network ${name}`, `create ${name} network=${name}`, "work");
     const [, , ...networks] = assigner.getAssignments(asId("m1"))?.shared ?? [];
-    // The network stays in the store until its last container has stopped. It is then deleted, before any node has
-    // received the update.
+    // The network stays in the store until its last container has stopped. The network is then deleted before any node
+    // has received the update.
     run(`rm ${name}`, `netrm ${name}`, "work");
     return networks.map((part) => new WeakRef(part));
   };
@@ -59,7 +59,7 @@ describe("registry credentials", () => {
     world.mustRun({ kind: "updateService", registryAuthFrom: "spec", ...command });
   }
 
-  /** Returns the registry passwords that Docker Engine would receive, keyed by the images of the node's tasks. */
+  /** Returns the registry password that Docker Engine would receive for each image that the node's tasks use. */
   function passwords(world: ScenarioRunner["world"]): Record<string, string | undefined> {
     const own = new Assigner(() => world.state).getAssignments(asId("m1"))?.own ?? [];
     const tasks = [...own.values()].filter((item) => item.kind === "task");

@@ -24,18 +24,18 @@ import { SharedPart } from "./shared-part.ts";
 
 /** The nodes whose assignments may have been changed by a Raft entry. */
 export interface AffectedNodes {
-  /** Nodes affected by a change that does not apply to all nodes. */
+  /** The nodes that are affected by changes other than cluster-wide changes. */
   readonly nodes: ReadonlySet<NodeId>;
   /**
-   * The subset of `nodes` whose update can be delayed. An update can be delayed if it only adds backends to a service
-   * that already has some, or removes a task that was no longer receiving traffic.
+   * The subset of `nodes` whose update can be delayed. This applies to an update that only adds backends to a service
+   * that already has backends, or that only removes a task that no longer receives traffic.
    */
   readonly deferrable: ReadonlySet<NodeId>;
   /** True if an item that is assigned to all nodes has changed. */
   readonly affectsAll: boolean;
   /**
-   * True if only node addresses have changed in the items sent to all nodes. Such an update can safely be delayed,
-   * because traffic to a new node starts only after a later change, and that change is sent immediately.
+   * True if node addresses are the only change in the items that all nodes receive. Such an update can safely be
+   * delayed. Traffic to a new node starts only after a later change, and that later change is sent immediately.
    */
   readonly canWait: boolean;
 }
@@ -46,7 +46,7 @@ export interface DesiredAssignments {
   readonly own: Assignments;
   /** Items shared by several nodes. An item in `own` overrides a shared item with the same key. */
   readonly shared: readonly SharedPart[];
-  /** Set for ingress nodes. It is the element of `shared` that contains the proxy's assignments. */
+  /** Set for ingress nodes. Refers to the element of `shared` that contains the proxy's assignments. */
   readonly proxy?: SharedPart;
 }
 
@@ -63,8 +63,8 @@ interface NetworkPart {
 
 /**
  * Computes each node's assignments (its tasks, networks, secrets and so on) from the committed state. Assignments are
- * cached and shared between nodes, and each applied Raft entry rebuilds only the assignments that it affects. The cache
- * can be discarded: a new assigner returns the same assignments, except for the `isDraining` flag.
+ * cached and shared between nodes. After a Raft entry is applied, only the affected assignments are rebuilt. The cache
+ * can be discarded safely, because a new assigner returns the same assignments, except for the `isDraining` flag.
  */
 export class Assigner {
   readonly #view: () => IndexedView;
@@ -81,8 +81,8 @@ export class Assigner {
   #ingress = new SharedPart();
 
   /**
-   * `onInternalError` is called when an item cannot be built, which is a bug. Nodes then keep their current version of
-   * the shared item.
+   * `onInternalError` is called when an item cannot be built. Such a failure indicates a bug. Nodes then keep their
+   * current version of the shared item.
    */
   constructor(view: () => IndexedView, onInternalError: (error: Error) => void = () => undefined) {
     this.#view = view;
@@ -97,8 +97,8 @@ export class Assigner {
     if (own === undefined) return undefined;
     const networks = own.networks.flatMap((id) => this.#networks.get(id)?.part ?? []);
     const view = this.#view();
-    // Exclude a node that was downgraded to a version without encryption, because it would send routing mesh traffic in
-    // plaintext.
+    // Exclude a node that was downgraded to a version without encryption, because that node would send routing mesh
+    // traffic in plaintext.
     const isExcludedFromMesh =
       isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
     const shared = [this.#peers, ...(isExcludedFromMesh ? [] : [this.#ingress]), ...networks];
@@ -137,8 +137,8 @@ export class Assigner {
   }
 
   /**
-   * Starts connection draining by setting `isDraining` on the tasks that `changes` tells to stop. If `changes` is
-   * omitted, it is set on all stopping tasks. The caller must call `endDrain` for each returned drain.
+   * Starts connection draining. Sets `isDraining` on the tasks that must stop because of `changes`, or on all stopping
+   * tasks if `changes` is omitted. The caller must call `endDrain` for each returned drain.
    */
   beginDrains(changes?: readonly AppliedChange[]): readonly Drain[] {
     const view = this.#view();
@@ -172,7 +172,7 @@ export class Assigner {
     return this.#drainingTaskIds.has(item.id) ? { ...item, isDraining: true } : item;
   }
 
-  /** Rebuilds the proxy assignments. Returns true if they have changed, or if the set of ingress nodes has changed. */
+  /** Rebuilds the proxy assignments. Returns true if the assignments or the set of ingress nodes have changed. */
   #refreshProxy(view: IndexedView, affected: AssignmentChanges): boolean {
     const { version } = this.#proxy.part;
     const routedServiceIds = [...affected.services.keys()].filter((id) => this.#proxy.hasRoutes(id));
@@ -223,8 +223,8 @@ export class Assigner {
   }
 
   /**
-   * Builds the node-specific assignments. A network that is being removed stays assigned until the last task on this
-   * node has left it.
+   * Builds the node-specific assignments. A network that is being removed stays assigned until no task on this node
+   * uses the network.
    */
   #buildNodeItems(nodeId: NodeId): NodeItems | undefined {
     const view = this.#view();
@@ -262,8 +262,8 @@ export class Assigner {
   }
 
   /**
-   * Updates the ingress port assignments. A single Raft entry can move a port from one service to another, so removed
-   * ports are dropped first and ports in use are written last.
+   * Updates the ingress port assignments. A single Raft entry can move a port from one service to another. Removed
+   * ports are therefore dropped before the ports in use are written.
    */
   #refreshPorts(view: IndexedView, affected: AssignmentChanges): void {
     const items = [...affected.services.keys()].flatMap((id) => {
@@ -277,7 +277,7 @@ export class Assigner {
       droppedPortKeys.flatMap((key) => view.find("service", "port", key.slice("port/".length))),
     );
     for (const service of portOwners) {
-      // If building the port assignments fails, keep all of the service's ports on the nodes.
+      // If the port assignments cannot be built, leave the service's existing ports on the nodes unchanged.
       const portKeys =
         this.#buildPortItems(view, service)?.map(getItemKey) ??
         indexes.service.port(service)?.map((key) => `port/${key}`);
@@ -328,8 +328,8 @@ export class Assigner {
   }
 
   /**
-   * Evicts a network from the cache once it is both deleted and no longer assigned to any node. Called after each of
-   * these two events, because they can happen in either order.
+   * Evicts a network from the cache if the network has been deleted and is no longer assigned to any node. These two
+   * events can happen in either order, so this method is called after each of them.
    */
   #evictIfUnused(id: NetworkId): void {
     const isRead = (this.#networks.get(id)?.readers.size ?? 0) > 0;
@@ -363,7 +363,8 @@ function put(part: SharedPart, key: string, item: AssignmentItem | undefined): v
 }
 
 /**
- * Whether the update can be delayed, because nodes can safely use the previous version of the assignment for a while.
+ * Whether the update can be delayed. That is the case if nodes can safely keep using the previous version of the
+ * assignment for a while.
  */
 function canDeferUpdate(before: AssignmentItem | undefined, after: AssignmentItem | undefined): boolean {
   if (after === undefined) return before?.kind === "endpoint";

@@ -34,15 +34,17 @@ export class AssignmentChanges {
   /** Nodes that were added or removed, or whose address has changed. */
   readonly peers = new Set<NodeId>();
   readonly networks = new Set<NetworkId>();
-  /** For each network, the tasks that joined it, left it or changed their address. */
+  /** For each network, the tasks that joined the network, left the network, or changed their address. */
   readonly endpoints = new Map<NetworkId, Set<TaskId>>();
-  /** Maps each service whose names, addresses, ports or backends have changed to the affected networks. */
+  /**
+   * The services whose names, addresses, ports or backends have changed. Each service maps to the networks that the
+   * change affects.
+   */
   readonly services = new Map<ServiceId, Set<NetworkId>>();
-  /** Keys of the ingress ports that changed services no longer publish. */
+  /** The keys of the ingress ports that were removed from the changed services. */
   readonly removedPorts = new Set<string>();
   /**
-   * Services whose HTTP routes or certificates may have changed. Changes to their backends are tracked in `services`
-   * instead.
+   * The services whose HTTP routes or certificates may have changed. Backend changes are tracked in `services` instead.
    */
   readonly routes = new Set<ServiceId>();
   /** True if a node has gained or lost the label that selects the ingress nodes. */
@@ -121,8 +123,8 @@ export class AssignmentChanges {
       }
       case "secret":
       case "config":
-        // The content cannot change while a task or route uses it. However, a missing secret or config can be
-        // recreated, which affects the routes that refer to it.
+        // The content of a secret or config cannot change while a task or route uses it. However, a missing secret or
+        // config can be recreated. The routes that refer to it must then be rebuilt.
         return this.#view.find("service", "routeReference", referenceKey(pair.table, pair.row?.spec.Name ?? ""));
       default:
         return [];
@@ -132,7 +134,7 @@ export class AssignmentChanges {
   #collectRouteChange(id: ServiceId, row: Service | undefined, before: Service | undefined): void {
     if (getRoutes(row).length + getRoutes(before).length === 0) return;
     this.routes.add(id);
-    // Task assignments include the ports of the service's routes, so they must be rebuilt if those ports change.
+    // Task assignments include the ports of the service's routes. Rebuild the task assignments if those ports change.
     if (row?.specVersion === before?.specVersion && routePortsFingerprint(row) === routePortsFingerprint(before))
       return;
     for (const { nodeId } of this.#view.tasksOfService(id)) if (nodeId !== undefined) this.own.add(nodeId);
@@ -163,7 +165,8 @@ export class AssignmentChanges {
     }
     const kept = new Set(getIngressKeys(row));
     for (const key of getIngressKeys(before)) if (!kept.has(key)) this.removedPorts.add(key);
-    // Host-mode ports are node-specific assignments, so changed publish options affect the nodes that run the tasks.
+    // Host-mode ports are node-specific assignments, so a change of the publish options affects every node that runs
+    // one of the tasks.
     const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));
     if (row === undefined || (authFingerprint(row) === authFingerprint(before) && hasSamePublishOptions)) return;
     for (const { nodeId } of this.#view.tasksOfService(row.id)) if (nodeId !== undefined) this.own.add(nodeId);
@@ -175,7 +178,7 @@ export class AssignmentChanges {
     const isUnchanged =
       row !== undefined && before !== undefined && this.#guard.make(row, () => hasSameAssignment(row, before));
     if (isUnchanged !== true) this.own.add(task.nodeId);
-    // Standalone containers can be connected to and disconnected from networks while they run.
+    // A standalone container can be connected to a network, or disconnected from a network, while it is running.
     const isReconnected =
       isUnchanged === false &&
       before !== undefined &&
@@ -241,8 +244,9 @@ function serviceFingerprint(service: Service | undefined): string {
 }
 
 /**
- * Returns a fingerprint of the service's registry credentials. While an update waits for its release command or canary,
- * the existing replicas still use the previous spec's credentials, so those are included too.
+ * Returns a fingerprint of the service's registry credentials. The fingerprint also covers the credentials of the
+ * previous spec while an update waits for its release command or canary. The existing replicas still use those
+ * credentials during that time.
  */
 function authFingerprint(service: Service | undefined): string | undefined {
   if (service === undefined || !isHeld(service)) return service?.registryAuth;
@@ -264,7 +268,7 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
   return ports.map((port) => `port/${port.Protocol}/${port.PublishedPort ?? 0}`);
 }
 
-/** A fingerprint of what the task contributes to its service's load balancer backends and DNS records. */
+/** Returns a fingerprint of the task fields that affect the service's load balancer backends and DNS records. */
 function recordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || task.release !== undefined || !(isReady(task) || isAwaitingPorts(task))) return "";

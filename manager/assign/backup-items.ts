@@ -5,8 +5,8 @@ import type { Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 
 /**
- * Returns the backup jobs that the node must run. They contain no credentials, because the leader sends those when it
- * polls each job.
+ * Returns the backup jobs that the node must run. The jobs contain no credentials. The leader sends the credentials
+ * when it polls a job.
  */
 export function listBackupJobs(
   view: IndexedView,

@@ -8,13 +8,16 @@ import type { AppliedChange } from "../store/state.ts";
 import { ingressPorts, isBackend } from "./shared-items.ts";
 
 /**
- * A connection drain: a service's running tasks that must stop, and the nodes whose load balancers may still send
- * connections to those tasks.
+ * A connection drain. It lists the running tasks of a service that must stop, and the nodes whose load balancers may
+ * still send connections to those tasks.
  */
 export interface Drain {
   readonly tasks: readonly Task[];
   readonly callers: ReadonlySet<NodeId>;
-  /** Set if the nodes in `callers` are ingress nodes, whose proxies must also finish their in-flight requests. */
+  /**
+   * Set if the nodes in `callers` are ingress nodes. The proxies on these nodes must also finish their in-flight
+   * requests.
+   */
   readonly isProxy?: true;
   /**
    * True if the service has no other backend. The proxies then queue new requests until the replacement task is
@@ -23,7 +26,9 @@ export interface Drain {
   readonly holdsRequests?: boolean;
 }
 
-/** Returns the tasks that these changes remove from the load balancers because the tasks must stop. */
+/**
+ * Returns the tasks that must stop because of these changes, and that are therefore removed from the load balancers.
+ */
 export function findNewlyStopping(changes: readonly AppliedChange[]): readonly Task[] {
   return changes.flatMap(({ change, before }) => {
     if (change.table !== "task" || change.row === undefined || before === undefined) return [];
@@ -37,13 +42,13 @@ export function isStopping(task: Task): boolean {
 
 /**
  * Groups the stopping tasks into one connection drain per service. Omits tasks that receive no traffic from other
- * nodes, and tasks of removed services, whose traffic has nowhere else to go.
+ * nodes. Also omits tasks of removed services, because there are no other tasks to take over their traffic.
  */
 export function planDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   return [...planLoadBalancerDrains(view, stopping), ...planProxyDrains(view, stopping)];
 }
 
-/** Returns one drain per task, so that a long request delays only its own task. */
+/** Returns one drain per task, so that a long request delays the shutdown of only the task that serves it. */
 function planProxyDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   const routed = stopping.filter(({ serviceId }) => getRoutes(view.service(serviceId)).length > 0);
   const callers = new Set(routed.length === 0 ? [] : listIngressNodes(view).map(({ id }) => id));

@@ -9,7 +9,9 @@ import type { Task } from "../../model/task/task.ts";
 import { listIncomingTasks } from "../../model/volume/move.ts";
 import type { IndexedView } from "../store/reads.ts";
 
-/** Adds the digest of the stored image that the task may pull, if there is such an image. */
+/**
+ * Adds the digest of a stored image to the task's assignment, if the image store has an image that the task may pull.
+ */
 export function withStoredImage(view: IndexedView, node: Node, item: TaskItem): TaskItem {
   const image = node.description?.hasImageStore === true ? findTaskImage(view, item) : undefined;
   if (image === undefined) return item;
@@ -23,7 +25,7 @@ export function buildImageItems(
   activeTasks: readonly Task[],
 ): readonly (ImageItem | BlobItem)[] {
   if (node.description?.hasImageStore !== true) return [];
-  // The destination node of a volume move pulls the image in advance, before any task is assigned to it.
+  // The destination node of a volume move pulls the image in advance, before any task is assigned to that node.
   const incoming = listIncomingTasks(view.find("service", "trait", "moving"), node.id);
   const used = [...activeTasks, ...incoming].flatMap((task) => findTaskImage(view, task) ?? []);
   const images = new Set([...view.find("image", "node", node.id), ...used]);

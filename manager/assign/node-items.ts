@@ -24,9 +24,7 @@ import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
 
-/**
- * Caches the assignment built from each stored object, so that callers get the same instance until that object changes.
- */
+/** Caches the assignment for each stored object. Callers get the same assignment instance until the object changes. */
 export class ItemCache {
   readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
   readonly #secretsAndConfigs = new WeakMap<object, SecretOrConfigItem>();
@@ -97,8 +95,8 @@ export function buildNodeItems(
 }
 
 /**
- * Returns the tasks assigned to the node. Tasks with corrupt records are included, because they may be running and the
- * worker would stop them if they were omitted.
+ * Returns the tasks assigned to the node, including tasks whose stored records are corrupt. Such tasks may be running,
+ * and the worker would stop them if they were omitted.
  */
 export function getAssignedTasks(view: IndexedView, node: Node, guard: FaultGuard): readonly Task[] {
   return view.tasksOfNode(node.id).filter((task) => guard.make(task, () => isAssigned(task)) !== false);
@@ -124,7 +122,8 @@ function isStatusOnlyChange(row: Task, before: Task): boolean {
 function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   const cluster = assertPresent(view.cluster(), "the cluster object");
   const { meshPool, dataPathPort, rootMoveMs } = cluster;
-  // Withhold the encryption secret from a node with an older version, which would write it to disk.
+  // Do not send the encryption secret to a node that runs an older version, because that version would write the secret
+  // to disk.
   const { encryption } = node.description?.encryption === undefined ? withoutSecret(cluster) : cluster;
   const { id, slice, dataPathAddress, role } = node;
   const hostname = getHostname(node);
@@ -168,8 +167,8 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
 }
 
 /**
- * Returns one assignment per host-mode port. Two tasks can have the same port, because a task that is being prepared
- * shares it with its predecessor, which is still serving.
+ * Returns one assignment per host-mode port. Two tasks can have the same port: a new task that is being prepared, and
+ * the old task that is still serving.
  */
 function buildHostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
   const items = activeTasks.flatMap((task) => guard.make(task, () => getHostPorts(view, task)) ?? []);

@@ -14,8 +14,8 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
 }
 
 /**
- * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. Both the spec and the tasks
- * are checked, so that the result does not change while no task is ready. Nodes therefore keep routing open connections
+ * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. The spec is checked as well
+ * as the tasks, so that the result stays the same while no task is ready. Nodes can then keep routing open connections
  * during that time.
  */
 export function getDirectIpv6(
@@ -33,8 +33,8 @@ export function getDirectIpv6(
 }
 
 /**
- * Whether a task on these networks can be routed over IPv6. False if any of the networks uses a Docker Engine driver.
- * Such a network provides the task's default route, so replies would bypass the routing mesh.
+ * Whether traffic to a task on these networks can be routed over IPv6. False if any of the networks uses a Docker
+ * Engine driver. Such a network provides the task's default route, so replies would bypass the routing mesh.
  */
 function canRouteIpv6(view: View, networkIds: readonly string[]): boolean {
   const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);

@@ -39,7 +39,7 @@ export class ProxyPart {
     return this.#fileIdsByService.has(id);
   }
 
-  /** Rebuilds the items of these services, and the settings. */
+  /** Rebuilds the ingress settings and the items of these services. */
   refresh(view: IndexedView, ids: Iterable<ServiceId>): void {
     for (const id of ids) {
       const service = view.service(id);

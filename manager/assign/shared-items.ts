@@ -25,9 +25,10 @@ import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6, hasIpv6 } from "./port-ipv6.ts";
 
 /**
- * Whether the task receives load-balanced traffic. Job tasks can be backends too. Tasks on a down node are excluded
- * without checking the node, because the planner stops them or marks them `away` in the cycle in which the node goes
- * down.
+ * Whether the task receives load-balanced traffic. Job tasks can be backends too.
+ *
+ * This function does not need to check whether the task's node is down. When a node goes down, the planner stops its
+ * tasks or marks them `away` in the same planning cycle.
  */
 export function isBackend(task: Task): boolean {
   return isReady(task) && !isExcludedFromTraffic(task);
@@ -40,7 +41,7 @@ export function isReady(task: Task): boolean {
   );
 }
 
-/** Builds the item that gives other nodes this node's address. */
+/** Builds the assignment item that carries this node's address to other nodes. */
 export function peerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = getPeerEncryption(peer);
@@ -80,8 +81,8 @@ export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: N
 }
 
 /**
- * Builds a task's endpoint on an overlay network. The endpoint exists as long as the container may exist, even while it
- * is stopping.
+ * Builds a task's endpoint on an overlay network. The endpoint exists for as long as the container may exist, including
+ * while the container is stopping.
  */
 export function endpointItem(view: View, networkId: NetworkId, task: Task): EndpointItem | undefined {
   if (isTerminal(task) || task.nodeId === undefined || !isAssigned(task)) return undefined;
@@ -121,15 +122,15 @@ function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly st
   const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
   if (attachment === undefined) return undefined;
   const [name, ...aliases] = getContainerDnsNames(task);
-  // If service `db` sets `hostname: db`, the name must still resolve only to the virtual IP. Otherwise clients would
-  // bypass the load balancer.
+  // Skip names that already belong to the service. For example, if service `db` sets `hostname: db`, the name must
+  // still resolve only to the virtual IP. Otherwise clients would bypass the load balancer.
   const names = [name, ...aliases.filter((other) => !serviceNames.includes(other.toLowerCase()))];
   return { taskId: task.id, address: stripPrefixLength(attachment.address), names };
 }
 
 /**
- * Every node handles every ingress port, even if the service has no backends, so that connections are refused instead
- * of timing out.
+ * Builds the items for the service's ingress ports. Every node handles every ingress port, even if the service has no
+ * backends. Connections are then refused instead of timing out.
  */
 export function ingressItems(view: View, service: Service): readonly PortItem[] {
   const ports = ingressPorts(service);
@@ -154,8 +155,8 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
 }
 
 /**
- * Returns the container port that a published port maps to. A canary task uses the ports of the new spec, which may
- * omit this published port or map it to a different container port.
+ * Returns the container port that a published port maps to. A canary task uses the ports of the new spec. That spec may
+ * omit this published port, or map it to a different container port.
  */
 function getTargetPort(port: PortConfig, canary: Task | undefined): number | undefined {
   if (canary === undefined) return port.TargetPort;

@@ -9,7 +9,7 @@ export interface SharedItem {
 
 const encoder = new TextEncoder();
 
-/** The length of the change history. A node that is further behind needs a full resync. */
+/** The maximum length of the change history. A node that has missed more changes than this needs a full resync. */
 const maxTrackedChanges = 10_000;
 
 /**

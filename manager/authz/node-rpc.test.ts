@@ -24,7 +24,10 @@ import { allowedCallers, type CallerRule, isDemotedManager } from "./node-rpc.ts
  * call may still fail for another reason, so denied calls are recognized by their status metadata.
  */
 
-/** The expected rules are duplicated here on purpose, because the table under test cannot verify itself. */
+/**
+ * The expected rules are listed here a second time on purpose. Reading them from the production table would compare
+ * that table with itself.
+ */
 const expectedRules: Readonly<Record<string, CallerRule>> = {
   "/skein.v1.Authority/GetRoot": "anybody",
   "/skein.v1.Authority/Issue": "anybody",
@@ -188,7 +191,10 @@ interface Status {
   readonly refusedAtTheDoor: boolean;
 }
 
-/** Calls the RPC with an empty message and returns the final status. A stream that stays open counts as allowed. */
+/**
+ * Calls the RPC with an empty message and returns the final status. If a stream stays open, the call is treated as
+ * allowed.
+ */
 function callAndGetStatus(method: (typeof methods)[number], credentials: grpc.ChannelCredentials): Promise<Status> {
   const client = createClient(address, credentials);
   const { promise, resolve } = Promise.withResolvers<Status>();

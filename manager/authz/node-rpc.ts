@@ -11,11 +11,11 @@ import { formatClockTime, getSigningTime } from "../ca/renewal.ts";
 
 /**
  * The kinds of caller that an RPC can allow. `node` is any node of this cluster. `peer` is any manager, including a
- * demoted manager. Raft needs `peer` to notify a demoted manager of its removal.
+ * demoted manager. Raft RPCs use `peer`, because Raft must notify a demoted manager of its removal.
  */
 export type CallerRule = "anybody" | "node" | "manager" | "peer";
 
-/** The allowed callers of every RPC that managers serve. Unlisted RPCs are denied. */
+/** The allowed callers for each RPC that managers serve. An RPC that is not listed here is denied. */
 export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   [authority.getRoot.path]: "anybody",
   [authority.issue.path]: "anybody", // Anyone may call this RPC, because its handler checks for a join token or a certificate.
@@ -36,7 +36,7 @@ export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   "/raft.Raft/Install": "peer",
 };
 
-/** A locked manager may call only the RPCs that its running tasks need. */
+/** The RPCs that a locked manager may call. They are limited to what the tasks running on that manager need. */
 const lockedManagerRpcs: ReadonlySet<string> = new Set([
   dispatcher.session.path,
   dispatcher.publishLog.path,
@@ -45,7 +45,7 @@ const lockedManagerRpcs: ReadonlySet<string> = new Set([
 
 export interface AccessOptions {
   readonly clusterId: ClusterId;
-  /** The cluster state that this manager has applied, which may still be empty. */
+  /** Returns the cluster state that this manager has applied so far. The state may still be empty. */
   view(): Pick<View, "cluster" | "node">;
   /**
    * Whether this manager is the leader and has applied all earlier entries. If so, an unknown node is definitely not in
@@ -71,8 +71,8 @@ export function createAccessInterceptor(options: AccessOptions): grpc.ServerInte
 }
 
 /**
- * Returns the status for a denied call. It carries a marker, so that logs and tests can distinguish it from a handler's
- * error.
+ * Returns the gRPC status for a denied call. The status carries a marker, so that logs and tests can distinguish a
+ * denial from a handler's error.
  */
 function toDeniedStatus(denial: SkeinError): grpc.StatusObject {
   const status = toStatus(denial);
@@ -112,8 +112,8 @@ function getCallerWorkerIdentity(call: AuthenticatedCall): WorkerIdentity | unde
 
 /**
  * Whether the caller presents a manager certificate although its node has been demoted. Returns false if the
- * certificate is newer than the stored node. In that case the node was promoted, and this manager has not applied the
- * promotion yet.
+ * certificate is newer than the stored node record. In that case the node was promoted, and this manager has not
+ * applied the promotion yet.
  */
 export function isDemotedManager(view: Pick<View, "node">, call: AuthenticatedCall): boolean {
   const certificate = call.getAuthContext().sslPeerCertificate;

@@ -12,7 +12,7 @@ import { findUsers, getNodeName, listTasks, listVolumes, locateReplica, type Rep
 /** The reason why a backup or restore cannot start now. */
 export interface Obstacle {
   readonly obstacle: string;
-  /** True if the obstacle is temporary and will clear without user action. */
+  /** True if the obstacle is temporary and will go away without user action. */
   readonly isBrief?: boolean;
 }
 

@@ -10,8 +10,8 @@ import { expandVolumeName, findMountingTasks, getNextTask, getTemplateNode } fro
 import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
 
 /**
- * One replica of a service, identified by its slot. While an update waits for its release command or canary, `service`
- * has the previous spec, which the replicas still run (see `getServingService`).
+ * One replica of a service, identified by its slot. While an update waits for its release command or canary, the
+ * replicas still run the previous spec, so `service` contains that spec (see `getServingService`).
  */
 export interface Replica {
   readonly service: Service;
@@ -57,7 +57,7 @@ export function locateReplica(view: View, replica: Replica): VolumeLocation {
   return new VolumeLocator(view, service, service.spec.TaskTemplate).locate(slot, findLastNode(view, replica));
 }
 
-/** Returns the tasks of all services that may be using one of the volumes on that node. */
+/** Returns the tasks that may be using one of the volumes on that node. Tasks of all services are included. */
 export function findUsers(view: View, nodeId: NodeId, names: readonly string[]): readonly Task[] {
   const copies = names.flatMap((name) => view.volume(volumeId(nodeId, name)) ?? []);
   return [...new Set(copies.flatMap((copy) => findMountingTasks(view, copy)))];

@@ -52,8 +52,8 @@ export function planRestoreJob(
   }
   const isRestored = (volume: ReplicaVolume): boolean =>
     dump === undefined ? parts.has(volume) : policy?.sources.includes(volume.source) === true;
-  // An in-place restore touches only the volumes in the backup. A recovery on another node or a verification in a
-  // scratch container must create all volumes, because none of them exist there.
+  // An in-place restore changes only the volumes that are in the backup. A recovery on another node, or a verification
+  // in a scratch container, starts without any volumes and must create all of them.
   const volumes = (kind === "restore" ? mounted.filter(isRestored) : mounted).map((volume) => {
     const snapshot = parts.get(volume)?.snapshot;
     return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
@@ -132,8 +132,8 @@ export function findLostCopies(view: View, replica: Replica): readonly Volume[] 
 }
 
 /**
- * Returns the volume copies that belong to this replica. If several replicas mount the same volume name, each has a
- * separate copy on the node where it last ran.
+ * Returns the volume copies that belong to this replica. Several replicas may mount the same volume name. Each replica
+ * then has its own copy, on the node where that replica last ran.
  */
 function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefined): readonly Volume[] {
   const nodeId = lastNodeId ?? ("node" as NodeId); // If the node is unknown, use a placeholder ID. Volume names that are templated with the node ID then match no copy.
@@ -150,9 +150,7 @@ function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefi
   );
 }
 
-/**
- * Returns the reason why a replica without available data cannot be restored to this node, if there is such a reason.
- */
+/** Checks whether a replica whose data is unavailable can be restored to this node. Returns the reason if it cannot. */
 export function findNodeObstacle(view: View, replica: Replica, node: Node): string | undefined {
   // Reject only nodes that are down. Right after a leader change, every node's state is "unknown", and that must not
   // fail the restore.
@@ -168,7 +166,9 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   return conflictingVolume && `it already has different data in volume ${conflictingVolume.name}`;
 }
 
-/** Throws if a task of another replica or service uses the volumes, because they cannot be replaced in that case. */
+/**
+ * Throws if a task of another replica or service uses the volumes. Volumes cannot be replaced while they are in use.
+ */
 function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
   for (const { name } of job.volumes) {
     const other = findUsers(view, nodeId, [name]).find(

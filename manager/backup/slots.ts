@@ -5,8 +5,8 @@ import { getMode, type Service } from "../../model/service/service.ts";
 
 /**
  * Returns the slot numbers of a replicated service in ascending order. The numbers can have gaps, because scaling down
- * may remove any replica. Replicas without a task are numbered as the planner would number them: first with the slots
- * that the service used before it was stopped, and then with the lowest unused numbers.
+ * may remove any replica. Replicas without a task get the numbers that the planner would assign. The planner first
+ * reuses the slots from before the service was stopped, and then takes the lowest unused numbers.
  */
 export function listSlots(view: View, { id, spec, stoppedSlots = [] }: Service): readonly number[] {
   const mode = getMode(spec.Mode);

@@ -11,14 +11,14 @@ export interface Identity {
 /** The common name in every node's certificate. Certificates contain no addresses, because a node's address may change. */
 export const commonServerName = "skein";
 
-/** A certificate's subject, as TLS libraries return it: a field with several values is an array. */
+/** A certificate's subject in the format of TLS libraries. A field with several values is an array. */
 export interface Subject {
   readonly CN?: string | readonly string[] | undefined;
   readonly OU?: string | readonly string[] | undefined;
   readonly O?: string | readonly string[] | undefined;
 }
 
-/** `locked` is the role in the certificate that a manager uses between a restart and `swarm unlock`. */
+/** A manager uses a certificate with the role `locked` from its restart until `swarm unlock` is run. */
 export type CertificateRole = Role | "locked";
 
 /** An identity that may open a worker session. */
@@ -39,8 +39,8 @@ export function getOrganizationalUnit(role: CertificateRole): string {
 
 /**
  * Parses the identity in a certificate's subject. Returns undefined if the certificate is not a node certificate. Also
- * returns undefined for a locked manager's certificate, which must never be renewed or exchanged for a manager
- * certificate.
+ * returns undefined for the certificate of a locked manager, because that certificate must never be renewed or
+ * exchanged for a manager certificate.
  */
 export function parseIdentity(subject: Subject): Identity | undefined {
   const identity = parseWorkerIdentity(subject);

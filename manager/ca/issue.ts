@@ -10,7 +10,7 @@ import { findDerivedToken, getTokenRole } from "./join-token.ts";
 export interface IssueRequest {
   readonly cluster: Cluster;
   readonly now: Instant;
-  /** A join token; empty for a renewal, which needs `caller`. */
+  /** The join token. It is empty for a renewal. A renewal requires `caller` instead. */
   readonly token: string;
   /** The identity in the caller's certificate, or undefined if the caller has no certificate. */
   readonly caller?: Identity;
@@ -52,7 +52,10 @@ export function requireNotRemoved(cluster: Cluster, nodeId: NodeId, now: Instant
   throw new SkeinError("FORBIDDEN", { reason: `node ${nodeId} was removed from this swarm. ${rejoinHint}` });
 }
 
-/** Whether the node was removed from the cluster. If so, its certificate is rejected even if it is still valid. */
+/**
+ * Whether the node was removed from the cluster. The certificate of a removed node is rejected even if it has not
+ * expired.
+ */
 export function isRemoved(cluster: Cluster, nodeId: NodeId, now: Instant): boolean {
   return cluster.removedNodes.some((removed) => removed.id === nodeId && removed.until > now);
 }

@@ -21,7 +21,10 @@ export function createJoinToken(root: string, random: Uint8Array): string {
   return `SWMTKN-1-${toBase36(hashRoot(root), digestLength)}-${toBase36(toHex(random.subarray(0, secretBytes)), secretLength)}`;
 }
 
-/** Returns a token in the same format as `parent`, whose secret does not reveal the parent's secret. */
+/**
+ * Derives a new token from `parent`, in the same format. The secret of the new token does not reveal the secret of
+ * `parent`.
+ */
 export function deriveJoinToken(parent: string, id: string): string {
   const secret = createHmac("sha256", parent).update(id).digest().subarray(0, secretBytes);
   return `${parent.slice(0, -secretLength)}${toBase36(toHex(secret), secretLength)}`;

@@ -2,7 +2,7 @@ import { backoffDelay } from "../../base/backoff.ts";
 import type { Instant } from "../../base/clock.ts";
 
 export const dayMs = 24 * 3_600_000;
-/** Certificates are backdated by an hour, for nodes whose clock is behind. */
+/** Certificates are backdated by an hour, so that nodes whose clock is behind accept them. */
 const backdateMs = 3_600_000;
 const rootValidityMs = 20 * 365 * dayMs;
 const nodeValidityMs = 90 * dayMs;

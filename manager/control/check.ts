@@ -23,9 +23,9 @@ export function requireRow<Name extends Exclude<TableName, "cluster">>(
 }
 
 /**
- * Whether the version that the caller sent is recent enough to include the latest spec change. Always false if the spec
- * was changed earlier in the same planning cycle, because the caller cannot have seen that change. Status changes made
- * by the managers are ignored.
+ * Whether the version that the caller sent includes the latest spec change. Status changes made by the managers are
+ * ignored. Always false if the spec was changed earlier in the same planning cycle, because the caller cannot have seen
+ * that change.
  */
 export function isInSequence(draft: Draft, table: TableName, { id, meta }: Rows[TableName], version: number): boolean {
   const { specIndex = draft.touched(table, id) ? 0 : meta.version } = meta;
@@ -42,7 +42,7 @@ export function getCluster(draft: Draft): Cluster {
   return assertPresent(draft.cluster(), "the cluster's row");
 }
 
-/** The subnets of all networks, including those that are being removed. */
+/** Returns the subnets of all networks, including networks that are being removed. */
 export function listSubnets(draft: Draft): readonly string[] {
   return getNetworkSubnets([...draft.networks()]);
 }

@@ -8,8 +8,8 @@ export interface Context {
   /** The current Raft voters. They are used to reject a demotion that would cause loss of quorum. */
   readonly voters: readonly Voter[];
   /**
-   * Returns the reason why a certificate chain and key are not valid for the hosts, if there is such a reason. Absent
-   * in simulations, which have no cryptography.
+   * Checks a certificate chain and key against the hosts, and returns the reason if they are not valid. This function
+   * is absent in simulations, because simulations have no cryptography.
    */
   findCertificateProblem?(pem: string, hosts: readonly string[]): string | undefined;
 }

@@ -33,8 +33,8 @@ import { forgetVolume, rejectRemovalWithData, reportVolumes, useVolume } from ".
 import { advanceMove, cancelMove, moveService, noteBlockedMove, releaseVolume } from "./volume-move/commands.ts";
 
 /**
- * Executes a command and writes its changes to `draft`, an uncommitted transaction. If the command throws SkeinError,
- * its writes must be discarded, so callers pass a nested draft.
+ * Executes a command and writes its changes to `draft`, which is an uncommitted transaction. If the command throws
+ * SkeinError, its writes must be discarded. Callers therefore pass a nested transaction.
  */
 export function execute(draft: Draft, command: Command, context: Context): CommandResult {
   const { key } = command;

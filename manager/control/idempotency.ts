@@ -6,9 +6,9 @@ import { newMeta } from "../../model/cluster/meta.ts";
 import type { Draft } from "../store/draft.ts";
 
 /**
- * Applies a change with an idempotency key once, and returns the stored result for retries. The change and its result
- * are written in the same transaction, so the Raft entry contains both or neither. Errors are not stored: nothing
- * changed, so a retry is evaluated again.
+ * Applies a change that has an idempotency key. The change is applied only once, and retries get the stored result. The
+ * change and its result are written in the same transaction, so the Raft entry contains both or neither. Errors are not
+ * stored. A failed attempt changes nothing, so a retry is evaluated again.
  */
 export function applyOnce(draft: Draft, key: IdempotencyKey, now: Instant, change: () => CommandResult): CommandResult {
   const stored = getStoredResult(key, draft.keyedChange(key.id));

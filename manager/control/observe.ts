@@ -56,7 +56,7 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   observeStandalone(draft, task, report);
 }
 
-/** Whether a worker reports an error about a task that it cannot stop. */
+/** Whether the report contains a new error for a task that the worker cannot stop. */
 function hasNewError(task: Task, report: TaskReport): report is TaskReport & { readonly error: string } {
   return !isTerminal(task) && report.error !== undefined && report.error !== task.status.error;
 }
@@ -94,9 +94,9 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
 }
 
 /**
- * Whether this report shows that a release command ran, although it was never reported as running. A short command can
- * exit that quickly. The run must still be recorded, so that the replicas are scheduled on the node that has the
- * volumes it wrote.
+ * Whether this report shows that a release command has run, although no earlier report showed the command as running.
+ * This happens if the command exits very quickly. The run must still be recorded, so that the replicas are scheduled on
+ * the node where the command wrote to the volumes.
  */
 function isUnreportedReleaseRun({ release, status }: Task, { state }: TaskReport): boolean {
   return release !== undefined && status.runningAt === undefined && (state === "complete" || state === "failed");
@@ -115,8 +115,8 @@ function withPullStatus(status: TaskStatus, report: TaskReport): TaskStatus {
 }
 
 /**
- * Copies the fields that DNS records depend on from the report into the status. These fields can change while the task
- * state stays the same. Returns the same status object if nothing changed.
+ * Copies the DNS-related fields from the report into the status. These fields can change while the task state stays the
+ * same. Returns the same status object if nothing changed.
  */
 function withReportedNames(status: TaskStatus, report: TaskReport): TaskStatus {
   const { hostname: _hostname, containerName: _name, isStarted: _started, ...rest } = status;

@@ -89,8 +89,8 @@ function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service |
 }
 
 /**
- * Whether this change makes the object exceed the limit. If an older version stored an object that already exceeds the
- * limit, the object can still be changed, for example scaled down or drained.
+ * Whether this change makes the object exceed the limit. An older version may have stored an object that already
+ * exceeds the limit. Such an object can still be changed, for example scaled down or drained.
  */
 function newlyExceedsLimit(maxBytes: number, bytes: number, storedBytes: number): boolean {
   return bytes > maxBytes && storedBytes <= maxBytes;
@@ -110,8 +110,8 @@ function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): 
 }
 
 /**
- * Returns the total size of the ports and network attachments of all tasks: the size for one task multiplied by the
- * number of tasks. Every task stores its own copy, and the assignment for each port lists every task.
+ * Returns the total size of the ports and network attachments of all tasks. This is the size for one task multiplied by
+ * the number of tasks, because every task stores its own copy, and the assignment for each port lists every task.
  */
 function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   const mode = getMode(spec.Mode);

@@ -135,8 +135,8 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
       const fix = `stop the service first with "skein service stop ${service.spec.Name}"`;
       throw precondition(`volume ${name} on ${hostname} is in use by service ${service.spec.Name}: ${fix}`);
     }
-    // Stop the task now. Otherwise, when the task's node returns, the task would be kept and its replacement would be
-    // stopped.
+    // Stop the task now. Otherwise, if the task's node came back, the planner would keep this task and stop its
+    // replacement.
     const neverStarted = task.desiredState === "ready" && { neverStarted: true };
     draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }
@@ -150,8 +150,8 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
 }
 
 /**
- * Requires --force to remove a node with volume data that services need. A warning would not be enough, because the
- * docker CLI prints none for `node rm`.
+ * Requires --force to remove a node that has volume data which services need. A warning would not be enough, because
+ * the docker CLI does not print warnings for `node rm`.
  */
 export function rejectRemovalWithData(
   draft: Draft,
@@ -171,7 +171,10 @@ export function rejectRemovalWithData(
   throw precondition(`node ${getHostname(node) || id} can't be removed without --force: ${cause}; ${fix}`);
 }
 
-/** Warnings for a new service whose first task will wait for its data, or will not use the existing data. */
+/**
+ * Returns warnings for a new service if its first task will have to wait for its volume data, or will not use the
+ * existing data.
+ */
 export function getVolumeWarnings(draft: Draft, service: Service): readonly string[] {
   if (!followsVolumes(service)) return [];
   const locator = new VolumeLocator(draft, service, service.spec.TaskTemplate);

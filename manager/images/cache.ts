@@ -45,15 +45,15 @@ export function findUsableCopy(view: View, { stack, digest }: WantedImage, node:
 export interface DownloadPlan {
   /** The blobs that must come from the registry. */
   readonly missing: readonly BlobDescriptor[];
-  /** The nodes that already have the blobs that are not in `missing`. */
+  /** The nodes that already have the remaining blobs, which are not listed in `missing`. */
   readonly seeds: readonly NodeId[];
 }
 
 /**
- * Plans the download of an image whose manifests were fetched with the stack's registry credentials. Having a manifest
- * does not prove access to the blobs that it lists, because a user can serve any manifest from their own registry.
+ * Plans the download of an image whose manifests were fetched with the stack's registry credentials. A manifest does
+ * not prove that the stack may access the listed blobs, because a user can serve any manifest from their own registry.
  * Existing blobs are therefore reused only from the stack's own images, and from images of the same repository. Returns
- * undefined if caching the image would give the stack blobs that it is not allowed to access.
+ * undefined if caching the image would give the stack access to blobs that it must not read.
  */
 export function planDownload(view: View, wanted: WantedImage, { blobs }: ImageContent): DownloadPlan | undefined {
   const canReuseBlobs = ({ owners }: StoredImage): boolean =>
@@ -74,12 +74,14 @@ export function planDownload(view: View, wanted: WantedImage, { blobs }: ImageCo
   return { missing: [...missing.values()], seeds: [...seeds] };
 }
 
-/** Returns available nodes that together have all blobs of the image, or no nodes. */
+/**
+ * Returns available nodes that together have all blobs of the image. Returns an empty list if there are no such nodes.
+ */
 function listProviders(view: View, image: StoredImage): readonly NodeId[] {
   const holders = listAvailableImageHolders(view, image);
   const { seeds = [], failures = [] } = image;
   if (holders.length > 0) return holders;
   const available = seeds.filter((id) => isImageStoreAvailable(view.node(id)));
-  // If a copy has failed, the available seed nodes evidently lack a blob, so they cannot provide the image.
+  // A failed copy indicates that the available seed nodes lack a blob, so these nodes cannot provide the image.
   return failures.length === 0 ? available : [];
 }

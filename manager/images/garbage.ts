@@ -9,16 +9,16 @@ import { isImageCacheOn } from "../../model/registry/cache.ts";
 
 export interface Garbage {
   /**
-   * The images that lose at least one owner, each updated to list only its remaining owners. An image without owners
-   * must be deleted.
+   * The images that lose at least one owner. Each image lists only its remaining owners. An image without owners must
+   * be deleted.
    */
   readonly images: readonly StoredImage[];
   readonly uploadIds: readonly string[];
 }
 
 /**
- * Finds the stacks' claims on images (`owners`) that no tag, service, revision or task still needs. Also finds layers
- * left over from abandoned pushes.
+ * Finds the image owners (stacks) that no longer need an image for any tag, service, revision or task. Also finds
+ * layers that are left over from abandoned pushes.
  */
 export function findGarbage(view: View, now: Instant): Garbage {
   const uploadIds = [...view.layerUploads()]
@@ -33,7 +33,7 @@ export function findGarbage(view: View, now: Instant): Garbage {
   if (candidates.length === 0) return { images: [], uploadIds };
   const references = listImageReferences(view);
   const images = candidates.flatMap((image) => {
-    // Evict a cached image from a nearly full disk even if a rollback might need it, because it can be downloaded from
+    // If a disk is nearly full, evict a cached image even if a rollback might need it. The image can be downloaded from
     // the registry again.
     const isEvictable = isCacheOnlyImage(image) && listSources(image).some((id) => hasNearlyFullDisk(view.node(id)));
     const users = references.get(image.id)?.filter(({ isCurrent, hasTask }) => !isEvictable || isCurrent || hasTask);

@@ -13,8 +13,8 @@ export interface PlacementInputs {
 }
 
 /**
- * The maximum number of available nodes that are told to store one image. If the source nodes are faulty, every newly
- * chosen node fails too, so without this limit the image would be assigned to all nodes.
+ * The maximum number of available nodes to which one image is assigned. If the source nodes are faulty, the copy fails
+ * on every newly chosen node. Without this limit, the image would then be assigned to all nodes.
  */
 const availableTargetsMax = 2 * copyCount;
 
@@ -55,7 +55,8 @@ class PlacementPlanner {
       // Drop surplus copies only if all remaining nodes are ready. A node that has not reconnected after a leader
       // change may have failed together with the previous leader.
       const areKeptHoldersReady = keptHolders.every((id) => this.#view.node(id)?.status.state === "ready");
-      // Keep the copies on nodes that are down. They cost nothing, and one of them may become the last remaining copy.
+      // Keep the copies on nodes that are down. Such copies cost nothing, and one of them may become the last remaining
+      // copy.
       const holders = areKeptHoldersReady
         ? [...keptHolders, ...complete.filter((id) => !this.#isAvailable(id))]
         : complete;
@@ -124,8 +125,8 @@ class PlacementPlanner {
   #getCost(image: StoredImage, node: Node): readonly number[] {
     const assigned = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
     const [isCached, isDrained] = [isCacheOnlyImage(image), node.spec.Availability === "drain"];
-    // Prefer the leader for pushed images, because uploads pass through it anyway. Cached images do not, and they must
-    // not all accumulate on the disk that holds the Raft log.
+    // Prefer the leader for pushed images, because uploads pass through the leader anyway. Cached images do not pass
+    // through the leader, and they must not all accumulate on the disk that holds the Raft log.
     const isPreferred = isCached ? image.seeds?.includes(node.id) === true : node.id === this.#inputs.leaderId;
     return [
       Number(getExhaustedDirectories(node).length > 0),

@@ -12,8 +12,8 @@ import {
 } from "../../model/parse/schema.ts";
 
 /**
- * The maximum length of an error message. It is limited because errors are stored in the image's record, which is
- * rewritten whenever the image changes.
+ * The maximum length of an error message. Errors are stored in the image's record, and the whole record is rewritten
+ * whenever the image changes.
  */
 const errorLengthMax = 500;
 const copiesMax = 100_000;

@@ -45,20 +45,20 @@ export interface ManagerOptions {
   readonly address: string;
   /** The directory of the Raft log. */
   readonly directory: string;
-  /** The file that records a loss of quorum alert until it is resolved. */
+  /** The file that stores an alert about loss of quorum until the alert is resolved. */
   readonly quorumAlertPath: string;
   readonly raftKey: Uint8Array;
-  /** Previous keys that files in the Raft directory may still be encrypted with. */
+  /** The previous encryption keys. Some files in the Raft directory may still be encrypted with these keys. */
   readonly olderRaftKeys?: readonly Uint8Array[];
   /** The unlock keys for this manager's disk, starting with the current key. Empty if autolock is off. */
   readonly unlockKeys?: () => readonly string[];
-  /** True for the first start of a new cluster, whose only member is this manager. */
+  /** True on the first start of a new cluster. This manager is then the only member. */
   readonly bootstrap: boolean;
   readonly trust: Trust;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Handles a client request that a follower forwarded. Must not forward it again. */
+  /** Handles a client request that a follower forwarded. The handler must not forward the request again. */
   readonly handle: (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
   /** Called on a fatal error. */
   readonly onFatal: (error: unknown) => void;
@@ -77,7 +77,8 @@ const transferTimeoutMs = 2_000;
 const pingTimeoutMs = 3_000;
 
 /**
- * A manager, whether leader or follower: a Raft member with the committed state, and the gRPC services for other nodes.
+ * A manager, either the leader or a follower. It consists of a Raft member, the committed state, and the gRPC services
+ * for other nodes.
  */
 export class Manager {
   readonly store: Store;
@@ -87,8 +88,8 @@ export class Manager {
   readonly #listener: ManagerListener;
   #leader: Leader | undefined;
   /**
-   * When this manager last had a leader, on the monotonic clock. Initially -Infinity, because the history before
-   * startup is unknown.
+   * The time at which this manager last had a leader, on the monotonic clock. The initial value is -Infinity, because
+   * nothing is known about the time before startup.
    */
   #leaderlessSince: number | undefined = Number.NEGATIVE_INFINITY;
   readonly #reads: FollowerReads;
@@ -223,8 +224,8 @@ export class Manager {
   }
 
   /**
-   * Whether this manager has no disk space for the Raft log. Its state then falls behind, even if it is connected to
-   * the leader.
+   * Whether this manager has no disk space for the Raft log. If so, its copy of the cluster state falls behind, even
+   * while the manager is connected to the leader.
    */
   get isDiskFull(): boolean {
     return this.raft.status().diskFull;
@@ -236,8 +237,9 @@ export class Manager {
   }
 
   /**
-   * Decides whether a client request is handled locally or forwarded to the leader. If there is no leader before the
-   * timeout, throws SkeinError NO_LEADER or MANAGER_STARTING, or UNAVAILABLE if a manager's disk is full.
+   * Decides whether a client request is handled locally or forwarded to the leader. Throws a SkeinError if no leader is
+   * found before the timeout. The code is UNAVAILABLE if a manager's disk is full, and otherwise NO_LEADER or
+   * MANAGER_STARTING.
    */
   async access(signal: AbortSignal): Promise<ClusterAccess> {
     const first = await this.#confirmLeadership(signal);
@@ -270,8 +272,8 @@ export class Manager {
   }
 
   /**
-   * Returns a read index that a quorum has confirmed. After a follower has applied this index, it can serve all reads
-   * that arrived before it requested the index. Throws NotLeaderError.
+   * Returns a read index that a quorum has confirmed. Once a follower has applied this index, the follower can serve
+   * all reads that arrived before its request for the index. Throws NotLeaderError.
    */
   async readPoint(
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,
@@ -283,7 +285,10 @@ export class Manager {
     return leader.readPoint(index);
   }
 
-  /** Waits until this sole manager becomes the leader, then writes the first entry of a new cluster. */
+  /**
+   * Waits until this manager, which is the only member, becomes the leader. Then writes the first entry of a new
+   * cluster.
+   */
   async seed(command: SeedCommand, signal: AbortSignal): Promise<void> {
     while (this.#leader === undefined) {
       signal.throwIfAborted();
@@ -318,7 +323,7 @@ export class Manager {
     await this.raft
       .transferLeadership(undefined, { signal: AbortSignal.timeout(transferTimeoutMs) })
       .catch((error: unknown) => {
-        // The other managers will still elect a leader about a second later.
+        // The failure is not fatal. The other managers will elect a leader about a second later.
         this.#options.log("warn", "failed to transfer leadership before shutdown", { error: getErrorMessage(error) });
       });
   }
@@ -399,12 +404,12 @@ export class Manager {
   }
 
   /**
-   * Returns the leader's components once a quorum has confirmed this manager's leadership, which guarantees that the
-   * state is current.
+   * Returns the leader's components once a quorum has confirmed this manager's leadership. That confirmation guarantees
+   * that the state is current.
    */
   async #confirmLeadership(signal: AbortSignal): Promise<Leader | undefined> {
     const leader = this.#leader;
-    // A new leader serves reads only after it has committed an entry, which needs disk space.
+    // A new leader can serve reads only after it has committed an entry, and that commit needs disk space.
     if (leader?.loop.isCaughtUp === false && lacksQuorumForSpace(this.raft.status())) return undefined;
     if (leader === undefined || (await this.#readIndex({ signal })) === undefined) return undefined;
     return leader === this.#leader && this.store.state.cluster() !== undefined ? leader : undefined;

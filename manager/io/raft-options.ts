@@ -11,9 +11,9 @@ import type { ManagerOptions } from "./manager.ts";
 import type { Store } from "./store.ts";
 
 /**
- * The Raft heartbeat interval in ticks. The interval is long because heartbeats account for most of an idle manager's
+ * The Raft heartbeat interval in ticks. The interval is long, because heartbeats account for most of an idle manager's
  * work. A long interval does not slow down failover, because a follower's election timer starts at the last heartbeat.
- * Even the shortest election timeout covers three heartbeat intervals.
+ * Even the shortest election timeout is at least three heartbeat intervals long.
  */
 export const heartbeatTicks = 3;
 
@@ -51,7 +51,7 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
   };
 }
 
-/** The default snapshot interval is used as long as the cluster state is no larger than this. */
+/** The default snapshot interval applies while the cluster state is no larger than this size. */
 const smallStateBytes = 16 * 1024 * 1024;
 
 /**
@@ -64,8 +64,8 @@ export function getSnapshotEntries(interval: number, snapshotBytes: number): num
 }
 
 /**
- * Checks that a Raft message comes from the node that owns the sender's member ID. A member ID that belongs to no known
- * node is accepted, because the local state may be behind.
+ * Checks that a Raft message comes from the node that owns the member ID in `from`. If no known node owns that ID, the
+ * message is accepted, because the local state may be out of date.
  */
 function authorize(store: Store, call: PeerCall, from: number): void {
   if (isDemotedManager(store.state, call)) throw new PeerRemovedError(from);

@@ -12,8 +12,8 @@ type Proposal = Entry & { readonly bytes: Uint8Array };
 type ProposalOutcome = "committed" | "lost" | "unknown";
 
 /**
- * This manager's replica of the cluster state. Only Raft modifies it. Other code reads it and listens for committed
- * changes.
+ * This manager's replica of the cluster state. Only Raft modifies the state. Other code reads the state and listens for
+ * committed changes.
  */
 export class Store implements StateMachine {
   #state: State = createState();
@@ -37,8 +37,8 @@ export class Store implements StateMachine {
   }
 
   /**
-   * Recent events. Every manager keeps them, because after a leader change clients request missed events from the new
-   * leader.
+   * The most recent events. Every manager keeps these events, because clients request missed events from the new leader
+   * after a leader change.
    */
   get latestEvents(): readonly SwarmEvent[] {
     return this.#latestEvents;
@@ -51,19 +51,19 @@ export class Store implements StateMachine {
   }
 
   /**
-   * Registers an entry that this manager is about to propose, so that it need not be decoded if the same bytes are
-   * committed. Only one proposal is in flight at a time.
+   * Registers an entry that this manager is about to propose. If the same bytes are committed, the entry does not have
+   * to be decoded. Only one proposal is in flight at a time.
    */
   propose(entry: Proposal): void {
-    // If a proposal from an earlier term is still pending, it was lost. A re-elected leader has already applied all
-    // earlier entries, so a committed proposal would have been settled by now.
+    // A proposal that is still pending from an earlier term was lost. A re-elected leader has already applied all
+    // earlier entries, so a committed proposal would no longer be pending.
     this.#settle("lost");
     this.#pendingProposal = entry;
   }
 
   /**
-   * Resolves with the outcome of the last proposal. The next applied entry determines the outcome, because that entry
-   * is either the proposal itself or another leader's entry that replaced the proposal.
+   * Resolves with the outcome of the last proposal. The next applied entry determines the outcome. That entry is either
+   * the proposal itself, or an entry from another leader that replaced the proposal.
    */
   proposalOutcome(): Promise<ProposalOutcome> {
     if (this.#pendingProposal === undefined) return Promise.resolve(this.#lastOutcome);

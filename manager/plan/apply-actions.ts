@@ -29,8 +29,8 @@ import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./reconcile/s
 import { getHoldTaskFields } from "./release/task-fields.ts";
 
 /**
- * Writes a reconciler's actions to `draft`, the uncommitted changes of this planning cycle. Returns false if the
- * cycle's budget ran out. The next cycle then reconciles the service again.
+ * Writes a reconciler's actions to `draft`, which holds the uncommitted changes of this planning cycle. Returns false
+ * if the cycle's budget ran out. The next cycle then reconciles the service again.
  */
 export function applyActions(draft: Draft, service: Service, actions: readonly Action[], cycle: PlanContext): boolean {
   if (actions.length === 0) return true;
@@ -141,8 +141,8 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
     spec: cycle.spec,
     specVersion: service.specVersion,
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
-    // If an older task in the slot may still be running, the new task is created as `ready`, and `promote` decides when
-    // it starts.
+    // If an older task in the slot may still be running, create the new task with the desired state `ready`. The
+    // `promote` function later decides when the new task starts.
     desiredState: isFenced(service) || stoppingTaskId !== undefined ? "ready" : action.desired,
     status: { state: "new", timestamp: now, message: "created" },
     attachments: [],
@@ -165,14 +165,15 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
   }
 }
 
-/** Returns the slot's latest task that is still stopping, if the new task must wait for it. */
+/** Returns the newest task in the slot that is still stopping, if the new task must wait for that task. */
 function findStoppingPredecessor(
   draft: Draft,
   service: Service,
   { slot, nodeId, desired, canary }: StartAction,
   { now, tasksBySlot }: ActionContext,
 ): TaskId | undefined {
-  // A task created as `ready` needs no check here, because `promote` checks it before it starts.
+  // A task with the desired state `ready` needs no check here, because `promote` performs the check before starting the
+  // task.
   if (desired === "ready" || isFenced(service) || !waitsForAllTasks(service)) return undefined;
   // A canary task always runs alongside other tasks of its slot.
   if (canary !== undefined) return undefined;
@@ -203,7 +204,7 @@ export function withDesiredState(task: Task, desired: DesiredState, now: Instant
   const neverStarted = task.desiredState === "ready" ? { neverStarted: true } : {};
   const stoppingTask = { ...task, ...neverStarted, stoppingSince, desiredState: desired };
   if (isAssigned(task)) return stoppingTask;
-  // The task was never assigned, so no node will report its termination. The manager records it instead.
+  // The task was never assigned, so no node will report its termination. The manager records the termination instead.
   return { ...stoppingTask, status: { ...task.status, state: "shutdown", timestamp: now, message: "shutdown" } };
 }
 
@@ -248,8 +249,8 @@ function rollBack(
 }
 
 /**
- * Returns the reason why the service cannot be rolled back to its previous spec, if there is such a reason. Another
- * service may have taken that spec's ports or hosts, or a user may have removed a secret, config or network.
+ * Checks whether the service can be rolled back to its previous spec, and returns the reason if it cannot. Another
+ * service may have taken the ports or hosts of that spec. A user may also have removed a secret, config or network.
  */
 function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
   try {

@@ -75,9 +75,9 @@ interface Cost {
 }
 
 /**
- * A cluster in which all tasks are running. It has `services` services of four tasks each, one service of 300 tasks and
- * one global service. Some extra services wait for a virtual IP on a full network. One such service is added for every
- * eight regular services.
+ * A cluster in which all tasks are running. It has `services` regular services with four tasks each, one service with
+ * 300 tasks, and one global service. For every eight regular services, there is also one service that waits for a
+ * virtual IP on a full network.
  */
 class Cluster {
   readonly world: TestLeader;

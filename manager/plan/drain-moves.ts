@@ -18,7 +18,7 @@ import {
 } from "../volume/move-checks.ts";
 import { createPlacementCheck } from "./explain.ts";
 
-/* Decides which volumes to move off a drained node, and to which node. */
+/* Decides which volumes to move off a drained node, and selects the destination node. */
 
 export interface DrainedSlot {
   readonly slot: number;
@@ -37,12 +37,12 @@ export function findDrainedSlot(view: View, service: Service): DrainedSlot | und
 }
 
 /**
- * The backoff between attempts to move a volume. It grows large because each attempt that fails after stopping the task
- * causes downtime.
+ * The backoff between attempts to move a volume. The maximum is high, because an attempt that fails after stopping the
+ * task causes downtime.
  */
 const retryMs = { first: 15_000, max: 3_600_000 } as const;
 
-/** Returns the number of the next attempt to move the slot, and when that attempt may start. */
+/** Returns the number and the earliest start time of the next attempt to move the slot. */
 export function getNextAttempt(
   last: VolumeMove | undefined,
   { slot, from }: DrainedSlot,
@@ -54,9 +54,9 @@ export function getNextAttempt(
 }
 
 /**
- * Selects the destination node for a volume move: the eligible node with the fewest tasks of this service, with ties
- * broken by total task count. Later attempts rotate through the eligible nodes, because a lack of disk space is
- * detected only by attempting the move.
+ * Selects the destination node for a volume move. This is the eligible node with the fewest tasks of this service. Ties
+ * are broken by total task count. Each retry uses the next eligible node, because a lack of disk space can be detected
+ * only by attempting the move.
  */
 export function chooseMoveTarget(
   view: View,

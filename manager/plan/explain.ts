@@ -24,7 +24,8 @@ import { getTaskSpec } from "./reconcile/outdated.ts";
 
 /**
  * Lists, for every node, the reasons why the node cannot run the service's next task (or its pending replacement task).
- * This recomputes the load of every node, which is slow, so it runs only on user request and never in a planning cycle.
+ * This function is slow, because it recomputes the load of every node. It runs only on user request and never in a
+ * planning cycle.
  */
 export function explainService(view: View, service: Service): readonly NodeFit[] {
   const quarantineReasons = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
@@ -46,7 +47,10 @@ export function explainService(view: View, service: Service): readonly NodeFit[]
   });
 }
 
-/** Returns a function that lists why the scheduler would reject a node for the next task, apart from its volumes. */
+/**
+ * Returns a function that lists the reasons why the scheduler would reject a node for the next task. Volumes are not
+ * taken into account.
+ */
 export function createPlacementCheck(view: View, service: Service): (node: Node) => readonly string[] {
   const { requirements, clusterIndex } = getNextTaskRequirements(view, service);
   return (node) => getRejectionReasons(requirements, clusterIndex.fleet.get(node.id) ?? new Host(node));
@@ -88,7 +92,7 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
       ...unlocatedVolumeReasons,
       ...slotsOnOtherNodes.map(([volumeNodeId, slots]) => describeVolumeNode(slots, view.node(volumeNodeId))),
     ];
-    // If this node holds the volume data, mention that only if the node cannot run the task for some other reason.
+    // Mention that this node holds the volume data only if the node cannot run the task for some other reason.
     const slots = waitingSlotsByNode.get(node.id);
     if (slots !== undefined && reasons.length > 0) reasons.push(describeVolumeNode(slots, node));
     const hostname = node.description?.hostname ?? "";

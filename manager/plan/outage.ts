@@ -23,8 +23,8 @@ import { Quarantine } from "./quarantine/quarantine.ts";
 const maxCycles = 20;
 
 /**
- * Predicts where a node's tasks would be rescheduled if the node failed or were drained. It runs the planner in a
- * transaction that is then discarded. Like `explainService`, it runs only on user request.
+ * Predicts where a node's tasks would be rescheduled if the node failed or were drained. This function runs the planner
+ * in a transaction, and then discards the transaction. Like `explainService`, it runs only on user request.
  */
 export function simulateOutage(
   view: IndexedView,
@@ -75,7 +75,8 @@ function withOutage(node: Node, cause: OutageCause, now: Instant): Node {
   // would be orphaned.
   if (cause === "failure")
     return { ...node, status: { ...node.status, state: "down", downSince: now - times.orphanMs + 1 } };
-  // Simulate an immediate drain. It needs the same capacity as a gradual drain, and a single plan can compute it.
+  // Simulate an immediate drain. An immediate drain needs the same capacity as a gradual drain, but can be computed in
+  // a single plan.
   return {
     ...node,
     spec: { ...node.spec, Availability: "drain", Labels: { ...node.spec.Labels, "skein.drain": "now" } },

@@ -34,7 +34,10 @@ import { reconcileHeldUpdate } from "./release/held-update.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
-/** The objects to reconcile in addition to those changed in this planning cycle. A new leader passes "everything". */
+/**
+ * The additional objects to reconcile. Objects that changed in this planning cycle are always reconciled. A new leader
+ * passes "everything".
+ */
 export type DirtySet =
   | "everything"
   | { readonly services: ReadonlySet<ServiceId>; readonly nodes: ReadonlySet<NodeId> };
@@ -43,14 +46,14 @@ export interface PlanOptions {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
   readonly dirty: DirtySet;
-  /** State cached from earlier cycles of this leader. Without it, the cycle reconciles everything. */
+  /** The state cached from this leader's earlier cycles. If there is no cache, the cycle reconciles everything. */
   readonly cache?: PlanCache;
 }
 
 /**
- * Reconciles services and schedules tasks, and writes the results to `draft`, the uncommitted changes of this cycle.
- * Returns when to plan again if nothing else changes. Throws UnplannableError, which identifies the nodes and services
- * that could not be planned.
+ * Reconciles services and schedules tasks. Writes the results to `draft`, which holds the uncommitted changes of this
+ * cycle. Returns the time at which to plan again if nothing else changes. Throws UnplannableError, which identifies the
+ * nodes and services that could not be planned.
  */
 export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Instant } {
   const cache = options.cache ?? new PlanCache();
@@ -101,8 +104,8 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
 }
 
 /**
- * Returns the services whose new tasks got no node or address in this cycle. Their old tasks may have to stop first to
- * free a node or an address.
+ * Returns the services whose new tasks got no node or no address in this cycle. The old tasks of these services may
+ * have to stop first, in order to free a node or an address.
  */
 function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
   return draft.changes().flatMap((change) => {
@@ -119,12 +122,15 @@ function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
  * pass, such as a rollback or starting a prepared task. A few passes cover all known cases.
  */
 const maxPasses = 6;
-/** A service that fails to converge for more consecutive cycles than this indicates a bug. */
+/**
+ * The maximum number of consecutive cycles in which a service may fail to converge. Exceeding this limit indicates a
+ * bug.
+ */
 const maxUnconvergedCycles = 20;
 
 /** The result of reconciling one service in this cycle. */
 interface ServiceResult {
-  /** When to reconcile the service again. */
+  /** The time at which the service must be reconciled again. */
   readonly wakeAt: Instant;
   /** False if the cycle's budget ran out before the service was read. */
   readonly isSeen: boolean;
@@ -184,7 +190,7 @@ function reconcile(
   { now, disruptionBudget }: { readonly now: Instant; readonly disruptionBudget: DisruptionBudget },
 ): ReconcileResult {
   if (service.removedAt !== undefined) return { actions: setDesiredStates(allTasks, "remove"), wakeAt: never };
-  // The first tasks of a new service wait for its release command.
+  // A new service gets no replica tasks until its release command has succeeded.
   if (isHeld(service) && service.previousSpec === undefined) return noActions;
   const tasks = allTasks.every(isReplica) ? allTasks : allTasks.filter(isReplica);
   const specialResult = reconcileStoppedService(service, tasks) ?? reconcileAttachment(service, draft);
@@ -226,8 +232,8 @@ function reap(
 }
 
 /**
- * Marks the replica slots that may be affected by changes to these nodes as dirty. This covers every slot that has a
- * task on one of the nodes. For global services, it covers the slots of these nodes even if they are empty.
+ * Marks replica slots as dirty if changes to these nodes may affect them. This applies to every slot that has a task on
+ * one of the nodes. For global services, it also applies to the empty slots of these nodes.
  */
 function markNodeSlotsDirty(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
   const globalServices = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");
@@ -278,8 +284,8 @@ function getScope(
 }
 
 /**
- * Whether the change requires reconciling all services. A change to the cluster spec does, but a change to the join
- * tokens or to the list of removed nodes does not.
+ * Whether the change requires all services to be reconciled. This is true for a change to the cluster spec. It is false
+ * for a change to the join tokens or to the list of removed nodes.
  */
 function affectsAllServices(draft: Draft, change: Change): boolean {
   if (change.table !== "cluster") return false;

@@ -13,9 +13,9 @@ import { isOrphanedAfterTimeout } from "./reconcile/down-node.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**
- * Deletes the records that a service no longer needs: terminated tasks marked for removal, tasks beyond the history
- * limit, and finally the removed service itself. If `tasks` contains any task of a slot, it must contain all of that
- * slot's tasks. Returns false if the next planning cycle must continue the work.
+ * Deletes the records that a service no longer needs. These are terminated tasks that are marked for removal, and tasks
+ * beyond the history limit. A removed service is itself deleted last. If `tasks` contains any task of a slot, it must
+ * contain all tasks of that slot. Returns false if the next planning cycle must continue the work.
  */
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
@@ -37,8 +37,8 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
 }
 
 /**
- * Marks the tasks of removed nodes as orphaned. Removing a node normally orphans its tasks, but some are left over if
- * they did not all fit into that Raft entry. Returns true if no such task was found.
+ * Marks the tasks of removed nodes as orphaned. Normally, the Raft entry that removes a node also orphans its tasks.
+ * This function handles the tasks that did not fit into that entry. Returns true if no such task was found.
  */
 function orphanOnRemovedNodes(
   draft: Draft,
@@ -62,8 +62,8 @@ export function reapNetworks(draft: Draft): void {
 }
 
 /**
- * Orphans the tasks of a node that has been down for a day, because it is unlikely to report again. Returns the time of
- * the next check.
+ * Orphans the tasks of a node that has been down for a day, because such a node is unlikely to report again. Returns
+ * the time of the next check.
  */
 export function orphanTasks(
   draft: Draft,
@@ -106,7 +106,8 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   if (limit < 0) return [];
   const stoppedTasks = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   if (stoppedTasks.length <= limit) return [];
-  // Keep the current release task. The update needs its result, and clients show its log if it failed.
+  // Keep the task that runs the current release command. The update needs the task's result, and clients show the
+  // task's log if the command failed.
   const { releaseTaskId } = service.updateStatus?.hold ?? service.updateStatus?.failedHold ?? {};
   const getTaskSlot = (task: Task) => getSlotKey(service, task);
   const filledSlots = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
@@ -121,8 +122,8 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
 }
 
 /**
- * Returns the terminated task that must stay in a slot's history because reconciliation depends on it. For a job, this
- * is the task that completed. During an update, it is the last task that the update created in this slot.
+ * Returns the terminated task that must stay in a slot's history because the reconciler depends on it. For a job, this
+ * is the task that completed. During an update, this is the last task that the update created in the slot.
  */
 function findRequiredTask(service: Service, history: readonly Task[]): Task | undefined {
   const { updateStatus, jobIteration } = service;

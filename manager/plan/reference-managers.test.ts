@@ -10,8 +10,8 @@ import { Assigner } from "../assign/assigner.ts";
 import { joinCommand, nodeStatus, TestLeader } from "./scenario/leader.ts";
 
 /*
- * These tests cover the whole sequence: manager m1 receives its assignments, probes its peers and reports the result,
- * which then affects task placement.
+ * These tests cover the whole sequence. Manager m1 receives its assignments, probes its peers, and reports the result.
+ * That result then affects task placement.
  */
 
 const [m1, m2] = [asId<"node">("m1"), asId<"node">("m2")];

@@ -8,9 +8,9 @@ import type { Draft } from "../store/draft.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 
 /**
- * Removes a down node's standalone containers from DNS until the node reports them again. If the host has rejoined with
- * a new ID, that report will never come, so their addresses and networks are also released. Returns false if the next
- * cycle must continue.
+ * Removes the standalone containers of a down node from DNS until the node reports them again. If the host has rejoined
+ * with a new ID, that report will never arrive, so the containers' addresses and networks are released too. Returns
+ * false if the next cycle must continue the work.
  */
 export function releaseStandaloneContainers(
   draft: Draft,
@@ -33,8 +33,8 @@ export function releaseStandaloneContainers(
 }
 
 /**
- * Returns the node IDs that this host had before it left and rejoined. The result is empty unless this change is the
- * first to store the node's hostname and address.
+ * Returns the node IDs that this host had before it left the swarm and rejoined. The result is empty unless this change
+ * stores the node's hostname and address for the first time.
  */
 export function findReplacedIds(draft: Draft, { id, row }: Change & { table: "node" }): readonly NodeId[] {
   if (row === undefined) return [];

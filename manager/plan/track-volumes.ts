@@ -47,7 +47,10 @@ function updateCopiesForChange(draft: Draft, change: Change, now: Instant): void
   else if (change.table === "node") updateCopiesForNode(draft, asId(change.id), now);
 }
 
-/** A running task has created its volumes, so record them now in case the node fails before it reports them. */
+/**
+ * Records the volumes of a running task. The task has created these volumes, and its node might fail before it reports
+ * them.
+ */
 function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   if (task.status.runningAt === undefined || !hasNodeVolumes(task.spec)) return;
   if (draft.before("task", task.id)?.status.runningAt !== undefined) return;
@@ -66,8 +69,8 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
 }
 
 /**
- * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. On nodes that do
- * not report their volumes, those tasks and services are the only evidence that the copies exist.
+ * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. If a node does not
+ * report its volumes, those tasks and services are the only evidence that the copies exist.
  */
 function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
@@ -108,8 +111,8 @@ function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
 }
 
 /**
- * After a host has rejoined with a new node ID, merges the two records that describe the same volume under the old and
- * the new ID.
+ * Merges the two records of one volume after its host has rejoined with a new node ID. One record has the old node ID,
+ * and the other has the new ID.
  */
 function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
   if (draft.volume(id) === undefined) return;
@@ -139,7 +142,7 @@ const maxPreviousNodeIds = 8;
 
 /**
  * Whether two records with the same volume name and hostname describe the same copy. If there is no volume store ID to
- * compare, the host is assumed to be the same only if the volume has data.
+ * compare, the records are assumed to come from the same host only if the volume has data.
  */
 function isSameCopy(previous: Volume, current: Volume): boolean {
   return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;
@@ -160,7 +163,10 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   }
 }
 
-/** Records the node's volume store ID in the tasks that were placed on the node before it first reported that ID. */
+/**
+ * Records the node's volume store ID in the tasks that lack it. These tasks were placed on the node before the node
+ * first reported the ID.
+ */
 function bindTasksToVolumeStore(draft: Draft, nodeId: NodeId): void {
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;

@@ -29,8 +29,8 @@ export function decodeEntry(bytes: Uint8Array): Entry {
 }
 
 /**
- * Encodes rows into an entry or a snapshot chunk. Fields that a service's tasks have in common are encoded once, and
- * decoded into a single shared object.
+ * Encodes rows into a Raft entry or a snapshot chunk. The fields that all tasks of a service share are encoded only
+ * once, and are decoded into a single shared object.
  */
 export class Packer {
   readonly #changes: { table: string; id: string; row: Uint8Array; shared: number }[] = [];
@@ -60,8 +60,8 @@ export class Packer {
   }
 
   /**
-   * Returns the fields that the task shares with other tasks. The result includes their position if they have already
-   * been added to the Raft entry.
+   * Returns the fields that the task shares with other tasks. If these fields have already been added to the Raft
+   * entry, the result includes their position.
    */
   #getPart({ spec, serviceLabels }: Task): Part {
     const cached = this.#parts.get(spec);
@@ -83,8 +83,8 @@ interface Part {
   readonly text: string;
   readonly labels?: Task["serviceLabels"];
   /**
-   * The 1-based position in the entry's list of shared fields. 0 if the row shares nothing, and undefined if the fields
-   * are not in the entry yet.
+   * The 1-based position in the entry's list of shared fields. The value is 0 if the row has no shared fields, and
+   * undefined if the fields have not been added to the entry yet.
    */
   position: number | undefined;
 }
@@ -99,7 +99,10 @@ export function serializeRow({ table, row }: Change): string {
   return JSON.stringify({ ...row, spec: undefined, serviceLabels: undefined });
 }
 
-/** The fields shared by tasks of the same service and spec. They make up most of a task's row. */
+/**
+ * The fields that are shared by tasks with the same service and spec. These fields account for most of the size of a
+ * stored task.
+ */
 export type SharedTaskFields = Pick<Task, "spec" | "serviceLabels">;
 
 const noRow = new Uint8Array();

@@ -4,8 +4,8 @@ import { type IndexName, tableNames } from "./index.ts";
 import { BaseView, emptyTables, type IndexedView, type IsHidden } from "./reads.ts";
 
 /**
- * A transaction: a set of uncommitted writes on top of a view of the cluster state. The writes are invisible elsewhere
- * until Raft commits them.
+ * A transaction. It holds uncommitted writes on top of a view of the cluster state. The writes are not visible outside
+ * the transaction until Raft commits them.
  */
 export interface Draft extends IndexedView {
   put<Name extends TableName>(table: Name, row: Rows[Name]): void;
@@ -56,9 +56,9 @@ export function mergeDraft(draft: Draft, subDraft: Draft): void {
 }
 
 /**
- * Records the version at which the spec of a node or service last changed. The object's own version is not enough,
- * because it also changes when the managers update the status. Only a spec change by another user should cause a
- * version conflict.
+ * Records the version at which the spec of a node or service last changed. The object's own version cannot be used for
+ * this, because it also changes when the managers update the status. A version conflict should occur only if another
+ * user has changed the spec.
  */
 function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknown }>(
   before: Row | undefined,
@@ -189,5 +189,5 @@ class Overlay extends BaseView implements Draft {
 }
 
 function put<Name extends TableName>(draft: Draft, table: Name, row: Rows[TableName]): void {
-  draft.put(table, row as Rows[Name]); // A change's row always matches its table, but separate arguments lose that type relationship.
+  draft.put(table, row as Rows[Name]); // The cast is safe because a change's row always matches its table. TypeScript loses that relationship when the two are passed as separate arguments.
 }

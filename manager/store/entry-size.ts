@@ -11,7 +11,10 @@ export type SizedTask = Pick<Task, "spec" | "ports"> & {
  */
 export class EntrySize {
   #bytes = 0;
-  /** A Raft entry stores each combination of spec and service labels only once, however many tasks share it. */
+  /**
+   * A Raft entry stores each combination of spec and service labels only once, no matter how many tasks share that
+   * combination.
+   */
   readonly #shared = new Map<Task["spec"], SizedTask["serviceLabels"]>();
 
   get bytes(): number {
@@ -57,7 +60,7 @@ export function textBytes(text: string | undefined): number {
 }
 
 /**
- * Practical upper bounds on the encoded size, in bytes, of a task without its spec and strings, of a port or generic
- * resource, of a network attachment, and of a deletion.
+ * Practical upper bounds on encoded sizes, in bytes. In order, they are for a task without its spec and strings, a port
+ * or generic resource, a network attachment, and a deletion.
  */
 const [taskBytes, itemBytes, attachmentBytes, dropBytes] = [670, 100, 160, 40];

@@ -21,7 +21,7 @@ export const indexes = {
   cluster: {},
   node: {
     slice: (node: Node) => `${node.slice}`,
-    /** The number of the block that contains the node's index. Each block has 256 node indexes. */
+    /** The block number of the node. Node indexes are grouped into blocks of 256. */
     block: (node: Node) => `${node.slice >>> 8}`,
     ingress: (node: Node) => (isSelectedForIngress(node) ? "selected" : undefined),
   },
@@ -33,8 +33,8 @@ export const indexes = {
     /** Virtual IPs stay reserved until the row is deleted. */
     address: (service: Service) => service.endpoint.virtualIps.map((ip) => addressKey(ip.networkId, ip.address)),
     /**
-     * Published ports in both modes, whether chosen by the user or by Skein. They are released as soon as a user
-     * removes the service.
+     * The published ports in both ingress mode and host mode, whether the user or Skein chose them. The ports are
+     * released as soon as a user removes the service.
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
     trait: getTraits,
@@ -133,8 +133,8 @@ function publishedPorts(service: Service): readonly PortConfig[] {
 }
 
 /**
- * Returns the categories under which a service is indexed. They allow quick lookups of the services that depend on node
- * changes or that affect every node.
+ * Returns the categories under which a service is indexed. These categories are used to quickly find the services that
+ * depend on node changes, and the services that affect every node.
  */
 function getTraits(
   service: Service,
@@ -154,8 +154,8 @@ function getTraits(
 }
 
 /**
- * Builds an index from the task template, ignoring errors. An older version may have stored an invalid spec, which must
- * not prevent an entry from being applied.
+ * Builds an index from the task template, and ignores errors. An older version may have stored an invalid spec, and
+ * such a spec must not prevent a Raft entry from being applied.
  */
 function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
   return (service) => {

@@ -22,7 +22,8 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
   }
   const published = ports.filter((port) => (port.PublishedPort ?? 0) > 0);
   reserveProxyPorts(view, spec, own);
-  // Skip ports that the service already publishes, because the listener may be the service's own process.
+  // Skip ports that the service already publishes, because the process that listens on such a port may belong to the
+  // service itself.
   const currentPortKeys = new Set(own?.spec.EndpointSpec?.Ports?.map(portKey));
   const newPorts = published.filter((port) => !currentPortKeys.has(portKey(port)));
   const nodes = newPorts.length === 0 ? [] : [...view.nodes()];
@@ -38,8 +39,8 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
 }
 
 /**
- * Whether a port such as "udp/30000" is unavailable for automatic assignment, because a service publishes it or the
- * overlay tunnels use it.
+ * Whether a port such as "udp/30000" is unavailable for automatic assignment. A port is unavailable if a service
+ * publishes it or the overlay tunnels use it.
  */
 export function isPortTaken(view: IndexedView, key: string): boolean {
   return view.has("service", "port", key) || isTunnelPort(view, key);
@@ -49,7 +50,10 @@ export function isTunnelPort(view: IndexedView, key: string): boolean {
   return getTunnelPorts(view.cluster()).some((port) => key === `udp/${port}`);
 }
 
-/** Whether a port such as "tcp/80" is reserved for the proxy, because a route exists. */
+/**
+ * Whether a port such as "tcp/80" is reserved for the proxy. The proxy's ports are reserved while any HTTP route
+ * exists.
+ */
 export function isProxyPort(view: IndexedView, key: string): boolean {
   return proxyPortKeys.includes(key) && hasRoutes(view);
 }
@@ -88,8 +92,8 @@ function hasIngress(view: IndexedView): boolean {
 }
 
 /**
- * Rejects ports that the cluster itself uses. The routing mesh runs on every node, and would intercept the traffic
- * between nodes.
+ * Rejects ports that the cluster itself uses. If such a port were published, the routing mesh would intercept the
+ * traffic between nodes, because the mesh runs on every node.
  */
 function rejectClusterPort(
   { Protocol, PublishedPort }: PortConfig,
@@ -119,8 +123,8 @@ function rejectHostListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortC
 }
 
 /**
- * Rejects a port that another service publishes. Two services may share a port only in host mode, where the scheduler
- * places their tasks on different nodes.
+ * Rejects a port that another service publishes. Two services may share a port only in host mode, because the scheduler
+ * then places their tasks on different nodes.
  */
 function rejectSharedPort(port: PortConfig, other: Service): void {
   const otherPorts = [...other.endpoint.ports, ...(other.spec.EndpointSpec?.Ports ?? [])].filter(

@@ -64,8 +64,8 @@ export function emptyTables(indexed: IndexingMode): Tables {
 }
 
 /**
- * Implements View on top of four generic read methods, which are all that the committed state and drafts need to
- * provide.
+ * Implements View on top of four generic read methods. The committed state and transactions need to provide only these
+ * four methods.
  */
 export abstract class BaseView implements IndexedView {
   abstract get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined;

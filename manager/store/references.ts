@@ -30,7 +30,10 @@ function resolve(view: IndexedView, networks: readonly NetworkAttachmentConfig[]
   return networks.map((network) => ({ ...network, Target: resolveNetwork(view, network.Target).id }));
 }
 
-/** Looks up a network by ID or name. Throws Docker's error if it does not exist or services cannot attach to it. */
+/**
+ * Looks up a network by ID or name. Throws Docker's error if the network does not exist, or if services cannot attach
+ * to it.
+ */
 export function resolveNetwork(view: IndexedView, target: string): Network {
   // Only full IDs match, so a name that is also an ID prefix is treated as a name.
   const networkById = view.get("network", target);

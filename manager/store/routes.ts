@@ -42,7 +42,7 @@ export function listRouteConflicts(view: IndexedView, spec: ServiceSpec, own: Se
 
 /**
  * Like `listRouteConflicts`, but ignores routes in which only `tls` changes. Services that share a host are updated one
- * at a time, so without this exception they could never switch to a renewed certificate.
+ * at a time. Without this exception, those services could never switch to a renewed certificate.
  */
 export function findBlockingConflict(
   view: IndexedView,
@@ -90,8 +90,8 @@ export function getRoutes(service: Service | undefined): readonly HttpRoute[] {
 }
 
 /**
- * Returns the host claims that this spec adds. The service's existing claims are not validated again, so that they
- * cannot make an unrelated update fail.
+ * Returns the host claims that this spec adds. The service's existing claims are omitted, so that they are not
+ * validated again and cannot make an unrelated update fail.
  */
 function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   const getKey = ({ host, path, tls }: HostClaim): string => `${host} ${path} ${tls}`;

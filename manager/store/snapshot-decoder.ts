@@ -9,21 +9,24 @@ const sharedTag = 0x1a;
 /**
  * Decodes a snapshot from a byte stream that may be split at any point.
  *
- * A snapshot is a sequence of `Entry` messages without delimiters. Each message contains its changes, followed by the
- * specs and labels that its tasks share ("shared parts"), which are numbered per message. A new message therefore
- * begins wherever a change follows a shared part. The end of a message without shared parts cannot be detected, but it
- * does not need to be.
+ * A snapshot is a sequence of `Entry` messages without delimiters. Each message contains its changes, followed by its
+ * "shared parts". These are the specs and labels that the message's tasks share, and they are numbered per message. A
+ * new message therefore begins wherever a change follows a shared part. If a message has no shared parts, its end
+ * cannot be detected, but the decoder does not need to detect it.
  */
 export class SnapshotDecoder {
   readonly #onRow: (change: Change) => void;
   /**
-   * The bytes received so far of an incomplete field. The pieces are concatenated only after `#neededBytes` bytes have
-   * arrived.
+   * The bytes of an incomplete field that have been received so far. The pieces are concatenated only after
+   * `#neededBytes` bytes have arrived.
    */
   #bufferedChunks: Uint8Array[] = [];
   #bufferedBytes = 0;
   #neededBytes = 0;
-  /** Changes that cannot be decoded before the shared parts of their message have arrived. */
+  /**
+   * The changes that are waiting for the shared parts of their message. These changes cannot be decoded until those
+   * parts have arrived.
+   */
   #pendingChanges: WireChange[] = [];
   #parts: SharedTaskFields[] = [];
 
@@ -51,7 +54,9 @@ export class SnapshotDecoder {
     this.#neededBytes = field === undefined ? 0 : field.end - at;
   }
 
-  /** Throws if the stream ends inside a field, or before the shared parts that its last rows refer to. */
+  /**
+   * Throws if the stream ended in the middle of a field, or if the last rows refer to shared parts that never arrived.
+   */
   finish(): void {
     if (this.#bufferedBytes > 0) throw new Error("the snapshot ends in the middle of an object");
     this.#endMessage();

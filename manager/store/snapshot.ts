@@ -22,8 +22,8 @@ export interface CapturedSnapshot extends Iterable<Uint8Array> {
 }
 
 /**
- * Captures the whole state as chunks of at most 1 MB, unless a single row is larger. Rows are immutable, so holding
- * references is enough, and encoding can proceed while new entries are applied.
+ * Captures the whole state as chunks of at most 1 MB. A chunk is larger only if it holds a single larger row. Rows are
+ * immutable, so it is enough to keep references to them. Encoding can then proceed while new entries are applied.
  */
 export function captureSnapshot(state: State): CapturedSnapshot {
   const capturedRows = state.tableNames.flatMap((table) => getChanges(state, table));
@@ -53,7 +53,7 @@ function createVerifier(capturedRows: readonly Change[]): SnapshotSink & { finis
   const equalParts = new WeakMap<object, object>();
   const isSamePart = (decoded: object | undefined, original: object | undefined): boolean => {
     if (decoded === undefined || original === undefined) return decoded === original;
-    // Thousands of tasks share one spec, which is compared only once.
+    // Compare each shared spec only once, because thousands of tasks can share one spec.
     if (equalParts.get(decoded) === original) return true;
     equalParts.set(decoded, original);
     return JSON.stringify(decoded) === JSON.stringify(original);

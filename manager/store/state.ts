@@ -61,7 +61,9 @@ export function apply(
   return applied;
 }
 
-/** Maps the ID of each changed row to the user who requested the change. Most entries have no such user. */
+/**
+ * Maps the ID of each changed row to the user who requested the change. Most Raft entries contain no changes by users.
+ */
 function findAuthors(changes: readonly Change[]): ReadonlyMap<string, string> | undefined {
   let authors: Map<string, string> | undefined;
   for (const { table, row } of changes) {
@@ -112,7 +114,7 @@ class CommittedState extends BaseView implements State {
 
 /**
  * Returns a function that sets the version and update time of a changed row. To save memory, rows with the same
- * `createdAt` share one `meta` object. That covers most rows in an entry.
+ * `createdAt` share one `meta` object. This applies to most rows in an entry.
  */
 function createStamper(version: number, updatedAt: Instant): (change: Change) => Change {
   let meta: Meta = { version, createdAt: updatedAt, updatedAt };
@@ -132,8 +134,8 @@ function createStamper(version: number, updatedAt: Instant): (change: Change) =>
 
 /** Writes one change and returns the previous row. */
 function applyChange(state: CommittedState, { table, id, row }: Change): Row | undefined {
-  // During an upgrade, a newer leader may write to a table that this version does not support. Its rows are preserved
-  // for newer versions.
+  // During an upgrade, a newer leader may write to a table that this version does not support. Keep the rows of such a
+  // table, so that newer versions can use them.
   if (!Object.hasOwn(state.tables, table)) Object.assign(state.tables, { [table]: new Table({}, "always") });
   return row === undefined ? state.tables[table].drop(id) : write(state, table, row);
 }

@@ -4,13 +4,14 @@ import { isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "./draft.ts";
 
 /*
- * A stopped standalone container keeps its addresses, because Docker Engine may restart the container without Skein.
- * The addresses are released only when they are needed elsewhere, and `docker start` then reattaches the container.
+ * A stopped standalone container keeps its addresses, because Docker Engine may restart the container without involving
+ * Skein. The addresses are released only when they are needed elsewhere. In that case, `docker start` reattaches the
+ * container.
  */
 
 /**
- * Whether the addresses of this stopped container may be released. Containers attached by an older version are
- * excluded, because they lack the option that `docker start` uses to restore their aliases and static addresses.
+ * Whether the addresses of this stopped container may be released. False for a container that an older version
+ * attached. Such a container lacks the option that `docker start` needs to restore its aliases and static addresses.
  */
 export function isReleasable(draft: Draft, task: Task): boolean {
   const canReattach = (task.spec.Networks ?? []).every(({ DriverOpts }) => DriverOpts?.[requestOption] !== undefined);
@@ -33,8 +34,8 @@ export function releaseContainer(draft: Draft, task: Task): void {
 }
 
 /**
- * Frees one address on a full network by detaching the oldest stopped container, except for `excludedTask`. Returns
- * false if there is no such container.
+ * Frees one address on a full network by detaching the oldest stopped container. `excludedTask` is never detached.
+ * Returns false if there is no container to detach.
  */
 export function releaseAddress(draft: Draft, networkId: NetworkId, excludedTask?: Task): boolean {
   const oldest = findReleasableTasks(draft, draft.find("task", "network", networkId)).find(

@@ -2,8 +2,8 @@
 export type Keys<Row> = (row: Row) => string | readonly string[] | undefined;
 
 /**
- * Holds the latest version of a row. Indexes point to this cell, so an update that keeps the same keys does not touch
- * them.
+ * Holds the latest version of a row. Indexes point to this cell rather than to the row, so the indexes need no change
+ * if an update keeps the same keys.
  */
 interface Cell<Row> {
   row: Row;
@@ -28,7 +28,7 @@ export type IndexingMode = "always" | "lazy";
 export class Table<Row extends { readonly id: string }> {
   readonly #cells = new Map<string, Cell<Row>>();
   readonly #definitions: Readonly<Record<string, Keys<Row>>>;
-  /** The indexes built so far. There are few, and every write updates all of them. */
+  /** The indexes that have been built so far. A table has only a few indexes, and every write updates all of them. */
   readonly #indexes: Index<Row>[] = [];
 
   constructor(definitions: Readonly<Record<string, Keys<Row>>>, indexed: IndexingMode) {
@@ -138,8 +138,8 @@ function relink<Row>(
 }
 
 /**
- * Returns a membership test for the keys. Most rows have one or two keys, but a service with a port range has
- * thousands, which need a Set to avoid quadratic time.
+ * Returns a function that checks whether a key is in `keys`. Most rows have one or two keys. A service with a port
+ * range can have thousands of keys, and then needs a Set to avoid quadratic time.
  */
 function createLookup(keys: readonly string[]): (key: string) => boolean {
   if (keys.length <= 8) return (key) => keys.includes(key);

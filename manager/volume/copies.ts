@@ -14,16 +14,16 @@ import { createTemplateContext, type TemplateNode, type TemplateTask } from "../
 import { expandText } from "../../model/template/expand.ts";
 
 /**
- * Whether the service's tasks are placed on the nodes that hold their volume data. A global service instead uses the
- * local volume on each node.
+ * Whether the service's tasks are placed on the nodes that hold their volume data. False for a global service, which
+ * uses the local volume on each node.
  */
 export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {
   return keepsVolumes(spec) && !getMode(spec.Mode).kind.startsWith("global");
 }
 
 /**
- * Expands a mount's source, which may be a template, into a volume name. Returns undefined if the template fails, in
- * which case the task will fail too.
+ * Expands a mount's source into a volume name. The source may be a template. Returns undefined if the template cannot
+ * be expanded. The task will then fail too.
  */
 export function expandVolumeName(source: string, task: TemplateTask, node: TemplateNode): string | undefined {
   if (!source.includes("{{")) return source;
@@ -62,8 +62,8 @@ export function findMountingTasks(view: View, copy: Volume): readonly Task[] {
 }
 
 /**
- * Returns a function that finds the services that mount a volume with the same name as a given copy. The services need
- * not have a task on the copy's node.
+ * Returns a lookup function for volume copies. For a given copy, the function finds the services that mount a volume
+ * with the same name. This includes services that have no task on the copy's node.
  */
 export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
   const mounts = [...view.services()].flatMap((service) => {
@@ -104,7 +104,7 @@ export function isDetached(view: View, copy: Volume): boolean {
 }
 
 /**
- * Creates records for the task's volumes on this node that have no record yet. These volumes must exist, because Docker
+ * Creates the missing records for the task's volumes on this node. These volumes are known to exist, because Docker
  * Engine creates them for the task.
  */
 export function inferCopies(
@@ -152,8 +152,8 @@ export function inferUnreportedCopies(
 }
 
 /**
- * Returns the values with which volume name templates are expanded for a slot's next task. The task ID is a
- * placeholder, because volume names never depend on it.
+ * Returns the values for expanding the volume name templates of a slot's next task. The task ID is a placeholder,
+ * because volume names never depend on the task ID.
  */
 export function getNextTask({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
   const taskId = "next" as Task["id"]; // The task does not exist yet, so its ID is a placeholder.
@@ -182,8 +182,8 @@ export function formatAbandonHint(names: readonly string[], hostname: string): s
 }
 
 /**
- * Returns the `volumeStoreId` field, which ties a task to the volume store that its node currently reports. Returns an
- * empty object if the task's volumes do not affect placement.
+ * Returns the `volumeStoreId` field for a task. This field ties the task to the volume store that its node currently
+ * reports. Returns an empty object if the task's volumes do not affect placement.
  */
 export function getVolumeStoreBinding(view: View, task: Task, nodeId: NodeId): Pick<Task, "volumeStoreId"> {
   const service = hasNodeVolumes(task.spec) ? view.service(task.serviceId) : undefined;
@@ -199,8 +199,8 @@ export function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined
 }
 
 /**
- * Returns the node on which the task ran or, if it never ran, the node that it was pinned to. If the data has been moved
- * since, returns the node that has it now.
+ * Returns the node that has the task's volume data. This is the node on which the task ran. If the task never ran, it
+ * is the node to which the task was pinned. If the data has been moved since then, it is the destination of the move.
  */
 export function getVolumeNode(task: Task): NodeId | undefined {
   return task.movedTo ?? (task.status.runningAt === undefined ? task.homeId : task.nodeId);

@@ -26,7 +26,7 @@ import {
   isDetached,
 } from "./copies.ts";
 
-/** Where a slot's next task has to run because of its volumes. */
+/** The location at which a slot's next task must run because of its volumes. */
 export type VolumeLocation =
   /**
    * No node has data for the volumes, so the task can run anywhere. The `preferred` nodes already have an empty volume
@@ -41,8 +41,8 @@ export type VolumeLocation =
 interface MountedVolume {
   readonly source: string;
   /**
-   * True if no other slot of the service mounts the volume. A second copy is then a conflict, because it cannot be
-   * another replica's data.
+   * True if no other slot of the service mounts the volume. A second copy of such a volume is a conflict, because that
+   * copy cannot be another replica's data.
    */
   readonly isExclusive: boolean;
   readonly copies: readonly Volume[];
@@ -53,8 +53,8 @@ interface MountedVolume {
 const anyNodeLocation: VolumeLocation = { kind: "anywhere", preferred: [] };
 
 /**
- * Locates the volume data for the tasks of one service and spec, by the rules in docs/guides/volumes.md. It caches what it reads,
- * so it must not be used after volumes or nodes have changed. Locate each slot only once.
+ * Locates the volume data for the tasks of one service and spec, using the rules in docs/guides/volumes.md. The locator
+ * caches what it reads, so do not use it after volumes or nodes have changed. Locate each slot only once.
  */
 export class VolumeLocator {
   readonly #view: View;
@@ -64,8 +64,8 @@ export class VolumeLocator {
   readonly #mountedVolumes = new Map<string, MountedVolume>();
   #unreportedHosts: readonly string[] | undefined;
   /**
-   * Used when all replicas mount the same volume name, each on its own node. Lists the copies that no slot has claimed
-   * yet, one per node, best first.
+   * The copies that no slot has claimed yet, one per node, with the best copy first. This list is used when all
+   * replicas mount the same volume name and each replica has its own node.
    */
   #unclaimedCopies: Volume[] | undefined;
 
@@ -282,8 +282,9 @@ export class VolumeLocator {
 
   #selectCopiesWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
     const copiesWithData = copies.filter(holdsData);
-    // If a copy is recorded only as "mounted" and its node is reachable, treat the copy as empty, because the node
-    // would have reported any files in it. For example, a global backup agent creates such an empty copy on every node.
+    // Treat a copy as empty if it is recorded only as "mounted" and its node is reachable. If the copy contained any
+    // files, the node would have reported them. For example, a global backup agent creates such an empty copy on every
+    // node.
     const isEffectivelyEmpty = (copy: Volume): boolean =>
       copy.content === "mounted" &&
       copy.isChosen !== true &&
@@ -341,8 +342,8 @@ export class VolumeLocator {
 const placeholderNodeId = "node" as NodeId;
 
 /**
- * Returns the node whose volume copy this task reserves for its slot. The list has one element, or none if the task
- * reserves no copy.
+ * Returns the node that has the volume copy which this task reserves for its slot. The result is a list with one
+ * element, or an empty list if the task reserves no copy.
  */
 function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);

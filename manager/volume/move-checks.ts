@@ -24,13 +24,15 @@ import {
 } from "./copies.ts";
 import { VolumeLocator } from "./locator.ts";
 
-/* The preconditions of a volume move. The leader checks them when the move starts, and again after every commit. */
+/*
+ * The preconditions of a volume move. The leader checks them when the move starts, and again after every Raft commit.
+ */
 
 type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to">;
 
 /**
- * Returns the service's slot numbers. If the service has no tasks, the numbers are derived from its replica count,
- * because its volumes still exist.
+ * Returns the service's slot numbers. A service without tasks may still have volumes, so its slot numbers are derived
+ * from the replica count.
  */
 export function listSlots(view: View, service: Service): readonly number[] {
   const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
@@ -58,15 +60,15 @@ export function getSlotVolumes(view: View, service: Service, slot: number, nodeI
 }
 
 /**
- * Whether this slot's task may keep running on its drained node, because the node still has volumes that are waiting to
- * be moved.
+ * Whether this slot's task may keep running on its drained node. This is allowed while the node still has volumes that
+ * are waiting to be moved.
  */
 export function staysDuringDrain(service: Service, task: Task, node: Node): boolean {
   if (node.spec.Availability !== "drain" || isImmediateDrain(node) || !hasNodeVolumes(task.spec)) return false;
   return movesVolumesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === task.slot);
 }
 
-/** Returns why this kind of service cannot be moved, or undefined if it can. */
+/** Returns the reason why this kind of service cannot be moved, or undefined if it can be moved. */
 export function findServiceProblem({ spec }: Service): string | undefined {
   if (getMode(spec.Mode).kind !== "replicated") return "only replicated services can be moved";
   if (!hasNodeVolumes(spec.TaskTemplate)) return "the service has no named local volume";
@@ -78,8 +80,8 @@ export function findServiceProblem({ spec }: Service): string | undefined {
 }
 
 /**
- * Returns the reason why the slot's volumes cannot be copied from their current node to any destination, if there is
- * such a reason.
+ * Checks whether the slot's volumes can be copied from their current node, regardless of the destination. Returns the
+ * reason if they cannot.
  */
 export function findSourceProblem(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
   const node = view.node(plan.from);
@@ -108,8 +110,8 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
 }
 
 /**
- * Returns an error message if another replica last used the same volume copy. Even if that replica is currently
- * stopped, the move would take away its data.
+ * Returns an error message if another replica last used the same volume copy. The move would take the data away from
+ * that replica, even if the replica is currently stopped.
  */
 function findSharingSlot(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
   const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
@@ -122,8 +124,8 @@ function findSharingSlot(view: View, service: Service, plan: Omit<MovePlan, "to"
 }
 
 /**
- * Returns the reason why the destination node cannot receive the volumes, if there is such a reason. `moveId` is set
- * once the move has reserved the volume names there.
+ * Checks whether the destination node can receive the volumes, and returns the reason if it cannot. `moveId` is set
+ * once the move has reserved the volume names on that node.
  */
 export function findTargetProblem(view: View, service: Service, plan: MovePlan, moveId?: string): string | undefined {
   const node = view.node(plan.to);
@@ -153,7 +155,7 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
   return undefined;
 }
 
-/** Returns the reason why an active move cannot continue, if there is such a reason. */
+/** Checks whether an active move can continue, and returns the reason if it cannot. */
 export function findMoveProblem(view: View, service: Service, move: ActiveMove): string | undefined {
   if (service.removedAt !== undefined) return "the service was removed";
   return (

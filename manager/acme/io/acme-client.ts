@@ -55,7 +55,10 @@ const noncesMax = 32;
 const orderPagesMax = 20;
 const searchedOrdersMax = 50;
 
-/** An ACME client (RFC 8555 and RFC 9773). Each method is one step, so that the caller can commit between steps. */
+/**
+ * An ACME client (RFC 8555 and RFC 9773). Each method performs one protocol step, so that the caller can store its
+ * progress between steps.
+ */
 export class AcmeClient {
   readonly #options: AcmeClientOptions;
   readonly #tlsContext: SecureContext;
@@ -77,7 +80,10 @@ export class AcmeClient {
     return this.#account;
   }
 
-  /** `replaces` identifies the certificate that the order renews, which exempts the order from rate limits. */
+  /**
+   * Creates an order. For a renewal, `replaces` identifies the old certificate. The CA exempts such an order from rate
+   * limits.
+   */
   async createOrder(host: string, replaces: string | undefined): Promise<Order> {
     const { newOrder, renewalInfo } = await this.#getDirectory();
     const isReplacing = replaces !== undefined && renewalInfo !== undefined;

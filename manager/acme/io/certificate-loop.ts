@@ -19,15 +19,15 @@ import { ProxyReadiness } from "./proxy-readiness.ts";
 import { checkRenewal } from "./renewal-job.ts";
 
 /**
- * The maximum sleep time. Timers use the monotonic clock, so a longer sleep would delay the reaction to a jump of the
- * wall clock.
+ * The maximum sleep time. Timers use the monotonic clock, so the loop does not notice a jump of the wall clock until it
+ * wakes up.
  */
 const sleepMsMax = minuteMs;
 /** The delay after a failed commit, for example while the disk is full. */
 const commitRetryMs = 5_000;
 /**
- * The maximum number of certificates per commit. It limits the size of the Raft entry, and how long key generation
- * blocks the leader.
+ * The maximum number of certificates per commit. This limit keeps the Raft entry small, and keeps key generation from
+ * blocking the leader for long.
  */
 const batchMax = 25;
 

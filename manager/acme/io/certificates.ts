@@ -25,7 +25,7 @@ export function createInternalCa(now: number, random: Random): Root {
 
 export function issueInternal(issuer: Issuer, host: string, now: number, random: Random): IssuedCertificate {
   const key = generateKey();
-  // Backdated for clients whose clock is behind.
+  // Backdate the certificate, so that clients whose clock is behind accept it.
   const validity = { notBefore: now - hourMs, notAfter: now + internalLifetimeMs };
   const subject = { names: [host], addresses: [], publicKey: getPublicKey(key), validity };
   const chain = issuer.signServer(subject, random, "Skein Ingress");

@@ -10,8 +10,8 @@ import { poll } from "./poll.ts";
 const removalRetryMs = 10 * minuteMs;
 
 /**
- * Creates the TXT record for a challenge, and waits until DNS queries return it. Returns a diagnosis if the record has
- * not appeared by the timeout. Even then the CA may be able to resolve the record, for example with split-horizon DNS.
+ * Creates the TXT record for a challenge, and waits until DNS queries return the record. Returns a diagnosis if the
+ * wait times out. The CA may still be able to resolve the record in that case, for example with split-horizon DNS.
  */
 export async function publishChallenge(
   context: JobContext,

@@ -4,7 +4,10 @@ import { parseServerAddress, type ServerAddress } from "../../../model/http/serv
 import { listZoneCandidates } from "../state.ts";
 import type { TxtRecord } from "./dns-provider.ts";
 
-/** Queries the configured resolver, or else the host's resolvers. /etc/hosts is ignored, because the CA cannot see it. */
+/**
+ * Creates a resolver that queries the configured DNS server, or the host's DNS servers if none is configured. The
+ * resolver ignores /etc/hosts, because the CA cannot see that file.
+ */
 export function createResolver(setting: string | undefined): Resolver {
   return createResolverFor(setting === undefined ? undefined : parseServerAddress(setting));
 }

@@ -8,9 +8,9 @@ import { type JobContext, SetbackError } from "./job-context.ts";
 const probedAddressesMax = 32;
 
 /**
- * Waits until the proxies are ready, and then fetches a test token through the host's public DNS name, as the CA will.
- * Returns a diagnosis if that fails. Throws if no proxy is running, because the CA's validation would then certainly
- * fail.
+ * Waits until the proxies are ready, and then fetches a test token through the host's public DNS name, in the same way
+ * as the CA. Returns a diagnosis if the fetch fails. Throws if no proxy is running, because the CA's validation would
+ * certainly fail.
  */
 export async function checkHttpChallenge(context: JobContext, host: string): Promise<Diagnosis | undefined> {
   const { proxies, account, ingress, tuning, random, view, signal } = context;

@@ -55,7 +55,10 @@ export function sanitize(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}]+/gu, " ").slice(0, 400);
 }
 
-/** Reads Retry-After. A date is compared with the server's own time if possible, so that clock skew has no effect. */
+/**
+ * Reads the Retry-After header. If the header contains a date, the delay is computed from the server's own time where
+ * possible, so that clock skew has no effect.
+ */
 export function getRetryAfterMs({ headers }: HttpResponse, now: number): number | undefined {
   const value = headers["retry-after"] ?? "";
   const ms = /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - (Date.parse(headers.date ?? "") || now);

@@ -47,7 +47,7 @@ export class RowWriter {
     return this.#row;
   }
 
-  /** Resolves when the change is committed. If the commit fails, the change is included in the next save. */
+  /** Resolves when the change is committed. If the commit fails, the next call to `save` includes the change. */
   async save(row: CertificateState): Promise<void> {
     const { submit, signal } = this.#port;
     this.#row = row;

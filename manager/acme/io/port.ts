@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 
-/** The leader functions that the certificate loop depends on. */
+/** The parts of the leader that the certificate loop uses. */
 export interface CertificatePort {
   readonly view: () => View;
   readonly clock: Clock;
@@ -19,7 +19,7 @@ export interface CertificatePort {
 }
 
 export interface Tuning {
-  /** The first delay between two polls. Later delays are longer. */
+  /** The initial delay between polls. The delay grows with later polls. */
   readonly pollMs: number;
   /** These timeouts limit the waits for the proxies, for TXT record propagation, and for the CA's validation result. */
   readonly proxyTimeoutMs: number;

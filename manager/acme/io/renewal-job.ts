@@ -3,7 +3,7 @@ import { type RenewalInfo, updateSchedule } from "../renewal.ts";
 import { getRenewalId } from "./certificates.ts";
 import type { JobContext, RowWriter } from "./job-context.ts";
 
-/** Requests the CA's suggested renewal window. After a failure, the previous schedule stays in effect. */
+/** Requests the CA's suggested renewal window. If the request fails, the previous renewal schedule stays in effect. */
 export async function checkRenewal(context: JobContext, writer: RowWriter): Promise<void> {
   const { client, clock, random, log, signal } = context;
   const { row } = writer;

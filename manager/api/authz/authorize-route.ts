@@ -47,8 +47,8 @@ function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
 
 /**
  * Redacts the names of other stacks' objects from the leader's errors. The leader validates against the full cluster
- * state, so an error can name a hidden object, such as the service that already publishes a port. Errors without such
- * names are left unchanged, because rewriting them would reveal that something is hidden.
+ * state, so an error can name a hidden object, such as the service that already publishes a port. An error without such
+ * names is left unchanged, because a rewritten error would reveal that something is hidden.
  */
 async function withRedactedErrors<Result>(
   caller: Caller,

@@ -9,7 +9,10 @@ import { decodeForwardedCall } from "../forwarding/forwarded-call.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";
 import { readJson } from "../http/body.ts";
 
-/** An internal route for managers. It is not served on any socket, so clients cannot write to the audit log. */
+/**
+ * An internal route that only managers call. The route is not served on any socket, so clients cannot use it to write
+ * to the audit log.
+ */
 export const deniedRequestsRoute: ClusterRoute = {
   method: "POST",
   path: "/skein/v1/audit/refusals",
@@ -111,8 +114,8 @@ export class DeniedRequestRecorder {
   }
 
   /**
-   * Writes the denied requests to the daemon log. This is the fallback for workers and for managers without a leader,
-   * which cannot write to the audit log.
+   * Writes the denied requests to the daemon log. This fallback is used when the audit log is unavailable: on a worker,
+   * or on a manager that has no leader.
    */
   #logUnrecorded(requests: readonly DeniedRequest[], cause: string): void {
     for (const request of requests)

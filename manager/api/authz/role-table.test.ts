@@ -7,8 +7,8 @@ import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 
 /*
- * Calls every API route with every role. The expected roles are duplicated here on purpose, because the table under
- * test cannot verify itself.
+ * Calls every API route with every role. The expected roles are listed here a second time on purpose. Reading them from
+ * the production role table would compare that table with itself.
  */
 
 const expectedRoles: Readonly<Record<AccessRole, string>> = {
@@ -145,8 +145,8 @@ test.each([
 });
 
 /**
- * Calls the route with this role. Returns the required role named in the error, or undefined if access was granted,
- * regardless of the response.
+ * Calls the route with this role. If access is denied, returns the required role from the error message. Returns
+ * undefined for any other response.
  */
 async function getMissingRole(role: AccessRole, route: string): Promise<string | undefined> {
   endpoint.caller = { name: "someone", role };

@@ -5,8 +5,8 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { BackupHeader } from "../../../model/cluster/backup.ts";
 
 /*
- * The backup file: an age-encrypted gzip stream of one line of JSON (BackupHeader), followed by a snapshot of the store.
- * age authenticates every byte and the end of the file.
+ * The format of the backup file: a gzip stream that is encrypted with age. The stream contains one line of JSON
+ * (BackupHeader), followed by a snapshot of the store. The age format authenticates every byte and detects truncation.
  */
 
 export const backupFormat = 1;
@@ -23,7 +23,7 @@ export function createEncrypter(
     try {
       encrypter.addRecipient(recipient);
     } catch {
-      // The error omits the value, because it may be a secret key passed by mistake.
+      // Do not include the value in the error, because the user may have passed a secret key by mistake.
       throw badRequest("invalid recipient: specify an age public key, which starts with age1");
     }
   }
@@ -43,7 +43,7 @@ export async function getRecipient(key: string): Promise<string> {
   try {
     return await identityToRecipient(key);
   } catch {
-    throw badRequest("invalid Key: the age secret key is damaged"); // The library's error may contain the key.
+    throw badRequest("invalid Key: the age secret key is damaged"); // Discard the library's error, because its message may contain the secret key.
   }
 }
 
@@ -53,7 +53,10 @@ export interface OpenedBackup {
   readonly snapshot: AsyncIterable<Uint8Array>;
 }
 
-/** Throws BAD_REQUEST if the file is not a backup that this version can decrypt with one of the keys. */
+/**
+ * Opens a backup file. Throws BAD_REQUEST if the file is not a backup, if this version cannot read it, or if none of
+ * the keys can decrypt it.
+ */
 export async function openBackup(file: AsyncIterable<Uint8Array>, keys: readonly string[]): Promise<OpenedBackup> {
   const plaintext = decompress(await decrypt(file, keys));
   const start = await readAtLeast(plaintext, maxHeaderBytes);
@@ -123,8 +126,8 @@ async function* prependChunk(first: Uint8Array, rest: AsyncIterator<Uint8Array>)
 }
 
 /**
- * Errors can be ignored here. `pipeline` also destroys its last stream with the error, so the reader of that stream
- * receives the error.
+ * Ignores a `pipeline` error. `pipeline` also destroys its last stream with the same error, so the reader of that
+ * stream still receives the error.
  */
 function ignoreError(): void {}
 

@@ -23,7 +23,7 @@ export function findTarget(view: View, name: string): BackupTarget {
   return target;
 }
 
-/** Returns the requested target, or the target in the service's labels. */
+/** Returns the requested backup target. The default is the target named in the service's labels. */
 export function selectTarget(view: View, { spec }: Service, requested: string | undefined): BackupTarget {
   requireSafeStackName(spec, `service ${spec.Name} cannot have backups`);
   const name = requested ?? spec.Labels[backupLabel.to];
@@ -50,7 +50,10 @@ interface BackupSource {
   readonly target: BackupTarget;
   /** Undefined for backups of the cluster state, which belong to no service. */
   readonly service?: Service;
-  /** The node that reads the repository. The default is the node with the service's data, or else a manager. */
+  /**
+   * The node that reads the repository. The default is the node that has the service's data. If there is no such node,
+   * a manager is used.
+   */
   readonly nodeId?: NodeId;
   readonly slot?: number;
 }

@@ -53,7 +53,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
     });
   });
   const clusterStatuses = [...view.backupTargets()].flatMap((target) => {
-    // The schedule is undefined if the caller is limited to certain stacks, because such callers cannot see it.
+    // Callers that are limited to certain stacks cannot see this schedule, so it is undefined for them.
     const schedule = view.backupSchedule(getScheduleId(undefined, target.id));
     if (target.clusterState === undefined || schedule === undefined) return [];
     return buildResponse<BackupStatus>({
@@ -70,7 +70,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
   return json(200, [...serviceStatuses, ...clusterStatuses]);
 }
 
-/** The condition for each prefix of a problem ID, most serious first. */
+/** Maps problem ID prefixes to backup conditions. The most serious condition comes first. */
 const conditions: readonly (readonly [string, BackupCondition])[] = [
   ["backup-policy/", "misconfigured"],
   ["backup-failed/", "backup-failed"],

@@ -67,8 +67,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "network": {
       const name = ({ spec }: Rows["network"]): string => spec.Name;
       const description = describeRowChange("network", toRowChange(change, before), name, () => ({}));
-      // Suppress update events. Users cannot update a network, so the stored network changes only when addresses are
-      // allocated.
+      // Suppress update events for networks. Users cannot update a network, so every change to a stored network is only
+      // an internal address allocation.
       return description?.action === "update" ? undefined : description;
     }
     case "secret":

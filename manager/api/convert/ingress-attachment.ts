@@ -6,9 +6,10 @@ export type IngressLookup = (task: Task) => NetworkAttachment | undefined;
 
 /**
  * Returns a lookup that reports a task's mesh address as an attachment to `ingress`. Prometheus needs this attachment,
- * because it creates targets only for tasks that have an address. A task that already has an address on another network
- * gets no such attachment. Otherwise proxies such as Traefik, which may pick any of a task's addresses, could pick the
- * mesh address.
+ * because it creates targets only for tasks that have an address.
+ *
+ * The attachment is omitted if the task already has an address on another network. Proxies such as Traefik may pick any
+ * address of a task, and they must not pick the mesh address.
  */
 export function createIngressLookup(view: View): IngressLookup {
   const ingress = [...view.networks()].find(({ kind, removedAt }) => kind === "ingress" && removedAt === undefined);

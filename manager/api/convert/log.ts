@@ -20,7 +20,7 @@ export function getLogFormat({ query }: Call, isTerminal: boolean): LogFormat {
   };
 }
 
-/** Since API 1.42 the content type shows whether the stream has frames. */
+/** Returns the response headers. From API 1.42 on, the content type indicates whether the stream is framed. */
 export function getLogHeaders({ minor }: Call, { framed }: LogFormat): Readonly<Record<string, string>> {
   return { "content-type": `application/vnd.docker.${framed && minor >= 42 ? "multiplexed-stream" : "raw-stream"}` };
 }
@@ -33,7 +33,7 @@ export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
     case "line":
       return convertLine(record, formatDetails(record), format);
     case "warning": {
-      // Docker's stream has no frame for warnings, so a warning is a line on stderr.
+      // Docker's log stream has no frame type for warnings, so send the warning as a line on stderr.
       const timestamp = new Date(record.at).toISOString().replace("Z", "000000Z");
       const text = Buffer.from(`skein: warning: ${record.message}\n`);
       const details = `${formatDetails(record)}${record.isResumed ? ",skein.resumed=true" : ""},skein.warning=true`;

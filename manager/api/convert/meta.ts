@@ -28,12 +28,12 @@ type AllFields<Body> = {
 };
 
 /**
- * Builds a response object and drops its undefined fields. The caller must pass even the optional fields, so that the
- * compiler catches missing or misspelled fields.
+ * Builds a response object and drops its undefined fields. The caller must pass every field, including optional fields,
+ * so that the compiler catches missing or misspelled fields.
  */
 export function buildResponse<Body extends object>(fields: AllFields<Body>): Body {
   const definedFields: Record<string, unknown> = {};
-  // Avoids the slower Object.entries, because this runs for every task in a long list.
+  // Use `for...in` instead of the slower Object.entries, because this code runs for every task in a long list.
   for (const name in fields) if (fields[name] !== undefined) definedFields[name] = fields[name];
   return definedFields as Body; // The cast is safe because only optional fields can be undefined.
 }

@@ -15,7 +15,7 @@ import { convertTaskSpec } from "./task.ts";
 export interface ServiceOptions {
   /** Fill in Docker's defaults where the user gave no value. */
   readonly insertDefaults?: boolean;
-  /** Whether the last update was a no-op. Docker then reports the current spec as the previous spec too. */
+  /** Whether the last update was a no-op. After a no-op update, Docker reports the current spec as `PreviousSpec`. */
   readonly wasLastUpdateNoOp?: boolean;
   /** The service's tasks. Set only if the client requested task counts. */
   readonly tasks?: Iterable<Task>;

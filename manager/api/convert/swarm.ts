@@ -26,8 +26,9 @@ export function convertSwarm(cluster: Cluster, nodes: Iterable<Node>): answer.Sw
 }
 
 /**
- * Returns the trusted root CA and the issuer of new node certificates. The two differ during a CA rotation. Clients
- * compare the issuer's subject byte for byte, so the subject is copied from a node whose certificate has that issuer.
+ * Returns the trusted root CA and the issuer of new node certificates. These two differ during a CA rotation. Clients
+ * compare the issuer's subject byte for byte. The subject is therefore copied from a node that has a certificate from
+ * that issuer.
  */
 function getTlsInfo(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo> {
   const TrustRoot = cluster.rootCa.certificate;

@@ -34,8 +34,8 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskConte
     Labels: {},
     Spec: convertTaskSpec(task.spec),
     ServiceID: task.serviceId,
-    // Omit the slot of a task that runs a release command. Such a task has slot 1 only in order to use that slot's
-    // volumes, and clients must not mistake it for the slot's newest task.
+    // Omit the slot for a task that runs a release command. Such a task is in slot 1 only so that it can use the
+    // volumes of that slot. Clients must not mistake it for the newest task in the slot.
     Slot: task.slot === 0 || task.release !== undefined ? undefined : task.slot,
     Role: task.release === undefined ? task.canary && "canary" : "release",
     NodeID: task.nodeId,
@@ -77,7 +77,7 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
   const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWait(task, now) : status.error);
-  // An image warning is also reported as the error, because Docker clients show a task's error but not its message.
+  // Report an image warning in the error field too, because Docker clients show a task's error but not its message.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
   return buildResponse<answer.TaskStatus>({
@@ -125,7 +125,7 @@ function describeWait(
 function convertAttachedNetwork(network: Network): answer.AttachedNetwork {
   const { spec } = network;
   const configs = getPools(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
-  // If the user requested a subnet without a gateway, the spec shows the allocated gateway, as in Swarm.
+  // If the user requested a subnet without a gateway, show the allocated gateway in the spec, as Swarm does.
   const requested = spec.IPAM.Config.flatMap(({ Subnet, IPRange }) =>
     configs.filter((pool) => pool.Subnet === Subnet).map((pool) => ({ ...pool, ...(IPRange && { Range: IPRange }) })),
   );

@@ -4,7 +4,7 @@ import { getNodeName, type Report } from "./report.ts";
 
 export interface ClockReading {
   readonly node: Node;
-  /** The offset from the leader's clock, accurate to within `errorMs`. */
+  /** The clock's offset from the leader's clock. The measurement error is at most `errorMs`. */
   readonly aheadMs: number;
   readonly errorMs: number;
 }

@@ -4,7 +4,7 @@ import type { DoctorReport, DoctorStep, ProbeResult } from "../../../model/netwo
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 
-/* Tests the doctor command and the leader with fake nodes that send no packets. */
+/* Tests the doctor command against the leader. The nodes are fakes and send no packets. */
 
 let endpoint: FakeEndpoint;
 beforeEach(async () => {

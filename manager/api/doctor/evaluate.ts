@@ -67,8 +67,8 @@ function evaluatePair(
     };
     report.add("data-port", pair, isMeshUnencrypted ? data : limited);
   }
-  // WireGuard works as long as one of the two peers is reachable, so a closed port alone is not a fault. The port is
-  // checked only to explain a failed WireGuard probe.
+  // A WireGuard tunnel works if at least one of its two peers is reachable, so a closed port alone is not a fault. The
+  // result for the port is used only to explain a failed WireGuard probe.
   const wireguard = findResult("wireguard");
   const tunnelProblem = describeProbeFailure(wireguard, getNodeName(pair[1]));
   const encryptedPortProblem = tunnelProblem && findPortProblem("Encrypted", pair);

@@ -26,15 +26,16 @@ export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRout
     const nodes = selectNodes(manager.view(), Nodes);
     const { runDoctor: examine } = await import("./run.ts");
     const report = previousRun.then(() => examine(nodes, { manager, egress, clock, random, signal: call.signal }));
-    previousRun = report.catch(() => undefined); // The error reaches this run's caller through `report`.
+    previousRun = report.catch(() => undefined); // Ignore the error here. The caller of this run receives the error through `report`.
     return json(200, await report);
   };
-  // Exempt from the request timeout, because a large swarm takes longer. Each step has its own timeout.
+  // `streams` disables the request timeout, because testing a large swarm can take longer. Each step has its own
+  // timeout.
   return [{ method: "POST", path: "/skein/v1/doctor", streams: true, handle }];
 }
 
 /**
- * Selects the nodes to test. If only one node is requested, the managers are added so that it has peers to test
+ * Selects the nodes to test. If only one node is requested, the managers are added, so that the node has peers to test
  * against.
  */
 function selectNodes(view: View, names: readonly string[]): readonly Node[] {

@@ -52,8 +52,8 @@ export function toAttachmentRequest(
   const Address = asString(getField(endpoint["IPAMConfig"], "IPv4Address"));
   const Aliases = [containerName ?? "", ...asArray(endpoint["Aliases"]).map(asString)].filter((name) => name !== "");
   const IPv6Address = asString(getField(endpoint["IPAMConfig"], "IPv6Address"));
-  // Drop Skein's internal options. Tools that clone a container copy them, and they hold the mesh address of the
-  // original container.
+  // Drop Skein's internal options. A tool that clones a container also copies these options, but they contain the mesh
+  // address of the original container.
   const options = Object.entries(asObject(endpoint["DriverOpts"])).filter(([key]) => !key.startsWith("skein."));
   const addresses = { ...(Address !== "" && { Address }), ...(IPv6Address !== "" && { IPv6Address }) };
   const request = JSON.stringify({ Aliases: asArray(endpoint["Aliases"]).map(asString), ...addresses });
@@ -84,8 +84,8 @@ export function toOriginalRequest(
 }
 
 /**
- * Returns all endpoints of a container with this swarm attachment. `isSwarmNetwork` selects the requested networks that
- * belong to the swarm.
+ * Returns all endpoints for a container that has the given swarm attachment. `isSwarmNetwork` identifies which of the
+ * requested networks are swarm networks.
  */
 export function buildEndpoints(
   requested: readonly Endpoint[],
@@ -105,12 +105,12 @@ export function buildEndpoints(
   const endpoints = requested.map((connection) =>
     isSwarmNetwork(connection) ? (secondaryEndpoints.shift() ?? connection) : connection,
   );
-  return [...endpoints, ...secondaryEndpoints]; // If an endpoint is left in `secondaryEndpoints`, it belongs to the gateway network and goes last.
+  return [...endpoints, ...secondaryEndpoints]; // Any endpoint that remains in `secondaryEndpoints` belongs to the gateway network. Put it last.
 }
 
 /**
  * Builds an endpoint. The user's endpoint settings are included only if the network uses a Docker Engine driver such as
- * macvlan. They do not apply to overlay networks, where the MAC address is derived from the IP address.
+ * macvlan. These settings do not apply to overlay networks, which derive the MAC address from the IP address.
  */
 function toEndpointWithUserSettings(attachment: EngineAttachment, requested: readonly Endpoint[]): Endpoint {
   const connection = toEndpoint(attachment);
@@ -123,7 +123,10 @@ function toEndpointWithUserSettings(attachment: EngineAttachment, requested: rea
   return { ...connection, endpoint: { Links, MacAddress, GwPriority, ...connection.endpoint } };
 }
 
-/** Drops the gateway network. Used for a container that does not need that network for DNS or for published ports. */
+/**
+ * Removes the gateway network. Call this for a container that needs the gateway network neither for DNS nor for
+ * published ports.
+ */
 export function withoutGateway(networking: ContainerNetworking): ContainerNetworking {
   return {
     ...networking,

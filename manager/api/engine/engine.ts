@@ -63,8 +63,8 @@ export function createEngine(connect: () => Duplex): Engine {
     };
   };
   const getVersions = (): Promise<ApiVersionRange> => {
-    // Expire the cached API versions, because the engine may have been upgraded. Resetting the cache after connection
-    // errors is not enough, because errors on raw connections are not detected here.
+    // Expire the cached API versions, because the engine may have been upgraded. Clearing the cache only after
+    // connection errors would not be enough, because this code does not see errors on raw connections.
     if (performance.now() > cachedUntil) cachedVersions = undefined;
     if (cachedVersions === undefined) cachedUntil = performance.now() + versionCacheMs;
     cachedVersions ??= fetchVersions();
@@ -127,7 +127,8 @@ class SingleUseAgent extends Agent {
 }
 
 export function toEngineUnavailableError(error: unknown): SkeinError {
-  // A SkeinError comes from the tunnel to another node's engine and already names that node.
+  // Return a SkeinError unchanged. It comes from the tunnel to another node's engine, and its message already names
+  // that node.
   if (error instanceof SkeinError) return error;
   const reason = `the Docker Engine on this node is not responding: ${getErrorMessage(error)}`;
   return new SkeinError("UNAVAILABLE", { reason }, error);

@@ -6,7 +6,7 @@ const anonymousPruneMinor = 42;
 
 /**
  * Translates a client's URL (without the version prefix) for an engine that no longer supports the client's API
- * version. Only volume prune requests need a change.
+ * version. Only the URL of a volume prune request has to be changed.
  */
 export function translateForNewerEngine(
   url: string,

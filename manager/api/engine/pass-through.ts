@@ -16,7 +16,7 @@ import type { EngineRouter } from "./router.ts";
  */
 export interface PassThrough {
   pass(request: IncomingMessage, response: ServerResponse): void;
-  /** Handles a protocol upgrade (attach, exec, build sessions) by relaying raw bytes in both directions. */
+  /** Handles a protocol upgrade (attach, exec, build sessions). Relays raw bytes in both directions. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
   close(): void;
 }
@@ -79,7 +79,7 @@ async function proxy(proxyRequest: ProxyRequest, response: ServerResponse): Prom
   });
 }
 
-/** Serves a non-admin caller's read request, with hidden data filtered out. */
+/** Serves a read request from a non-admin caller, and removes hidden data from the response. */
 async function serveFiltered(proxyRequest: ProxyRequest, response: ServerResponse): Promise<void> {
   const { engine, url } = await resolveTarget(proxyRequest);
   if (response.destroyed) return;
@@ -153,8 +153,8 @@ async function tunnel(proxyRequest: ProxyRequest, { socket, head, open }: Tunnel
 }
 
 /**
- * Hijacks the connection for old clients that send no Upgrade header. The engine sends a normal HTTP response, and then
- * both sides exchange raw bytes.
+ * Hijacks the connection of an old client that sends no Upgrade header. The engine sends a normal HTTP response, and
+ * then both sides exchange raw bytes.
  */
 async function hijack(proxyRequest: ProxyRequest, open: Set<Duplex>): Promise<void> {
   const { request } = proxyRequest;

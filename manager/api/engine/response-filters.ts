@@ -63,7 +63,10 @@ export const filterImages: ResponseFilter = (list, objects) => {
 
 export const filterImage: ResponseFilter = (image, objects) => withVisibleNames(image, objects.getVisibleImageNames());
 
-/** Keeps only the image names that the caller's services use, because other stacks may have added their own tags. */
+/**
+ * Keeps only the image names that the caller's services use. Other stacks may have added their own tags to the same
+ * image.
+ */
 function withVisibleNames(image: unknown, visibleNames: ReadonlySet<string>): unknown {
   if (!getImageNames(image).some((name) => visibleNames.has(name))) return undefined;
   const visible = (key: string): readonly unknown[] =>
@@ -79,7 +82,7 @@ function withoutIdentity(manifest: unknown): unknown {
   return Identity === undefined ? manifest : { ...asObject(manifest), ImageData };
 }
 
-/** Filters the tags in an image's history, because some layers may be other stacks' images. */
+/** Filters the tags in an image's history, because a tag on a layer may name an image of another stack. */
 export const filterHistory: ResponseFilter = (layers, objects) => {
   const visibleNames = objects.getVisibleImageNames();
   return asArray(layers).map((layer) => {
@@ -96,7 +99,7 @@ export const filterVolumes: ResponseFilter = (response, objects) => ({
 export const filterVolume: ResponseFilter = (volume, objects) => (objects.hasVolume(volume) ? volume : undefined);
 
 export const filterDiskUsage: ResponseFilter = (usage, objects, fetchDocument) => {
-  // The summaries of API 1.52 are dropped, because they cover every stack's objects.
+  // Drop the summary fields that API 1.52 added, because their totals include the objects of all stacks.
   const { Images, Containers, Volumes, BuildCache, LayersSize, BuilderSize } = asObject(usage);
   return {
     LayersSize,
@@ -160,16 +163,18 @@ function getId(container: unknown): string {
 /** A `parseJsonLossless` reviver that redacts potentially sensitive values from an engine response. */
 export function redactValues(key: string, value: unknown): unknown {
   if (key === "Env" && Array.isArray(value)) return value.map(redactEnvValue);
-  // Redact the description of each build step, because it is the step's command line.
+  // Redact the description of each build step, because the description contains the step's command line.
   if (key === "BuildCache") return asArray(value).map((step) => ({ ...asObject(step), Description: "" }));
   if (typeof value !== "object" || value === null) return value;
-  // These options can hold network file system passwords and log server tokens.
+  // These options can contain passwords for network file systems and tokens for log servers.
   if (key === "DriverConfig") return { ...value, Options: redactOptions(getField(value, "Options")) };
   if (key === "LogConfig") return redactLogOptions(key, value);
   return "Mountpoint" in value && "Options" in value ? { ...value, Options: redactOptions(value.Options) } : value;
 }
 
-/** A reviver that redacts only log options, which include the swarm's and the engine's defaults. */
+/**
+ * A JSON reviver that redacts only log options. Log options include the default options of the swarm and of the engine.
+ */
 export function redactLogOptions(key: string, value: unknown): unknown {
   if (key !== "LogConfig" || typeof value !== "object" || value === null) return value;
   return { ...value, Config: redactOptions(getField(value, "Config")) };

@@ -34,8 +34,8 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 /**
- * Adds a service, its task and its container. The container always claims the stack "shop" in its labels, because a
- * service can set arbitrary container labels.
+ * Adds a service, its task and its container. The container's labels always name the stack "shop", because a service
+ * can set arbitrary container labels.
  */
 function addTask(name: string, Labels: Readonly<Record<string, string>>, more: Partial<ContainerSpec> = {}): void {
   const spec = sample.spec(name, { Labels });

@@ -132,7 +132,7 @@ function notFoundResponse(path: string): ApiResponse {
 
 /**
  * Lists containers. `limit` is applied after filtering, because Docker Engine would count other stacks' containers
- * toward the limit. `before` and `since` are not passed to the engine either, because they would reveal those
+ * toward the limit. `before` and `since` are never passed to the engine, because they could reveal other stacks'
  * containers.
  */
 async function listContainers(

@@ -10,8 +10,8 @@ import { type EngineTarget, normalizeUrl, targetUrlPattern } from "./target.ts";
 import { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * The maximum number of exec sessions whose node is cached. A session is normally used for only three or four requests
- * in quick succession. Interactive shells are the exception.
+ * The maximum number of exec sessions for which the node ID is cached. Most sessions need their cache entry only for
+ * three or four requests in quick succession. Only interactive shells need it for longer.
  */
 const maxExecSessions = 1_000;
 

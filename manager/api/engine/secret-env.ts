@@ -15,8 +15,8 @@ export function withoutSecretEnv(container: unknown): unknown {
 }
 
 /**
- * Removes `details` from a request for a container that has secret environment variables. With the log options `env`
- * and `env-regex`, the engine copies environment variables into the details of every log line.
+ * Removes the `details` parameter from a log request if the container has secret environment variables. With the log
+ * options `env` and `env-regex`, the engine copies environment variables into the details of every log line.
  */
 export function withoutLogDetails(url: string, container: unknown): string {
   const { path, query } = splitUrl(url);

@@ -7,7 +7,7 @@ import type { Engine } from "./engine.ts";
 export interface EngineTarget {
   readonly engine: Engine;
   readonly url: string;
-  /** The engine's node; absent if it is this node. */
+  /** The node that runs the engine. Absent for the local engine. */
   readonly nodeId?: NodeId;
 }
 

@@ -18,16 +18,16 @@ const taskLabel = "com.docker.swarm.task.id";
 const serviceLabel = "com.docker.swarm.service.id";
 
 /**
- * Decides which engine objects a caller may see. Engines have no concept of stacks, and services can set arbitrary
- * container labels, so ownership comes from the cluster state.
+ * Decides which engine objects a caller may see. Ownership is read from the cluster state, because engines have no
+ * concept of stacks and a service can set arbitrary container labels.
  */
 export class VisibleObjects {
   readonly caller: Caller;
   readonly #rows: () => View | undefined;
 
   /**
-   * `rows` returns the cluster state, or undefined on a worker. Workers do not need the state, because a caller there
-   * sees either all stacks or no stacks.
+   * `rows` returns the cluster state, or undefined on a worker. A worker does not need the cluster state, because its
+   * callers can see either all stacks or no stacks.
    */
   constructor(caller: Caller, rows: () => View | undefined) {
     this.caller = caller;
@@ -54,8 +54,8 @@ export class VisibleObjects {
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
-    // The service has been removed, so fall back to the container's labels. This case occurs for the last events of a
-    // container.
+    // The service has been removed, so fall back to the container's labels. This happens for the final events that a
+    // container emits.
     return isOfOwnStack(this.caller, labels);
   }
 
@@ -96,7 +96,7 @@ export class VisibleObjects {
     const getNames = ({ spec: { TaskTemplate: spec, Labels: serviceLabels } }: Service): readonly string[] => {
       const { Image } = spec.ContainerSpec;
       const stored = findTaskImage(rows, { spec, serviceLabels });
-      // Ignore names in the internal format that engines use for images from the cluster's image store. Any deployer
+      // Ignore the internal names that engines give to images from the cluster's image store. Otherwise any deployer
       // could put such a name into a spec in order to see another stack's image.
       const names = toEngineImageNames(Image).filter((name) => !isEngineImageName(name));
       return stored === undefined ? names : [...names, getEngineImageName(Image, stored.id)];

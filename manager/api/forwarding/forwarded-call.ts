@@ -13,8 +13,8 @@ export const callerHeader = "skein-caller";
 const nonAdminPrefix = "/skein/v1/as/";
 
 /**
- * The header that carries the client's minor API version. Older leaders reject URLs with an API version above 1.50, so
- * a forwarded URL uses at most 1.50 and this header carries the real version.
+ * The header that carries the client's minor API version. Older leaders reject URLs with an API version above 1.50. A
+ * forwarded URL therefore uses at most 1.50, and this header carries the real version.
  */
 const minorHeader = "skein-api-minor";
 const maxForwardedApiMinor = 50;

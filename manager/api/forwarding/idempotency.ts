@@ -5,11 +5,14 @@ import { getStoredResult, type IdempotencyKey } from "../../../model/cluster/ide
 import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
 import { withSubmit } from "./presumed-leader.ts";
 
-/** A client that repeats a write with the same value in this header gets the response to the first attempt. */
+/**
+ * The header that carries the idempotency key. If a client repeats a write with the same key, the client gets the
+ * response to the first attempt.
+ */
 const keyHeader = "idempotency-key";
 /**
- * An internal header that holds the digest of the client's original request. The leader cannot compute this digest,
- * because some requests are rewritten before they reach it, for example to resolve a name.
+ * An internal header that holds the digest of the client's original request. The leader cannot compute this digest
+ * itself, because some requests are rewritten before they reach the leader, for example to resolve a name.
  */
 const digestHeader = "skein-change-digest";
 

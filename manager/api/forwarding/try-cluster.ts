@@ -2,7 +2,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { type BufferedResponse, bufferResponse, type Call, type ClusterClient, json } from "../call.ts";
 
-/** The result of a cluster call, including a failure to reach the cluster. */
+/** The result of a cluster call. A failure to reach the cluster is also represented as a result. */
 export interface ClusterResult {
   readonly status: number;
   /** The JSON body, or `{ message }`. */
@@ -18,8 +18,8 @@ export interface ClusterResult {
 const clusterTimeoutMs = 3_000;
 
 /**
- * Runs a cluster route on behalf of a local route, which needs the result for only part of its response. Errors are
- * returned rather than thrown, so that the local route can still respond.
+ * Runs a cluster route on behalf of a local route. The local route needs the result for only part of its response.
+ * Errors are therefore returned rather than thrown, so that the local route can still respond.
  */
 export async function tryCluster(context: ClusterClient, call: Call): Promise<ClusterResult> {
   const { status, body, unreachableError } = await tryClusterUnparsed(context, call);
@@ -30,7 +30,10 @@ export async function tryCluster(context: ClusterClient, call: Call): Promise<Cl
   };
 }
 
-/** Like `tryCluster`, for a response that can be too large to parse in one event loop iteration. */
+/**
+ * Like `tryCluster`, but does not parse the response. Use it if the response can be too large to parse in one event
+ * loop iteration.
+ */
 export async function tryClusterUnparsed(
   context: ClusterClient,
   call: Call,

@@ -9,7 +9,7 @@ interface ErrorOptions {
   readonly isRepeatable?: boolean;
 }
 
-/** Transient errors that guarantee that the request had no effect. */
+/** Codes of transient errors. A request that fails with one of these codes is guaranteed to have had no effect. */
 const transientCodes: readonly ErrorCode[] = ["NO_LEADER", "MANAGER_STARTING", "BUSY"];
 
 /** Converts any thrown value to a Docker API error response. An unexpected error is a bug in Skein and is logged. */

@@ -6,9 +6,9 @@ import type { ApiResponse, BufferedResponse } from "../call.ts";
 type Convert<Row> = (row: Row) => unknown;
 
 /**
- * Builds a JSON list response without blocking the event loop for long, because a leader must keep sending heartbeats
- * even while it serializes gigabytes. A long list is streamed at one batch per event loop iteration, and no faster than
- * the client reads. Stored objects are immutable, so the list shows the state at the time of this call.
+ * Builds a JSON list response without blocking the event loop for long. A leader must keep sending heartbeats even
+ * while it serializes gigabytes. A long list is therefore streamed: each event loop iteration sends one batch, and the
+ * stream waits for a slow client. Stored objects are immutable, so the list shows the state at the time of this call.
  */
 export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): ApiResponse {
   const batches = serializeInBatches(rows, convert);
@@ -26,8 +26,8 @@ export function prependToList(values: readonly unknown[], list: BufferedResponse
 }
 
 /**
- * Serializes the rows in batches of comma-separated JSON values. Every batch is yielded except the last, which is the
- * generator's return value. A batch can be empty.
+ * Serializes the rows in batches of comma-separated JSON values. The generator returns the last batch and yields all
+ * earlier batches. A batch can be empty.
  */
 export function* serializeInBatches<Row>(rows: Iterable<Row>, convert: Convert<Row>): Generator<string, string> {
   let batch = "";

@@ -54,6 +54,6 @@ function decodeSegment(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {
-    return segment; // Invalid percent-encoding is kept as is, so the lookup will find nothing.
+    return segment; // Return a segment with invalid percent-encoding unchanged. The later lookup will then find nothing.
   }
 }

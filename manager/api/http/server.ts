@@ -81,7 +81,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     const { path } = splitVersion(splitUrl(request.url ?? "/").path);
     return !isSkeinRoute(request) || matchRoute(request.method ?? "GET", path)?.route.canUpgrade === true;
   };
-  // Node does not close upgraded connections together with the server.
+  // Track upgraded connections here, because Node.js does not close them when the server closes.
   const upgradedSockets = new Set<Duplex>();
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
     if (!isSkeinRoute(request)) {
@@ -94,7 +94,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     );
   };
   const servers = new Map<Server, ListenerOptions>();
-  // Fastify gets a server that never listens. The listening servers pass their requests to it.
+  // Give Fastify a server that never listens. The servers that do listen pass their requests to this inner server.
   const innerServer = createServer();
   const app = fastify({
     serverFactory: (handler) => innerServer.on("request", handler),
@@ -140,8 +140,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       const plaintextSocket = isPlaintextRequestError(error)
         ? listenerOptions.unauthenticated?.getTcpSocket(socket)
         : undefined;
-      // Destroy the socket once the response is sent. The server cannot wait for the client to close the connection,
-      // because the TLS layer consumes the incoming bytes and the server would never see the close.
+      // Destroy the socket once the response is sent. The server cannot wait for the client to close the connection.
+      // The TLS layer consumes the incoming bytes, so the server would never detect that the client has closed it.
       plaintextSocket?.once("finish", () => plaintextSocket.destroy());
       if (plaintextSocket === undefined) innerServer.emit("clientError", error, socket);
       else writeRawError(plaintextSocket, tlsRequiredResponse);
@@ -154,8 +154,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       });
     });
     server.on("upgrade", (request, socket, head) => {
-      // Node removes its own error listener on upgrade, and the client can disconnect at any time, even before
-      // authentication.
+      // Add an error listener, because Node.js removes its own listener on upgrade. The client can disconnect at any
+      // time, even before authentication.
       socket.on("error", () => socket.destroy());
       const writeError: ErrorWriter = (response) => writeRawError(socket, response);
       handleConnectionRequest(request, listenerOptions, writeError, () => upgrade(request, socket, head));
@@ -197,7 +197,10 @@ interface ListenerOptions {
   readonly unauthenticated?: UnauthenticatedConnections;
 }
 
-/** Like `then`, but synchronous if the value is not a promise, so that local requests are not delayed. */
+/**
+ * Like `Promise.then`, but runs the callback synchronously if the value is not a promise. This avoids a delay for local
+ * requests.
+ */
 function awaitIfPromise<Value>(
   getValue: () => Value | Promise<Value>,
   then: (value: Value) => void,
@@ -233,7 +236,7 @@ function toUnauthenticatedResponse(response: ApiResponse): ApiResponse {
 
 function createHttpServer(socket: ApiSocket, shouldUpgradeCallback: (request: IncomingMessage) => boolean): Server {
   const options = {
-    // Image uploads can take arbitrarily long.
+    // Disable the request timeout, because image uploads can take arbitrarily long.
     requestTimeout: 0,
     keepAliveTimeout: 75_000,
     // Uses Docker's header size limit. The limit must be large, because clients such as dockerode also put a request's
@@ -252,7 +255,7 @@ function createHttpServer(socket: ApiSocket, shouldUpgradeCallback: (request: In
 const remoteServerOptions = {
   maxHeaderSize: limits.remoteHeaderBytesMax,
   headersTimeout: 30_000,
-  // Detects clients that disappear while a stream is idle.
+  // TCP keepalive detects clients that disappear while a stream is idle.
   keepAlive: true,
   keepAliveInitialDelay: 15_000,
 } as const;
@@ -350,8 +353,8 @@ function toDockerError(error: unknown, request: FastifyRequest): unknown {
 }
 
 /**
- * Whether the path belongs to swarm mode. Skein handles all such paths, even invalid paths, because no request may
- * reach the engine's built-in swarm mode.
+ * Whether the path belongs to swarm mode. Skein handles all such paths, including invalid paths, because requests must
+ * never reach the engine's built-in swarm mode.
  */
 function isSwarmPath(path: string): boolean {
   return /^\/(?:swarm|nodes|services|tasks|secrets|configs|skein)(?:\/|$)/.test(path);
@@ -365,7 +368,7 @@ function stripVersionPrefix(url: string): string {
 async function listenOnUnixSocket(server: Server, path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await removeStaleSocket(path);
-  const before = process.umask(0o117); // Setting the umask creates the socket with its final permissions, so the socket is never world-accessible, even briefly.
+  const before = process.umask(0o117); // Set the umask so that the socket is created with its final permissions. The socket is then never world-accessible, even briefly.
   const listening = startListening(server, path);
   process.umask(before);
   await listening;

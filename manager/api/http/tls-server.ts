@@ -19,8 +19,8 @@ const handshakeTimeoutMs = 30_000;
 
 /**
  * Creates an HTTPS server whose certificate can change at run time. The server requests client certificates but does
- * not verify them. Verification would need a CA list, which the server would advertise to clients. Go clients would
- * then not send a certificate from any other CA.
+ * not verify them. Verification would need a CA list, and the server would advertise that list to clients. Go clients
+ * do not send their certificate if its CA is missing from the advertised list.
  */
 export function createTlsServer(options: ServerOptions, certificate: CertificateSource): Server {
   const server = createServer({
@@ -35,7 +35,7 @@ export function createTlsServer(options: ServerOptions, certificate: Certificate
   server.removeAllListeners("connection");
   let current: ServerCertificate | undefined;
   server.on("connection", (socket: Socket) => {
-    const ignore = (): void => undefined; // The client disconnected, and the socket closes automatically.
+    const ignore = (): void => undefined; // Ignores socket errors. Such an error means that the client disconnected, and the socket closes automatically.
     socket.on("error", ignore);
     certificate().then(
       (newest) => {

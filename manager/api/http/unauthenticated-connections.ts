@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 import { limits } from "../../../base/limit.ts";
 
 /**
- * Tracks a server's unauthenticated connections. When there are too many, the oldest is closed, so that idle
+ * Tracks a server's unauthenticated connections. If there are too many, the oldest connection is closed, so that idle
  * connections cannot lock out other clients.
  */
 export class UnauthenticatedConnections {

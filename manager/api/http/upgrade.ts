@@ -39,7 +39,7 @@ export async function serveUpgrade(
   });
   const { tunnel } = response;
   if (tunnel === undefined) {
-    // Unread data would prevent the socket from closing.
+    // Discard unread data with `resume()`. Otherwise that data would prevent the socket from closing.
     writeRawError(socket.resume(), response);
     return;
   }

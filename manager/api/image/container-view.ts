@@ -4,8 +4,8 @@ import { asObject, asString, getField } from "../json.ts";
 type Document = Readonly<Record<string, unknown>>;
 
 /**
- * In an entry of the container list, replaces the internal name of an image from the cluster's image store with the
- * image name from the service spec.
+ * Rewrites the image name in an entry of the container list. An image from the cluster's image store has an internal
+ * name on the engine. That name is replaced with the image name from the service spec.
  */
 export function withListedImage(container: Document): Document {
   const Image = asString(getField(container["Labels"], specImageLabel));

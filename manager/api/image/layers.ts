@@ -30,7 +30,7 @@ export function listAvailableLayers(view: View, stack: string): ReadonlyMap<stri
         layers.set(diffId, { layer: { ...blob, diffId }, nodes });
     }
   }
-  // A newly uploaded layer overrides the stored layer, because the client may be uploading it again after the nodes
+  // A newly uploaded layer overrides the stored layer. The client may have uploaded the layer again because the nodes
   // lost their copies.
   for (const { stack: owner, layer, nodeId } of view.layerUploads()) {
     if (owner === stack && isImageStoreAvailable(view.node(nodeId)))
@@ -44,7 +44,9 @@ export interface UploadNode {
   readonly hostname: string;
 }
 
-/** Selects the node that receives uploads. The leader is preferred, because the data passes through it anyway. */
+/**
+ * Selects the node that receives uploads. The leader is preferred, because the data passes through the leader anyway.
+ */
 export function selectUploadNode(rows: ReadBackend): UploadNode {
   const states = rows.managerStates();
   const rank = (node: Node): number =>

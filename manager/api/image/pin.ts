@@ -64,9 +64,9 @@ function findRequestedImage(view: View, spec: ServiceSpec, service: Service | un
     return (
       resolveStoredImage(view, stack, reference) ?? (isUnpinnedFormOf(reference, current) ? runningImage : undefined)
     );
-  // The reference is unchanged, so the caller did not choose this image. Resolve it without using the caller's access.
-  // Otherwise an admin who scales a deployer's service, for example, could unintentionally make an image available to
-  // that stack.
+  // The update does not change the image reference, so the caller did not choose this image. Do not use the caller's
+  // permissions to resolve the reference. Otherwise an admin could unintentionally give a stack access to an image, for
+  // example by scaling a deployer's service.
   if (getReferenceDigest(reference) !== undefined) return runningImage;
   const isRunning = [...view.tasksOfService(service.id)].some(({ status }) => status.state === "running");
   const taggedImage = resolveStoredTag(view, stack, reference);
@@ -82,8 +82,8 @@ function isSameReference(left: string, right: string): boolean {
 }
 
 /**
- * Warns if the client resolved the tag in a registry even though an image with that tag has been pushed to the
- * service's stack.
+ * Returns a warning if the client resolved the tag in a registry, although an image with the same tag has been pushed
+ * to the service's stack.
  */
 export function getUnusedPushWarnings(view: View, { Labels, TaskTemplate }: ServiceSpec): readonly string[] {
   const { Image: reference } = TaskTemplate.ContainerSpec;
@@ -101,7 +101,10 @@ function hasTag(reference: string): boolean {
   return /:[^/]+$/.test(reference.split("@", 1)[0] ?? "");
 }
 
-/** Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names. */
+/**
+ * Returns the platforms for task placement. The architecture is left unconstrained for 32-bit ARM, because nodes report
+ * that architecture under many different names.
+ */
 export function getPlacementPlatforms({ platforms }: StoredImage) {
   return platforms.map(({ architecture, os }) => ({
     ...(architecture !== "arm" && { Architecture: architecture }),
@@ -110,10 +113,12 @@ export function getPlacementPlatforms({ platforms }: StoredImage) {
 }
 
 /**
- * Throws if a privileged service would run an image that was pushed only by users who may not deploy privileged
- * services. Otherwise a deployer could push an image under a name that an admin's privileged service uses, and gain
- * root access to the nodes at the admin's next deploy. A reference with a digest and no tag is allowed: clients keep
- * the tag when they resolve a name, so the admin must have chosen that digest deliberately.
+ * Throws if a privileged service would run an unprivileged image. An image is unprivileged if none of the users who
+ * pushed it may deploy privileged services. Without this check, a deployer could push an image under a name that an
+ * admin's privileged service uses. The admin's next deploy would then give the deployer root access to the nodes.
+ *
+ * A reference with a digest and no tag is allowed. Clients keep the tag when they resolve a name, so the admin must
+ * have chosen that digest deliberately.
  */
 export function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
   const { Image: reference } = spec.TaskTemplate.ContainerSpec;

@@ -13,9 +13,7 @@ import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
 import { assembleImage, getDigest } from "./manifest.ts";
 import { type Push, parsePush, parseStack } from "./request.ts";
 
-/**
- * After all remaining target nodes have failed to copy an image, the push waits this long for their automatic retries.
- */
+/** How long a push waits for automatic retries after all remaining target nodes have failed to copy the image. */
 const failureGraceMs = 10_000;
 
 /**
@@ -83,8 +81,8 @@ interface StagedImage {
 }
 
 /**
- * Finds a stored image with the same configs. Reusing it keeps the digest of an unchanged image stable, even if its
- * layers were uploaded again with different compression.
+ * Finds a stored image with the same configs. Reusing the stored image keeps the digest stable, even if the layers were
+ * uploaded again with different compression.
  */
 function findPushedImage(view: View, { configs }: Push): StagedImage | undefined {
   const configDigests = configs.map(({ bytes }) => getDigest(bytes)).join();
@@ -182,7 +180,10 @@ async function waitForRelevantChange(
   return false;
 }
 
-/** Returns an error message if no node is still downloading a missing copy, and undefined otherwise. */
+/**
+ * Returns an error message if copies are missing and no node is still downloading the image. Returns undefined
+ * otherwise.
+ */
 function describeStall(view: View, { targets, holders, failures = [] }: StoredImage): string | undefined {
   const hasFailed = (id: NodeId): boolean => failures.some(({ nodeId }) => nodeId === id);
   if (targets.some((id) => isImageStoreAvailable(view.node(id)) && !holders.includes(id) && !hasFailed(id)))

@@ -14,10 +14,9 @@ const registryTimeoutMs = 30_000;
 const maxStoredCredentialAttempts = 3;
 
 /**
- * Serves `GET /distribution/{image}/json` from the cluster's image store, or relays the request to the engine.
- * If the client sent no credentials and the request fails,
- * retries with stored credentials. The stored credentials come from the caller's services that use the same repository.
- * The service `serviceId` is tried first.
+ * Serves `GET /distribution/{image}/json` from the cluster's image store, or relays the request to the engine. If the
+ * client sent no credentials and the request fails, it is retried with stored credentials. These credentials come from
+ * the caller's services that use the same repository. The credentials of the service `serviceId` are tried first.
  */
 export async function inspectDistribution(
   context: LocalContext,
@@ -51,8 +50,8 @@ export async function inspectDistribution(
 }
 
 /**
- * Converts credentials to padded base64url. Docker Engine silently ignores any other base64 variant, which older
- * `skein` versions and some SDKs send.
+ * Converts credentials to padded base64url. Older `skein` versions and some SDKs send other base64 variants, and Docker
+ * Engine silently ignores those variants.
  */
 export function toPaddedBase64Url(auth: string): string {
   return auth
@@ -115,7 +114,8 @@ export function parseDistribution(response: BufferedResponse): Resolution {
   if (digest === "") return { failure: "the registry returned no digest" };
   const platforms = asArray(getField(found, "Platforms")).map((platform) => {
     const architecture = asString(getField(platform, "architecture"));
-    // Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names.
+    // Leave the architecture unconstrained for 32-bit ARM, because nodes report that architecture under many different
+    // names.
     return { Architecture: architecture === "arm" ? "" : architecture, OS: asString(getField(platform, "os")) };
   });
   return { digest, platforms };

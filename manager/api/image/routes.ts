@@ -59,7 +59,7 @@ interface Removal {
 
 /**
  * Finds the image that the request names. Without the `stack` parameter, the name refers to the image that belongs to
- * no stack. Failing that, it refers to the image of the only stack that uses this name.
+ * no stack. If there is no such image and only one stack uses the name, the name refers to the image of that stack.
  */
 function findImageToRemove(view: View, call: Call): Removal {
   const name = call.query.get("name") ?? "";

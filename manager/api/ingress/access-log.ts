@@ -9,7 +9,7 @@ import { queryIngressNodes } from "./query-nodes.ts";
 
 /**
  * Merges the newest access log entries of all ingress nodes. Entries are sorted by the time at which the request
- * finished, because that is when a proxy logs them.
+ * finished, because a proxy logs a request when it finishes.
  */
 export async function fetchAccessLog(manager: ManagerBackend, request: AccessLogRequest): Promise<AccessLogResponse> {
   const { replies, warnings } = await queryIngressNodes(manager, async (client, signal) =>
@@ -28,7 +28,8 @@ export async function fetchAccessLog(manager: ManagerBackend, request: AccessLog
     ({ gatewayAddress }) => gatewayAddress,
   );
   const Entries = newest.map(({ node, entry }) => {
-    // Addresses are reused, so the request went to the newest task that already existed at that time.
+    // Several tasks may have had this address over time. The request went to the newest of these tasks that existed at
+    // the time of the request.
     const candidates = entry.taskAddress === undefined ? undefined : tasksByAddress.get(entry.taskAddress);
     const task = candidates?.find(({ meta }) => meta.createdAt <= entry.time);
     return { ...convertEntry(node, entry, prefix), ...(task !== undefined && { TaskID: task.id }) };

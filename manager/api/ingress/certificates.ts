@@ -11,7 +11,7 @@ export interface Validity {
   readonly notAfter: number;
 }
 
-/** The state of a route's certificate, without any key. */
+/** The state of a route's certificate. It never includes a private key. */
 export interface CertificateState {
   readonly source: "acme" | "internal" | "secret";
   /** The certificate's host or wildcard, or the name of its secret. */
@@ -22,7 +22,7 @@ export interface CertificateState {
   readonly failure?: CertificateFailure | undefined;
 }
 
-/** Returns the certificates that serve the hosts of `route`. `routes` are all routes of its service. */
+/** Returns the certificates for the hosts of `route`. `routes` lists all routes of the same service. */
 export function listRouteCertificates(
   view: View,
   routes: readonly HttpRoute[],
@@ -66,7 +66,7 @@ function parseSecretCertificate({ spec }: Secret): SecretCertificate | undefined
   }
 }
 
-/** The dashboard polls the route list, so each chain is parsed only once. */
+/** Caches the issuer name of each certificate chain, because the dashboard polls the route list. */
 const issuerNames = new Map<string, string | undefined>();
 const issuerNamesMax = 5_000;
 

@@ -13,7 +13,10 @@ import { countRunning } from "../overview/task-problem.ts";
 import { type CertificateState, getIssuerName, listRouteCertificates } from "./certificates.ts";
 import { ProxyReports } from "./proxies.ts";
 
-/** Limits the size of a response when the proxy fails on many nodes, because every route repeats these problems. */
+/**
+ * The maximum number of proxy problems to report. Every route repeats these problems, so the response would become very
+ * large if the proxy failed on many nodes.
+ */
 const proxyProblemsMax = 5;
 
 /** Describes the routes of these services. */

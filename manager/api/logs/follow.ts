@@ -94,8 +94,8 @@ class FollowedLog {
   readonly #positions = new Map<TaskId, LogPosition>();
   readonly #finished = new Set<TaskId>();
   /**
-   * The node, service and task of the last log line. Warnings are labelled with these IDs, because the docker CLI has
-   * already cached their names. The CLI could not look up the names for other IDs while there is no leader.
+   * The node, service and task IDs of the last log line. Warnings reuse these IDs, because the docker CLI has already
+   * cached the corresponding names. While there is no leader, the CLI cannot look up the names for other IDs.
    */
   #origin: LogOrigin | undefined;
 
@@ -151,8 +151,8 @@ class FollowedLog {
 
   #warn(message: string, { isResumed = false } = {}): Generator<Uint8Array> {
     const { clock, format } = this.#options;
-    // Skip the warning if no log line has been sent yet. A client that requested details rejects any line without a
-    // valid node, service and task.
+    // Skip the warning if no log line has been sent yet, because the warning would have no IDs. A client that requested
+    // details rejects any line without valid node, service and task IDs.
     if (this.#origin === undefined && format.details) return this.#render([]);
     return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message, isResumed }]);
   }

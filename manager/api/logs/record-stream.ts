@@ -6,9 +6,9 @@ import type { Call } from "../call.ts";
 import { readJson } from "../http/body.ts";
 
 /*
- * The header that selects the resumable protocol for `logs --follow`, between the client's manager and the leader. The
- * request carries the client's position in each log, and the response has one JSON record per line. A leader with an
- * older version ignores the header and responds in Docker's format.
+ * The resumable protocol for `logs --follow`, which is used between the client's manager and the leader. A request
+ * header selects this protocol. The request carries the client's position in each log, and the response has one JSON
+ * record per line. A leader with an older version ignores the header and responds in Docker's format.
  */
 
 export const recordsHeader = "skein-log-records";

@@ -19,8 +19,8 @@ import { renderUsageMetrics } from "./usage.ts";
 const hourMs = 3_600_000;
 
 /**
- * This node's Prometheus metrics. Names that begin with `swarm_` match Docker Engine's. Only the leader reports
- * cluster-wide metrics, so that a sum over all nodes counts them once.
+ * This node's Prometheus metrics. Metrics whose names begin with `swarm_` are the same as in Docker Engine. Only the
+ * leader reports cluster-wide metrics, so that a sum over all nodes counts them once.
  */
 export class Metrics {
   readonly #registry = new Registry();
@@ -106,8 +106,8 @@ export class Metrics {
 
   #readCluster(manager: ManagerBackend, view: View): void {
     const gauges = this.#gauges;
-    // A host that rejoined has two node entries with the same hostname. Label the old entry by ID, so that it does not
-    // overwrite the samples of the live node.
+    // A host that rejoined the swarm has two node entries with the same hostname. Use the node ID as the label of the
+    // old entry, so that its samples do not overwrite the samples of the current node.
     const previous = findSupersededNodes(view.nodes());
     const getNodeLabel = (node: Node): string =>
       previous.has(node) ? node.id : (node.description?.hostname ?? node.id);
@@ -148,7 +148,8 @@ export class Metrics {
 const nodeStates: readonly Node["status"]["state"][] = ["unknown", "down", "ready", "disconnected"];
 
 /**
- * Counts objects by state. Unused states are reported as 0, so that an alert can distinguish them from missing data.
+ * Counts objects by state. A state with no objects is reported as 0, so that an alert can distinguish it from missing
+ * data.
  */
 function countStates(
   gauge: Gauge<"state">,

@@ -11,7 +11,7 @@ import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext } from "../local-route.ts";
 
 /**
- * The label on engine networks that a node creates for swarm networks (see overlay-net). Its value is the swarm
+ * The label that marks an engine network as the local copy of a swarm network (see overlay-net). Its value is the swarm
  * network's ID.
  */
 const swarmNetworkLabel = "skein.network";
@@ -25,7 +25,10 @@ export function isSwarmNetwork(network: unknown): boolean {
   return getSwarmId(network) !== "";
 }
 
-/** Whether the network belongs to the engine's built-in swarm mode, which runs alongside Skein during a takeover. */
+/**
+ * Whether the network belongs to the engine's built-in swarm mode. That swarm mode runs alongside Skein while Skein
+ * takes over a Docker swarm.
+ */
 export function isDockerSwarmNetwork(network: unknown): boolean {
   return getField(network, "Scope") === "swarm" && !isSwarmNetwork(network);
 }
@@ -35,7 +38,10 @@ export function getSwarmId(network: unknown): string {
   return getLabel(network, swarmNetworkLabel);
 }
 
-/** Lists the swarm networks that exist on an engine because it has containers on them. */
+/**
+ * Lists the swarm networks that exist on an engine. An engine has a swarm network only while local containers use that
+ * network.
+ */
 export async function listSwarmNetworksOnEngine(engine: Engine, signal: AbortSignal): Promise<readonly unknown[]> {
   const filters = encodeURIComponent(JSON.stringify({ label: [swarmNetworkLabel] }));
   return asArray((await engine.get(`/networks?filters=${filters}`, signal)).value);
@@ -54,7 +60,7 @@ function withoutSkeinKeys(values: unknown): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(asObject(values)).filter(([key]) => !key.startsWith("skein.")));
 }
 
-/** Whether this is a standalone container's private gateway network, which users never refer to. */
+/** Whether this is the private gateway network of a standalone container. Users never refer to such a network. */
 export function isPrivateGateway(network: unknown): boolean {
   return getLabel(network, attachmentLabel) !== "";
 }
@@ -124,8 +130,9 @@ export async function rejectDuplicateName(
 export const predefinedNetworks: readonly string[] = ["bridge", "host", "none"];
 
 /**
- * Whether the network is definitely not a swarm network. That is the case if the leader returned 404, or if this node
- * is not a manager and serves only its own engine. If the swarm is merely unreachable, the network may still exist.
+ * Whether the network is definitely not a swarm network. This is true if the leader returned 404. It is also true if
+ * this node is not a manager, because the node then serves only its own engine. If the swarm is merely unreachable, the
+ * network may still exist.
  */
 function isKnownAbsent({ status, unreachableError }: ClusterResult): boolean {
   return unreachableError === undefined
@@ -149,7 +156,8 @@ function getRank(network: unknown, key: string): number {
 }
 
 /**
- * Requests a network from the managers. If they are unavailable, as on a worker, falls back to the local engine's copy.
+ * Requests a network from the managers. Falls back to the local engine's copy if the managers are unavailable, for
+ * example on a worker.
  */
 async function requestSwarmNetwork(context: LocalContext, call: Call, key: string): Promise<ClusterResult> {
   const path = `/networks/${encodeURIComponent(key)}`;

@@ -12,7 +12,10 @@ interface NetworkStatus {
   readonly IPAM: { readonly Subnets: Readonly<Record<string, SubnetStatus>> };
 }
 
-/** The `Status` of a network from API 1.52 on. As in Docker, reserved addresses count as in use. */
+/**
+ * Returns the `Status` field that networks have from API 1.52 on. As in Docker, reserved addresses are reported as in
+ * use.
+ */
 export function getNetworkStatus(view: View, network: Network): NetworkStatus {
   const allocatedAddresses = [
     ...[...view.services()].flatMap(({ endpoint }) => endpoint.virtualIps),

@@ -39,7 +39,7 @@ function convertTaskEndpoint(view: View, task: Task, network: NetworkId): Readon
   const host = nodeId === undefined ? undefined : view.node(nodeId)?.status.address;
   return {
     Name: formatTaskName(serviceName, slot, nodeId, id),
-    EndpointID: "", // Only the node's engine has the endpoint ID.
+    EndpointID: "", // Leave the endpoint ID empty, because only the engine on the task's node has this ID.
     EndpointIP: getAddress(task, network) ?? "",
     Info: { "Host IP": host ?? "" },
   };

@@ -32,7 +32,7 @@ export const portForwardTargetRoute: ClusterRoute = {
   handle: selectTarget,
 };
 
-/** Without an Upgrade header, the request only checks that a connection would be allowed. */
+/** Forwards a port. If the request has no Upgrade header, this only checks whether a connection would be allowed. */
 async function forwardPort(context: LocalContext, call: Call): Promise<ApiResponse> {
   const port = parsePort(call);
   const url = `${call.path}/target?${call.query}`;
@@ -63,7 +63,7 @@ async function selectTarget(manager: ManagerBackend, call: Call): Promise<ApiRes
     id: ({ id }) => id,
     name: ({ spec }) => spec.Name,
   });
-  // Choose the task deterministically, so that all of a client's connections reach the same task for as long as it is
+  // Choose the task deterministically, so that all connections from a client reach the same task while that task is
   // running.
   const [task] = [...view.tasksOfService(service.id)]
     .filter(

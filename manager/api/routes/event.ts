@@ -16,7 +16,7 @@ async function watchEvents(clock: Clock, manager: ManagerBackend, { query, signa
   const deadline = until === undefined ? [] : [AbortSignal.timeout(clampTimerMs(until - clock.now()))];
   const changes = manager.watch(AbortSignal.any([signal, ...deadline]))[Symbol.asyncIterator]();
   // Subscribe before the response headers are sent. A client may make a change as soon as it receives the headers, and
-  // must get the event for that change.
+  // the client must receive the event for that change.
   const first = changes.next();
   first.catch(() => undefined); // The body stream rethrows this error. This handler prevents an unhandled rejection if the body is never read.
   // `changes` delivers everything committed from now on, so only earlier events need to be read here.
@@ -25,7 +25,7 @@ async function watchEvents(clock: Clock, manager: ManagerBackend, { query, signa
   return { status: 200, headers: { "content-type": "application/json" }, body };
 }
 
-/** As with engines, a client that gives neither `since` nor `until` gets new events only. */
+/** As in Docker Engine, a client that sets neither `since` nor `until` receives only new events. */
 function getPastEvents(manager: ManagerBackend, since?: Instant, until?: Instant): readonly SwarmEvent[] {
   if (since === undefined && until === undefined) return [];
   const first = (since ?? 0) * nanosPerMs;

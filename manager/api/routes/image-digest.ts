@@ -15,7 +15,7 @@ import { inspectDistribution, readErrorMessage, resolveTag } from "../image/reso
 import { asObject, asString } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
-/** Routes that need the current digest of a tag, which this node's engine gets from the registry. */
+/** Routes that need the current digest of an image tag. This node's engine fetches the digest from the registry. */
 export function digestRoutes(): readonly LocalRoute[] {
   const failures = new FailedLookups();
   return [
@@ -25,8 +25,8 @@ export function digestRoutes(): readonly LocalRoute[] {
 }
 
 /**
- * Serves `GET /distribution`. Clients pin a service's image to the digest in this response. If it fails, they send only
- * the tag.
+ * Serves `GET /distribution`. Clients pin a service's image to the digest in this response. If this request fails,
+ * clients send only the tag in the service spec.
  */
 async function getDistribution(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const image = call.path.replace(/^\/distribution\/|\/json$/g, "");
@@ -107,8 +107,8 @@ interface UnresolvedTag {
 }
 
 /**
- * Updates a service whose image tag could not be resolved. A stack deploy succeeds with a warning, and so does an
- * update that contains other changes. Both must keep working during a registry outage.
+ * Updates a service whose image tag could not be resolved. A stack deploy succeeds with a warning. An update that
+ * contains other changes also succeeds with a warning. Both must keep working during a registry outage.
  */
 async function updateWithUnresolvedTag(
   context: LocalContext,
@@ -122,7 +122,7 @@ async function updateWithUnresolvedTag(
   const response = await context.cluster(call);
   if (response.status !== 200) return response;
   // The leader keeps the old digest, unless other changes in the update replace the tasks. Read the service again to
-  // find out which happened.
+  // find out whether the digest was kept.
   const updatedService = await readUpdatedService(context, call, service);
   if (isUnpinnedFormOf(tag, getImage(updatedService)))
     return withWarning(response, keptImageWarning, { KeptImage: getImage(updatedService) });
@@ -152,8 +152,8 @@ function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Servi
 }
 
 /**
- * Fetches the service. Waits for a leader for as long as the update itself would wait. Returns undefined if the service
- * does not exist, in which case the update fails with the leader's error.
+ * Fetches the service. The timeout for finding a leader is the same as for the update itself. Returns undefined if the
+ * service does not exist. The update then fails with the leader's error.
  */
 async function readService(context: LocalContext, call: Call): Promise<answer.Service | undefined> {
   const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;
@@ -163,7 +163,7 @@ async function readService(context: LocalContext, call: Call): Promise<answer.Se
   return status === 200 ? (value as answer.Service) : undefined; // The cast is safe because Skein generated the response.
 }
 
-/** The update is committed, so a failure to read the service again must not fail the request. */
+/** Reads the service after the update. The update is already committed, so a failed read must not fail the request. */
 async function readUpdatedService(
   context: LocalContext,
   call: Call,

@@ -18,7 +18,7 @@ const twoManagersWarning =
   "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n" +
   "         Swarm for fault-tolerance.";
 
-/** Limits the node warnings in `/info`. `skein doctor` shows all of them. */
+/** The maximum number of node warnings in `/info`. `skein doctor` shows all warnings. */
 const nodeWarningsMax = 20;
 
 const suspendedSchedulesWarning =

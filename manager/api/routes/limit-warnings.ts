@@ -2,7 +2,10 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeDisabledControllers, getLimitWarnings } from "../../../model/service/unsupported-limits.ts";
 import type { ReadBackend } from "../backend.ts";
 
-/** Adds a warning to a command's result for each resource setting of the service that some nodes cannot enforce. */
+/**
+ * Adds warnings to a command's result if some nodes cannot enforce the service's resource settings. There is one
+ * warning for each affected setting.
+ */
 export function withLimitWarnings<Result extends { readonly warnings: readonly string[] }>(
   manager: Pick<ReadBackend, "view">,
   spec: ServiceSpec,
@@ -13,8 +16,8 @@ export function withLimitWarnings<Result extends { readonly warnings: readonly s
 }
 
 /**
- * Returns warnings with fixes for the cgroup controllers that an engine's `/info` reports as missing. The engine's own
- * warnings suggest no fix.
+ * Returns a warning and a fix for each cgroup controller that is missing according to the engine's `/info`. The
+ * engine's own warnings suggest no fix.
  */
 export function getControllerWarnings(info: Readonly<Record<string, unknown>>): readonly string[] {
   const missing = [

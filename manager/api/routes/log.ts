@@ -85,7 +85,9 @@ function parseLogOptions(query: URLSearchParams): Omit<LogsRequest, "target"> {
   };
 }
 
-/** Returns "" if the time is missing or zero, which Docker clients send for "no limit". */
+/**
+ * Parses a time parameter. Returns "" if the parameter is missing or zero. Docker clients send zero to mean "no limit".
+ */
 function parseLogTime(query: URLSearchParams, name: "since" | "until"): string {
   const time = query.get(name) ?? "";
   if (!/^(?:|\d+(?:\.\d{1,9})?)$/.test(time)) throw badRequest(`invalid value for "${name}": ${time}`);

@@ -87,8 +87,8 @@ function getNextSince(lines: Uint8Array): string {
 }
 
 /**
- * Returns the swarm's event stream, or undefined while the cluster is unreachable. The client then gets only the
- * engine's events.
+ * Returns the swarm's event stream. Returns undefined while the cluster is unreachable, so that the client receives
+ * only the engine's events.
  */
 async function requestSwarmEvents(context: LocalContext, call: Call): Promise<ApiResponse | undefined> {
   try {

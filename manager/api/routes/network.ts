@@ -108,7 +108,7 @@ function matchesRegex(name: string, value: string): boolean {
   }
 }
 
-/** Returns the networks that are in use by a live task or by a service, even a service without tasks. */
+/** Returns the networks that a live task or a service uses. This includes services that have no tasks. */
 function findUsedNetworks(view: View): Set<string> {
   const tasks = [...view.tasks()].filter(isLive);
   const stoppedServiceIds = new Set(

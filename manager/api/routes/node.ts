@@ -26,7 +26,7 @@ async function listNodes(manager: ReadBackend, { query }: Call): Promise<ApiResp
   const states = manager.managerStates();
   const roles = parseEnumFilter(filters, "role", ["worker", "manager"]);
   const memberships = parseEnumFilter(filters, "membership", ["pending", "accepted"]);
-  // Every stored node has the membership "accepted", so a filter without that value matches nothing.
+  // Every stored node has the membership "accepted", so a filter that does not include "accepted" matches nothing.
   const matchesNoNodes = memberships.length > 0 && !memberships.includes("accepted");
   const nodes = [...(matchesNoNodes ? [] : manager.view().nodes())].filter(
     (node) => (roles.length === 0 || roles.includes(node.spec.Role)) && matches(node, filters),
@@ -66,8 +66,8 @@ async function removeNode(manager: ManagerBackend, { params, query, signal }: Ca
 }
 
 /**
- * Rejects removal by hostname if the host has left and joined again. The user usually means the host's old node entry,
- * but the hostname refers to the current node.
+ * Rejects removal by hostname if the host has left the swarm and joined again. The user usually wants to remove the old
+ * node entry, but the hostname refers to the current node.
  */
 function rejectRejoinedNode(
   view: View,

@@ -98,8 +98,8 @@ function list<Row extends Secret | Config>(kind: ObjectKind<Row>, manager: ReadB
 }
 
 /**
- * As in Docker Swarm, a secret or config is listed if it matches any one of the given IDs or names. Other object types
- * must match every filter key.
+ * As in Docker Swarm, a secret or config is listed if it matches any of the given IDs or names. For other object types,
+ * an object must match every filter key.
  */
 function matchesIdOrName({ id, spec }: Secret | Config, filters: Filters): boolean {
   const values = (key: string): readonly string[] => filters.get(key) ?? [];

@@ -103,7 +103,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
       rollback,
       ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
       // Retry a failed release command or canary only if the client sent one of these registry auth fields. `service
-      // scale` sends neither, and scaling must not run the release command.
+      // scale` sends neither field, so scaling never runs the release command.
       ...(updateStatus?.hold !== undefined && {
         retriesHold: call.query.has("registryAuthFrom") || "x-registry-auth" in call.headers,
       }),
@@ -117,15 +117,15 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))
     manager.recordNoOpUpdate(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
-  // `docker service update` is the only docker command that sends this parameter. A stack deploy that changes nothing
-  // needs no warning.
+  // Only `docker service update` sends this parameter. The warning is limited to that command, because a stack deploy
+  // that changes nothing needs no warning.
   const isServiceUpdateCommand = !rollback && call.query.get("registryAuthFrom") === "spec";
   return json(200, convertWarnings(isServiceUpdateCommand ? [...warnings, formatNoOpWarning(now)] : warnings));
 }
 
 /**
- * Returns the warning for an update that changed nothing. The user may not expect this: if a removal flag matches
- * nothing, the docker CLI reports no error and sends the unchanged spec.
+ * Returns the warning for an update that changed nothing. Such an update may surprise the user. For example, if a
+ * `--*-rm` flag matches nothing, the docker CLI reports no error and sends the unchanged spec.
  */
 function formatNoOpWarning({ spec }: Service): string {
   return (
@@ -149,8 +149,8 @@ function parseSpec(call: Call): ServiceSpec {
 }
 
 /**
- * Parses the `overwrite` parameter, a Skein extension. `skein stack deploy` sends "false" if it had to wait. A newer
- * deploy may have finished during the wait, and must not be overwritten.
+ * Parses the `overwrite` parameter, which is a Skein extension. `skein stack deploy` sends "false" if the deploy had to
+ * wait. A newer deploy may have finished during the wait, and its changes must not be overwritten.
  */
 function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
   return query.get("overwrite") === "false" ? { overwrite: false } : {};

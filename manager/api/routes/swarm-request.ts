@@ -94,7 +94,10 @@ interface InitBody {
   readonly ForceNewCluster: boolean;
   readonly AutoLockManagers: boolean;
   readonly Availability: string;
-  /** The fields to apply even though they have their default value. The skein CLI sends this with ForceNewCluster. */
+  /**
+   * The fields that must be applied even though they have their default value. The skein CLI sends this list together
+   * with ForceNewCluster.
+   */
   readonly ExplicitFields: readonly string[];
   /** Parsed separately, by parseSwarmSpec. */
   readonly Spec: unknown;

@@ -24,7 +24,10 @@ export function clusterSwarmRoutes(): readonly ClusterRoute[] {
   return [readRoute("/swarm", getSwarm), { method: "POST", path: "/swarm/update", handle: updateSwarm }];
 }
 
-/** Continues if the client disconnects, because a partially created swarm would be unusable. */
+/**
+ * Creates a swarm. The operation continues if the client disconnects, because a partially created swarm would be
+ * unusable.
+ */
 async function init({ node }: LocalContext, call: Call): Promise<ApiResponse> {
   const request = parseInitRequest(readJson(call));
   return json(200, await node.init(request, AbortSignal.timeout(times.requestMs)));

@@ -80,8 +80,8 @@ function withSkeinApiVersions(component: unknown): unknown {
 
 async function getInfo(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
   const [engine, swarm] = await Promise.all([getEngineInfo(context, call, clock), getSwarmInfo(context, call)]);
-  // This warning comes from the local node, so it is available without a quorum. The warnings in the `Swarm` field are
-  // not.
+  // This warning comes from the local node, so it is available without a quorum. In contrast, the warnings in the
+  // `Swarm` field require a quorum.
   const { fullDisks } = context.node.state();
   const localWarnings = [...(fullDisks ? [fullDisks] : []), ...getControllerWarnings(engine)].map(
     (text) => `WARNING: ${text}`,
@@ -90,7 +90,10 @@ async function getInfo(context: LocalContext, call: Call, clock: Clock): Promise
   return json(200, { ...engine, ...warnings, Swarm: swarm });
 }
 
-/** Must not fail when the engine is down, because `docker node ls` also requests `/info`. */
+/**
+ * Returns the engine's info. This must not fail when the engine is down, because `docker node ls` also requests
+ * `/info`.
+ */
 async function getEngineInfo(
   context: LocalContext,
   call: Call,

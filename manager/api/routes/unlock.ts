@@ -24,7 +24,7 @@ export function clusterUnlockRoutes(): readonly ClusterRoute[] {
 
 const unlockBody = objectSchema<answer.UnlockKey>({ UnlockKey: text }, { defaults: { UnlockKey: "" } });
 
-/** Continues if the client disconnects, because the manager is already starting. */
+/** Unlocks the manager. The operation continues if the client disconnects, because the manager is already starting. */
 async function unlock({ node }: LocalContext, call: Call): Promise<ApiResponse> {
   const { UnlockKey } = readDocument(unlockBody, readJson(call));
   await node.unlock(UnlockKey.trim(), AbortSignal.timeout(times.requestMs));
@@ -32,8 +32,8 @@ async function unlock({ node }: LocalContext, call: Call): Promise<ApiResponse> 
 }
 
 /**
- * Returns the unlock key only after the managers have encrypted their disks with it. A manager could fail immediately
- * afterwards, and the key must be able to unlock that manager.
+ * Returns the unlock key only after the managers have encrypted their disks with it. A manager could fail right after
+ * the response is sent, and the returned key must be able to unlock that manager.
  */
 async function revealUnlockKey(context: LocalContext, call: Call): Promise<ApiResponse> {
   const response = await bufferResponse(context.cluster(call));
@@ -43,7 +43,10 @@ async function revealUnlockKey(context: LocalContext, call: Call): Promise<ApiRe
   return response;
 }
 
-/** A new key takes effect when it is first revealed to a user. Only the leader can record that. */
+/**
+ * Returns the unlock key. A new key takes effect when it is first shown to a user. Only the leader can record that the
+ * key was shown.
+ */
 async function getUnlockKey(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
   const newest = getNewestKey(manager);
   if (newest?.isTold === false) await manager.submit({ kind: "activateUnlockKey", unlockKey: newest.key }, signal);

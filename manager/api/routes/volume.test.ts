@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 
-/* Tests `docker volume prune` on an old engine, which would remove named volumes, too. */
+/* Tests `docker volume prune` on an old engine. Without Skein, such an engine would also remove named volumes. */
 
 let endpoint: FakeEndpoint;
 const [unused, used, labelled, taken] = ["a", "b", "c", "d"].map((letter) => letter.repeat(64));

@@ -18,8 +18,8 @@ export function volumeRoutes(): readonly LocalRoute[] {
 const anonymousPruneMinor = 42;
 
 /**
- * Emulates the new prune behavior on older engines, which would also remove named volumes without any warning to the
- * user.
+ * Emulates the prune behavior of API 1.42 on older engines. Those engines would also remove named volumes, without
+ * warning the user.
  */
 async function pruneVolumes(context: LocalContext, call: Call): Promise<ApiResponse> {
   if (call.minor < anonymousPruneMinor || (await context.engine.getApiMinor()) >= anonymousPruneMinor)

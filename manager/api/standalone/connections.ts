@@ -88,8 +88,8 @@ function getDesiredEndpoints(
   const skipsDefaultRoute = hasDefaultRoute || networkingWithoutGateway.attachments.length === 0;
   return (needsGateway ? networking : networkingWithoutGateway).attachments.map((attachment) => {
     if (localDrivers.includes(attachment.network.driver)) return toEndpoint(attachment);
-    // If the container is also on an engine network, use eth1, so that eth0 stays on the engine network when the
-    // container next starts.
+    // If the container is also on an engine network, use eth1. The engine network then keeps eth0 the next time the
+    // container starts.
     const skeinOptions = {
       [connectedOption]: "true",
       ...(engineConnections.length > 0 && { "skein.interface": "eth1" }),

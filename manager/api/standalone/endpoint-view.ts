@@ -4,9 +4,9 @@ import { asArray, asObject, getField } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";
 
 /**
- * Adds the aliases and static addresses that the user requested to a standalone container's inspect response. Tools
- * such as Watchtower recreate containers from these fields. Skein never passes the aliases to the engine, because the
- * engine's DNS resolver would resolve them to local containers only.
+ * Extends the inspect response of a standalone container with the aliases and static addresses that the user requested.
+ * Tools such as Watchtower recreate containers from these fields. Skein never passes the aliases to the engine, because
+ * the engine's DNS resolver would resolve them to local containers only.
  */
 export function withRequestedEndpoints(container: Document): Document {
   const settings = asObject(container["NetworkSettings"]);

@@ -23,7 +23,10 @@ export function parsePortsLabel(labels: Document): Document | undefined {
   return value && { PortBindings: asObject(value["PortBindings"]), PublishAllPorts: value["PublishAllPorts"] === true };
 }
 
-/** Parses a JSON label. Returns undefined if it is invalid, because users can set any label or driver option. */
+/**
+ * Parses a label that contains JSON. Returns undefined if the JSON is invalid, which can happen because users can set
+ * any label or driver option.
+ */
 export function parseLabel(text: unknown): Document | undefined {
   try {
     return asObject(JSON.parse(asString(text)));

@@ -1,7 +1,7 @@
 import type { Filters } from "../filters.ts";
 import { asArray, getField } from "../json.ts";
 
-/** The filters of `docker ps` that select containers by port, each with the field of `Ports` that it compares. */
+/** Maps each port filter of `docker ps` to the field of `Ports` that the filter compares. */
 const portFields = { publish: "PublicPort", expose: "PrivatePort" } as const;
 
 /**

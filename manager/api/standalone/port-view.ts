@@ -21,8 +21,8 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
     key,
     ports.map(({ IP, PublicPort }) => ({ HostIp: IP, HostPort: `${PublicPort}` })),
   ]);
-  // Ignore the label if Docker Engine publishes the ports itself. A container that a tool recreated on an engine
-  // network still has the old label.
+  // Ignore the label if Docker Engine publishes the ports itself. If a tool recreates a container on an engine network,
+  // the new container still has the old label.
   const isEnginePublishing = Object.keys(asObject(host["PortBindings"])).length > 0;
   const requested = isEnginePublishing
     ? undefined
@@ -37,8 +37,8 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
 }
 
 /**
- * Derives the port bindings of a task's container, which has no `skein.ports` label. As in Swarm, each host-mode port
- * is bound to all addresses.
+ * Derives the port bindings of a task's container. Such a container has no `skein.ports` label. As in Swarm, each
+ * host-mode port is bound to all addresses.
  */
 function getTaskBindings(publishedPorts: ReadonlyMap<string, readonly ListedPort[]>): Document | undefined {
   if (publishedPorts.size === 0) return undefined;

@@ -154,7 +154,7 @@ export class FakeEngine {
       if (received.length > length) socket.unshift(received.subarray(length));
       echoUntilEnd(socket, `body:${received.subarray(0, length)};`);
     };
-    // Node 24 delivers the body in `head` and on the socket, and Node 26 on the request.
+    // Node.js 24 delivers the body in `head` and on the socket. Node.js 26 delivers the body on the request stream.
     for (const source of [request, socket]) source.on("data", begin);
     begin(Buffer.alloc(0));
   }

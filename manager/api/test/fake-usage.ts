@@ -7,7 +7,10 @@ import { UsageCollector } from "../../io/monitoring/usage-collector.ts";
 
 const mib = 2 ** 20;
 
-/** Returns the real collector with fake nodes whose hosts and tasks have had constant usage for half an hour. */
+/**
+ * Returns the real usage collector, connected to fake nodes. The fake hosts and tasks have had constant usage for half
+ * an hour.
+ */
 export function fakeUsage(rows: { view(): View; now(): Instant }): UsageCollector {
   const usage: Usage = { cpu: 0.25, memory: 64 * mib, disk: 0, read: 0, written: mib, received: 2_048, sent: 512 };
   const machine = {

@@ -28,8 +28,8 @@ import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks }
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
 
 /**
- * Throws FORBIDDEN, naming the missing permission, if the caller may not make this change. `all` is the unfiltered
- * cluster state, including all stacks.
+ * Throws FORBIDDEN if the caller may not make this change. The error names the missing permission. `all` is the
+ * unfiltered cluster state, including all stacks.
  */
 export function authorizeCommand(caller: Caller, command: Command, all: View): void {
   if (caller.role === "admin") return;
@@ -147,8 +147,8 @@ function setsLabel(before: ServiceSpec, { Labels }: ServiceSpec, labels: readonl
 }
 
 /**
- * Throws unless the caller may run commands in all of the service's current tasks. Tasks with an earlier spec are
- * checked too, because a backup command also runs in their containers until an update replaces them.
+ * Throws unless the caller may run commands in all of the service's current tasks. This includes tasks with an earlier
+ * spec, because a backup command also runs in those tasks until an update replaces them.
  */
 function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpec, rows: Views): void {
   const tasks = [...rows.all.tasksOfService(service.id)].filter((task) => !isTerminal(task));
@@ -212,8 +212,8 @@ interface NamedObject {
 }
 
 /**
- * Throws unless a new object belongs to one of the caller's stacks and its name starts with that stack's name.
- * Otherwise the caller could discover objects of other stacks through name conflicts.
+ * Throws unless a new object belongs to one of the caller's stacks, and the object's name starts with the name of that
+ * stack. Otherwise the caller could use name conflicts to discover objects of other stacks.
  */
 function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
   if (caller.stacks === undefined) return;
@@ -252,15 +252,14 @@ interface SpecContext extends Views {
   readonly before?: ServiceSpec;
 }
 
-/**
- * Throws unless the spec refers only to objects visible to the caller and requests no privileges that the caller lacks.
- */
+/** Throws if the spec refers to an object that the caller cannot see, or requests a privilege that the caller lacks. */
 function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
   const { all, visible, before } = rows;
   const hasSameAffinity = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
   if (caller.stacks !== undefined && !hasSameAffinity) requireOwnAffinityTargets(caller, spec, rows);
-  // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same. Enabling
-  // automatic updates from the image tag is treated as a container change, because it replaces the image later.
+  // A deployer may scale and relabel a service that an admin set up, as long as the service's containers stay the same.
+  // Enabling automatic image updates is treated as a change to the containers, because those updates will replace the
+  // image.
   const isUnchanged =
     before !== undefined &&
     !setsLabel(before, spec, commandLabels) &&
@@ -297,8 +296,8 @@ function authorizeRouteReferences(spec: ServiceSpec, { visible, before }: SpecCo
 }
 
 /**
- * Throws if one of the secrets is used by the ingress settings. Such a secret holds credentials that can obtain
- * certificates for every stack's hosts.
+ * Throws if the ingress settings use one of the secrets. Such a secret holds credentials that could be used to obtain
+ * certificates for the hosts of any stack.
  */
 function rejectIngressSecrets(caller: Caller, names: readonly string[], all: View): void {
   const reserved = getIngressSecretNames(all.ingress()?.settings ?? {}).map((name) => name.toLowerCase());
@@ -307,7 +306,10 @@ function rejectIngressSecrets(caller: Caller, names: readonly string[], all: Vie
     throw permissionError(caller, `the admin role, which is required because the ingress settings use secret ${name}`);
 }
 
-/** Returns everything that determines the service's containers, including its labels if templates may read them. */
+/**
+ * Returns all settings that affect the service's containers. The service's labels are included if templates may read
+ * them.
+ */
 function getContainerInputs({ Labels, TaskTemplate, Networks }: ServiceSpec, all: View): object {
   const isRead = mayReadLabels(TaskTemplate.ContainerSpec, all);
   return { TaskTemplate: { ...TaskTemplate, ForceUpdate: 0 }, Networks, ...(isRead && { Labels }) };
@@ -324,7 +326,8 @@ function mayReadLabels(container: ContainerSpec, all: View): boolean {
 }
 
 /**
- * Rejects affinity to other stacks' services, because the caller must not discover or influence where their tasks run.
+ * Rejects affinity to services of other stacks. The caller must not be able to discover or influence where the tasks of
+ * those services run.
  */
 function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, visible }: Views): void {
   const { needs = [], prefers = [] } = parseAffinity(spec.Labels) ?? {};
@@ -339,8 +342,8 @@ function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, vis
 }
 
 /**
- * Whether the name has the form STACK_SERVICE for another stack. Such a name is denied whether or not the service
- * exists, so that the error reveals nothing.
+ * Whether the name has the form STACK_SERVICE, where STACK is another stack. Such a name is denied even if the service
+ * does not exist, so that the error does not reveal which services exist.
  */
 function mayBeOfOtherStack(caller: Caller, name: string): boolean {
   return name.includes("_") && findStackByPrefix(caller, name) === undefined;
@@ -354,8 +357,8 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
   ];
   const stack = spec.Labels[stackLabel] ?? "";
   const [hostname, previousHostname] = [getSampleHostname(spec), before && getSampleHostname(before)];
-  // These names are always allowed: the service's short name from the compose file, which `stack deploy` adds as an
-  // alias, and the current aliases and hostname of an existing service.
+  // Some names are always allowed. One is the service's short name from the compose file, which `stack deploy` adds as
+  // an alias. The current aliases and hostname of an existing service are allowed too.
   const expected = new Set([
     spec.Name.slice(stack.length + 1),
     ...getAttachments(before).flatMap(({ Aliases = [] }) => Aliases),
@@ -384,8 +387,8 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
 }
 
 /**
- * Returns the hostname with common templates replaced by sample values. Other templates are kept, and could expand to
- * any name.
+ * Returns the hostname after replacing common templates with sample values. Other templates stay in the result. They
+ * could expand to any name.
  */
 function getSampleHostname({ Name, TaskTemplate }: ServiceSpec): string {
   return (TaskTemplate.ContainerSpec.Hostname ?? "")
@@ -424,12 +427,12 @@ function requireOwnStackLabel(caller: Caller, subject: string, labels: Labels): 
 }
 
 /**
- * Whether the volume name belongs to the stack. A template can expand to anything, so the text before the first
- * template must identify the stack on its own.
+ * Whether the volume name belongs to the stack. A template can expand to anything, so only the text before the first
+ * template is used to identify the stack.
  */
 function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
   const [before = "", ...templates] = source.split("{{");
-  // Trailing whitespace is ignored, because a template that starts with "{{- " removes it.
+  // Ignore trailing whitespace, because a template that starts with "{{- " removes the whitespace before it.
   const fixed = before.trimEnd();
   if (!isNamedAfter(stack, fixed, stacks)) return false;
   return templates.length === 0 || (fixed !== stack && ![...stacks].some((other) => other.startsWith(fixed)));
@@ -454,8 +457,8 @@ function requireVisible(spec: ServiceSpec, visible: View): void {
 }
 
 /**
- * Only admins may manage networks with a Docker Engine driver such as macvlan, because those change the hosts'
- * interfaces and routes.
+ * Only admins may manage networks with a Docker Engine driver such as macvlan, because such networks change the
+ * interfaces and routes of the hosts.
  */
 function requireOverlay(caller: Caller, { Ingress, Driver }: NetworkSpec): void {
   if (Ingress) throw permissionError(caller, "the admin role, which is required for the ingress network");

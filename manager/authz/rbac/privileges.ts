@@ -20,8 +20,8 @@ import type {
 } from "../../../model/service/spec.ts";
 
 /**
- * Lists the service's settings that could give root access to its nodes. Empty if the service is confined to its
- * containers. Networks must be given by name.
+ * Lists the settings of the service that could give its containers root access to the nodes. The list is empty if the
+ * service is confined to its containers. The spec must refer to networks by name.
  */
 export function listServicePrivileges(permissions: Permissions, spec: ServiceSpec): readonly string[] {
   const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])];
@@ -51,8 +51,8 @@ export function listTaskPrivileges(permissions: Permissions, { spec, networks }:
 }
 
 /**
- * Lists the networks that connect a task directly to a host's network, where the task could take over the IP address of
- * another host. Bridge networks are included, because the host's own interface may be part of the bridge.
+ * Lists the networks that connect a task directly to a host's network. On such a network, the task could take over the
+ * IP address of another host. Bridge networks are included, because the host's own interface may be part of the bridge.
  */
 export function listNetworkPrivileges(networks: readonly (Network | undefined)[]): readonly string[] {
   return networks.flatMap((network) =>
@@ -78,8 +78,9 @@ function listMountPrivileges(
 }
 
 /**
- * The local volume driver can mount anything, so only remote and in-memory file systems are safe. The mount options are
- * checked too: an option such as `bind` overrides the file system type, and a template could expand to such an option.
+ * Whether the volume options describe a remote or in-memory file system. Only these are safe, because the local volume
+ * driver can mount anything. The mount options are checked too. An option such as `bind` overrides the file system
+ * type, and a template could expand to such an option.
  */
 function isRemoteOrTmpfs({ type = "", o = "" }: Readonly<Record<string, string>>): boolean {
   return /^(?:nfs4?|cifs|tmpfs)$/.test(type) && !/\b(?:r?bind|remount|move)\b|\{\{/.test(o);
@@ -163,8 +164,8 @@ function refersToHostFile(option: string, value: string): boolean {
 }
 
 /**
- * Lists the `skein.*` driver options. They are privileged, because Skein's network driver reads the container's mesh
- * address from them.
+ * Lists the `skein.*` driver options. These options are privileged, because Skein's network driver reads the
+ * container's mesh address from them.
  */
 function listEndpointPrivileges({ DriverOpts = {} }: NetworkAttachmentConfig): readonly string[] {
   return Object.keys(DriverOpts).filter((option) => option.startsWith("skein."));

@@ -4,8 +4,8 @@ import { getPools } from "../../../model/network/addressing.ts";
 import { isVisible } from "./visible-view.ts";
 
 /**
- * Returns a reusable function that redacts the names, IDs and subnets of objects hidden from a caller with these
- * permissions.
+ * Returns a reusable function that redacts text for a caller with these permissions. The function removes the names,
+ * IDs and subnets of the objects that the caller may not see.
  */
 export function createNameRedactor(permissions: Permissions, all: View): (text: string) => string {
   if (permissions.stacks === undefined) return (text) => text;

@@ -12,7 +12,7 @@ import type { Task } from "../../../model/task/task.ts";
  * memoized.
  */
 
-/** Removes the keys and join tokens from the cluster object, because they give root access to every node. */
+/** Removes the keys and join tokens from the cluster object, because these secrets give root access to every node. */
 export const withoutUnlockKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
   const { certificate } = cluster.rootCa;
   const { LogDriver } = cluster.spec.TaskDefaults;
@@ -25,7 +25,7 @@ export const withoutUnlockKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster
   };
 });
 
-/** Redacts a service's environment variable values and driver option values, keeping their names. */
+/** Redacts the values of a service's environment variables and driver options. Their names are kept. */
 export const redactService = memoize((service: Service): Service => {
   const { registryAuth: _, previousRegistryAuth: __, previousSpec, revisions, ...rest } = service;
   return {
@@ -75,7 +75,7 @@ function redactMount(mount: Mount): Mount {
     : { ...mount, VolumeOptions: { ...VolumeOptions, DriverConfig: redactDriver(driver) } };
 }
 
-/** Driver options can hold network file system passwords and log server tokens. */
+/** Driver options can contain passwords for network file systems and tokens for log servers. */
 function redactDriver<Driver extends { readonly Options?: Labels }>(driver: Driver): Driver {
   if (driver.Options === undefined) return driver;
   return { ...driver, Options: Object.fromEntries(Object.keys(driver.Options).map((name) => [name, ""])) };

@@ -149,7 +149,7 @@ function getRequiredRole(route: Route | undefined): AccessRole {
   return (route && roles.get(`${route.method} ${route.path}`)) ?? "admin";
 }
 
-/** Throws FORBIDDEN, naming the missing role, unless the caller may call the route. */
+/** Throws FORBIDDEN unless the caller may call the route. The error names the missing role. */
 export function requireRole(caller: Caller, route: Route | undefined, request: Route): void {
   requireAtLeast(getRequiredRole(route), caller, request);
 }

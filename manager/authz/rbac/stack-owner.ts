@@ -5,8 +5,9 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 
 /**
- * Assigns a secret or config to a stack for access control only. Unlike Docker's stack label, this label does not cause
- * `stack rm` or `stack deploy --prune` to remove the object. It can therefore be used with `external: true`.
+ * The label that assigns a secret or config to a stack, for access control only. Unlike Docker's stack label, this
+ * label does not cause `stack rm` or `stack deploy --prune` to remove the object. The label can therefore be used on
+ * objects with `external: true`.
  */
 export const ownerLabel = "skein.stack";
 
@@ -21,8 +22,8 @@ export function hasStackPrefix(name: string, stack: string): boolean {
 }
 
 /**
- * Returns the caller's stack whose name is a prefix of the object name. If several stacks match, returns the longest
- * stack name.
+ * Finds the stack whose name is a prefix of the object name. Only the caller's stacks are considered. If several stacks
+ * match, returns the longest stack name.
  */
 export function findStackByPrefix({ stacks = [] }: Permissions, name: string): string | undefined {
   return stacks.filter((stack) => hasStackPrefix(name, stack)).sort((left, right) => right.length - left.length)[0];

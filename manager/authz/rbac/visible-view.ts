@@ -144,7 +144,7 @@ export class VisibleView implements View {
     return row === undefined || this.#permissions.role === "admin" ? row : toPublicIngress(row);
   }
   /**
-   * Any caller can look up a certificate by the ID that it gets from its own routes. Only admins can list all
+   * Any caller can look up a certificate by ID. Callers get these IDs from their own routes. Only admins can list all
    * certificates.
    */
   certificate(id: string): SiteCertificate | undefined {
@@ -175,7 +175,8 @@ export class VisibleView implements View {
     if (this.#permissions.role === "view") return redactTask(row);
     const { LogDriver } = row.spec;
     if (LogDriver?.Options === undefined) return row;
-    // If the service did not set this log driver, it is the swarm's default, and only admins may see its options.
+    // If the service did not set this log driver, the task uses the swarm's default log driver. Only admins may see the
+    // options of the default driver.
     const own = this.#all.service(row.serviceId)?.spec.TaskTemplate.LogDriver;
     return isSame(LogDriver, own) ? row : withoutLogOptions(row);
   }
@@ -186,7 +187,7 @@ export class VisibleView implements View {
 
   /**
    * Returns the volumes that the caller may see. A volume without a stack label is assigned to a stack by its name
-   * prefix, as it is when the engine's volume list is filtered.
+   * prefix. The filter for the engine's volume list uses the same rule.
    */
   #volumes(rows: Iterable<Volume>): readonly Volume[] {
     const { stacks } = this.#permissions;
@@ -228,8 +229,8 @@ function withVisibleAuthors(permissions: Permissions, service: Service): Service
 }
 
 /**
- * Returns the author of a change as this caller may see it. A container that calls the API is identified by its
- * service, which may belong to another stack.
+ * Returns the author of a change in a form that this caller may see. If a container made the change, the author is the
+ * container's service, and that service may belong to another stack.
  */
 export function getVisibleAuthor({ stacks }: Permissions, by: string): string {
   const [, service] = /^service (.+)$/.exec(by) ?? [];

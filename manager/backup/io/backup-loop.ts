@@ -9,15 +9,15 @@ import type { BackupPort } from "./port.ts";
 import { superviseStep } from "./supervise-step.ts";
 
 /**
- * The maximum sleep time. Timers use the monotonic clock, so a longer sleep would delay the reaction to a jump of the
- * wall clock.
+ * The maximum sleep time. Timers use the monotonic clock, so the loop does not notice a jump of the wall clock until it
+ * wakes up.
  */
 const sleepMsMax = 60_000;
 /** The delay after a failed commit, for example while the disk is full. */
 const commitRetryMs = 5_000;
 
 /**
- * Runs on the leader, where it starts scheduled backups, advances running backups and polls the nodes for results. All
+ * Starts scheduled backups, advances running backups and polls the nodes for results. The loop runs on the leader. All
  * progress is stored in the cluster state, so a new leader can continue the work.
  */
 export class BackupLoop {

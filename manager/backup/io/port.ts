@@ -3,11 +3,11 @@ import type { NodeId } from "../../../base/id.ts";
 import type { ManagerBackend } from "../../api/backend.ts";
 import type { IndexedView } from "../../store/reads.ts";
 
-/** The leader functions that the backup loop depends on. */
+/** The parts of the leader that the backup loop uses. */
 export interface BackupPort extends Pick<ManagerBackend, "submit" | "queryClientOf" | "snapshot"> {
   readonly self: NodeId;
   readonly view: () => IndexedView;
-  /** Returns the time that the leader uses for planning, which can differ from the wall clock. */
+  /** Returns the time that the leader uses for planning. This time can differ from the wall clock. */
   readonly now: () => Instant;
   readonly log: (message: string, details: Readonly<Record<string, string>>) => void;
   /** Aborts when leadership is lost. */

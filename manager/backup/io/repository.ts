@@ -17,7 +17,7 @@ export function getRepositoryAccess({ url, key, credentials }: RepositoryLocatio
   return { targetUrl: url, path, password: createHmac("sha256", key).update(path).digest("hex"), credentials };
 }
 
-/** Longer than the node's own timeout, so that the user sees restic's error. */
+/** This timeout is longer than the node's own timeout, so that the user sees restic's error. */
 const listTimeoutMs = 60_000;
 
 /** Lists the snapshots in a repository by running restic on a node. Throws UNAVAILABLE. */
@@ -38,8 +38,8 @@ export async function listSnapshots(
 const concurrentListingsMax = 16;
 
 /**
- * Limits the number of concurrent restic processes that API clients can start, because even a read-only client can list
- * backups.
+ * Limits how many restic processes API clients can run at the same time. The limit is needed because even a read-only
+ * client can list backups.
  */
 export class SnapshotLister {
   readonly #manager: Pick<ManagerBackend, "view" | "queryClientOf">;

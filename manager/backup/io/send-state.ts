@@ -26,7 +26,7 @@ export async function sendClusterState(
     await client.sendQuery(backupStateTopic, chunk, signal);
     offset += bytes.length;
   };
-  // age produces chunks of 64 KiB, which are small enough not to delay the session's heartbeats.
+  // age produces chunks of 64 KiB. Chunks of this size do not delay the session's heartbeats.
   for await (const bytes of file) await send(bytes, false);
   await send(new Uint8Array(), true);
 }

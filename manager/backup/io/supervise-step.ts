@@ -21,14 +21,14 @@ const pollWaitMs = 2_000;
 const pollDelayMs = 250;
 const retryMs = 2_000;
 /**
- * The number of consecutive polls after which a node is assumed not to support backups. One poll is not enough, because
- * a session lists no supported topics until the node's first message arrives.
+ * After this many consecutive polls without backup support, the leader assumes that the node does not support backups.
+ * One poll is not enough, because a session lists no supported topics until the node's first message arrives.
  */
 const unsupportedPollsMax = 20;
 
 /**
  * Polls the node for the result of the backup run's current step, and submits that result. Polling continues if the
- * node reconnects. It stops when the signal aborts, which happens when the step has ended. Never rejects.
+ * node reconnects. The signal aborts when the step has ended, and polling then stops. Never rejects.
  */
 export async function superviseStep(port: BackupPort, run: BackupRun): Promise<void> {
   const { signal, log } = port;
@@ -69,8 +69,8 @@ class StepPoller {
     const client = this.#port.queryClientOf(this.#nodeId);
     const isSupported = client?.supports(backupJobTopic) === true;
     this.#unsupportedPolls = client === undefined || isSupported ? 0 : this.#unsupportedPolls + 1;
-    // Never fail the install step from here, because only the node can determine whether the volumes were left in a
-    // usable state.
+    // The leader must never fail the install step itself. Only the node can determine whether the volumes were left in
+    // a usable state.
     const canFail = step !== "install";
     if (this.#unsupportedPolls > unsupportedPollsMax && canFail)
       return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);
@@ -78,8 +78,8 @@ class StepPoller {
     try {
       return await this.#queryNode(client);
     } catch (error) {
-      // The session has closed, which clears its list of supported topics. The job keeps running on the node, and its
-      // result is fetched over the next session.
+      // A closed session has no supported topics. The job keeps running on the node, and its result is fetched over the
+      // next session.
       if (!client.supports(backupJobTopic)) return undefined;
       if (!canFail || this.#port.signal.aborted) throw error;
       return this.#toFailure(getErrorMessage(error));
@@ -94,8 +94,8 @@ class StepPoller {
       return { kind: "reportSnapshots", id, result: { snapshots: await listSnapshots(this.#port, query, signal) } };
     }
     if (job.spec.kind === "state" && this.#stateSentTo !== client) {
-      // The job was assigned to the previous leader. Do nothing, because it is about to be restarted on this leader's
-      // node.
+      // The job was assigned to the previous leader. Do nothing, because the job is about to be restarted on this
+      // leader's node.
       if (this.#nodeId !== this.#port.self) return undefined;
       await sendClusterState(this.#port, client, { jobId: job.id, key: this.#getTarget().key });
       this.#stateSentTo = client;

@@ -142,7 +142,7 @@ describe("a certificate signing request", () => {
   });
 });
 
-/** A request that contains one key and is signed with another. */
+/** Creates a signing request that contains one key but is signed with a different key. */
 function createForgedRequest(): string {
   const [skeinRequest, other] = [createRequest(key), createRequest(generateKey())].map((pem) =>
     readItems(decode(Buffer.from(pem.replace(/-----.*-----|\s/g, ""), "base64"))),

@@ -47,7 +47,7 @@ export type NodeSubject = WorkerIdentity & {
   readonly validity: Validity;
 };
 
-/** The content of a server certificate for API clients rather than nodes. */
+/** The content of a server certificate that is presented to API clients rather than to nodes. */
 export interface ServerSubject {
   /** At least one DNS name or IP address is required. */
   readonly names: readonly string[];
@@ -72,8 +72,8 @@ export class Issuer {
   }
 
   /**
-   * Signs a node certificate (PEM). Its subject contains the node's ID, role and cluster, and it has the DNS names that
-   * peers verify.
+   * Signs a node certificate (PEM). The subject contains the node's ID, role and cluster. The certificate also contains
+   * the DNS names that peers verify.
    */
   sign({ role, nodeId, clusterId, publicKey, validity }: NodeSubject, random: Random): string {
     const unit = getOrganizationalUnit(role);
@@ -136,9 +136,9 @@ function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "a
 }
 
 /**
- * Creates an untrusted server certificate (PEM, with its issuer) in order to show a message to the client. The message
- * is used as the issuer's name. The issuer is not a CA, so Go TLS clients such as the docker CLI fail verification and
- * quote that name in their error.
+ * Creates an untrusted server certificate (PEM, with its issuer) that shows a message to the client. The message is
+ * used as the issuer's name. The issuer is not a CA, so verification fails. Go TLS clients such as the docker CLI then
+ * quote the issuer's name in their error.
  */
 export function createNoticeCertificate(
   message: string,
@@ -165,8 +165,8 @@ export function signNode(root: Root, node: NodeSubject, random: Random): string 
 }
 
 /**
- * Returns the TLS info that Docker clients show for a node that trusts these roots (PEM) and has a certificate from the
- * first root.
+ * Returns the TLS info that Docker clients show for a node. `roots` are the root certificates (PEM) that the node
+ * trusts. The first root is the issuer of the node's certificate.
  */
 export function describeTls(roots: string): TlsDescription {
   const publicKey = new X509Certificate(roots).publicKey.export({ type: "spki", format: "der" });

@@ -104,10 +104,13 @@ export function encode(item: Asn1): Buffer {
   return Buffer.from(asn1.toDer(item).getBytes(), "latin1");
 }
 
-/** Parses exactly one DER item. Throws if the encoding is not canonical, so that encoding the result gives the same bytes again. */
+/**
+ * Parses exactly one DER item. Throws if the encoding is not canonical. Encoding the result therefore always reproduces
+ * the input bytes.
+ */
 export function decode(der: Buffer): Asn1 {
-  // The cast is needed because the type definitions have only an older form of this argument. decodeBitStrings is off,
-  // because the parser would guess whether a bit string contains DER.
+  // The cast is needed because the type definitions describe only an older form of this argument. `decodeBitStrings` is
+  // disabled, because the parser would otherwise guess whether a bit string contains DER.
   const options = { strict: true, parseAllBytes: true, decodeBitStrings: false } as unknown as boolean;
   const item = asn1.fromDer(der.toString("latin1"), options);
   if (!encode(item).equals(der)) throw new Error("the encoding is not canonical");

@@ -71,8 +71,8 @@ export class ExternalSigner implements Signer {
   }
 
   /**
-   * Cross-signs another root certificate, which requires a cfssl profile named "CA". `request` is signed with that
-   * root's key.
+   * Cross-signs another root certificate. The external CA needs a cfssl profile named "CA" for this. `request` is
+   * signed with the key of the other root.
    */
   async signRoot(certificate: string, request: string): Promise<string> {
     const { CN } = new X509Certificate(certificate).toLegacyObject().subject;

@@ -6,7 +6,7 @@ export function generateKey(): string {
   return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
-/** The public key of a private key, in the form that requests and certificates contain (SPKI, DER). */
+/** Returns the public key for a private key, in the format used in signing requests and certificates (SPKI, DER). */
 export function getPublicKey(key: string | KeyObject): Buffer {
   return createPublicKey(key).export({ type: "spki", format: "der" });
 }

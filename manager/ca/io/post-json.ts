@@ -11,7 +11,7 @@ interface PostOptions {
 
 const maxResponseBytes = 1024 * 1024;
 
-/** Posts a JSON document and returns the JSON response regardless of its status. Does not follow redirects. */
+/** Posts a JSON document and returns the JSON response, regardless of the HTTP status. Does not follow redirects. */
 export async function postJson(url: string, body: unknown, options: PostOptions): Promise<unknown> {
   const { root, ...connection } = options;
   const headers = { "content-type": "application/json" };

@@ -17,8 +17,8 @@ import type { SignerOptions } from "./signer.ts";
 const minRootValidityDays = 365;
 
 /**
- * Prepares the root certificate that new CA settings require, and cross-signs it with the current root. Each required
- * external CA must prove that it works by signing a test certificate. Throws SkeinError INVALID.
+ * Prepares the root certificate for new CA settings, and cross-signs it with the current root. Each required external
+ * CA is tested by having it sign a test certificate. Throws SkeinError INVALID.
  */
 export async function prepareCa(
   cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">,
@@ -47,8 +47,8 @@ export async function prepareCa(
 }
 
 /**
- * Returns the first root CA of a new swarm: supplied by the user, fetched from an external CA, or generated. Throws
- * SkeinError INVALID.
+ * Returns the first root CA of a new swarm. This root is supplied by the user, fetched from an external CA, or
+ * generated. Throws SkeinError INVALID.
  */
 export async function prepareFirstRoot(
   requested: CaConfig,
@@ -69,7 +69,7 @@ export async function prepareFirstRoot(
   return { config, root };
 }
 
-/** An external CA without a configured root certificate defaults to the current root. */
+/** Fills in the current root certificate for each external CA that has no root certificate configured. */
 function withRootCertificates(config: CaConfig, current: string): CaConfig {
   const { ExternalCAs } = config;
   if (ExternalCAs === undefined) return config;
@@ -156,7 +156,10 @@ async function crossSign(current: RootCa, next: RootCa, config: CaConfig, option
   return await signer.signRoot(next.certificate, createRequest(next.key)).catch(rethrowAsInvalid);
 }
 
-/** Reports an external CA failure as invalid settings, because the user is changing them and can correct them. */
+/**
+ * Reports an external CA failure as invalid settings. The user is in the process of changing these settings and can
+ * correct them.
+ */
 function rethrowAsInvalid(error: unknown): never {
   if (error instanceof SkeinError && error.code === "UNAVAILABLE") throw invalid(error.message);
   throw error;

@@ -22,12 +22,15 @@ import { getPublicKey } from "./key.ts";
 
 /** Creates a certificate signing request (PKCS #10, PEM). Its signature proves that the sender has the private key. */
 export function createRequest(keyPem: string): string {
-  // A placeholder: the certificate authority chooses the subject.
+  // This subject is only a placeholder, because the certificate authority chooses the real subject.
   const subject = sequence(setOf(sequence(oid(oids.commonName), utf8("skein"))));
   return toPem("CERTIFICATE REQUEST", signRequest(keyPem, subject, []));
 }
 
-/** Creates a request (DER) for one DNS name. The subject is empty, because a common name has at most 64 characters. */
+/**
+ * Creates a signing request (DER) for one DNS name. The subject is left empty, because a common name is limited to 64
+ * characters and the DNS name may be longer.
+ */
 export function createHostRequest(keyPem: string, host: string): Buffer {
   const names = sequence(oid(oids.subjectAltName), boolean(true), octets(encode(sequence(tagged(2, host)))));
   return signRequest(keyPem, sequence(), [sequence(oid(oids.extensionRequest), setOf(sequence(names)))]);

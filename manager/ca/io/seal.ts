@@ -48,7 +48,7 @@ export function fingerprintUnlockKey(unlockKey: string): string {
   return createHash("sha256").update("skein unlock key").update(parseUnlockKey(unlockKey)).digest("hex").slice(0, 16);
 }
 
-/** The fields that a node authenticates when it requests a previous unlock key. */
+/** The fields of a request for a previous unlock key. The requesting node's proof covers these fields. */
 export interface KeyRequest {
   readonly nodeId: string;
   /** The fingerprint of the requested key. */

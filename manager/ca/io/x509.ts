@@ -98,7 +98,10 @@ export function getAuthorityKey(issuer: string): Asn1 | undefined {
   return extension(oids.authorityKeyIdentifier, sequence(tagged(0, id.toString("latin1"))), false);
 }
 
-/** The SHA-1 of the key's bits, as RFC 5280 suggests. It only identifies the key and protects nothing. */
+/**
+ * Returns the SHA-1 hash of the key's bits, as RFC 5280 suggests. The hash only identifies the key and has no security
+ * function.
+ */
 export function getKeyId(publicKey: Buffer): Buffer {
   const key = readBitString(readItems(decode(publicKey))[1]);
   return createHash("sha1").update(key).digest();

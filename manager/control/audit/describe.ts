@@ -14,7 +14,7 @@ import { auditedBackupCommands, describeTargetChanges } from "../backup/audit.ts
 import { describeIngressUpdate } from "../ingress/settings.ts";
 
 /**
- * The user commands that appear in the audit log, each mapped to the table that it changes. All other commands are
+ * Maps each user command that appears in the audit log to the table that the command changes. All other commands are
  * internal.
  */
 const auditedCommands = {
@@ -194,8 +194,8 @@ function describeServiceChanges(before: ServiceSpec | undefined, after: ServiceS
   try {
     return describeChanges(before, after);
   } catch {
-    // An older version may have stored an invalid spec. Failing to describe the change must not prevent replacing that
-    // spec.
+    // An older version may have stored an invalid spec, which cannot be described. Ignore the error, so that the user
+    // can still replace that spec.
     return [];
   }
 }

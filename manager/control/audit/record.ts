@@ -29,8 +29,8 @@ export function recordChange(
   const isAccess = command.kind === "noteBackup" || command.kind === "forwardPort";
   if (command.by === undefined || !isAudited(command) || (draft.empty && !isAccess)) return;
   const table = getTable(command);
-  // Do not use the result ID of a backup command. It lists the runs that the command started, rather than the object
-  // that the command applies to.
+  // Do not use the result ID of a backup command. That ID lists the runs that the command started. It does not identify
+  // the object that the command applies to.
   const createdId = command.kind in auditedBackupCommands ? undefined : result.id;
   const id = createdId ?? getTargetId(command) ?? draft.cluster()?.id ?? "";
   const description = describeForAudit(draft, command, {
@@ -47,8 +47,8 @@ export function recordChange(
 const repeatIntervalMs = 3_600_000;
 
 /**
- * Whether the same action was recorded recently. Repeats are skipped, because a client can open thousands of
- * port-forward connections, which would push other entries out of the audit log.
+ * Whether the same action was recorded recently. Repeated actions are not recorded again. A client can open thousands
+ * of port-forward connections, and recording them all would push other entries out of the audit log.
  */
 function wasRecordedRecently(draft: Draft, { by, from, asked, details }: AuditedChange, now: Instant): boolean {
   const isSame = (other: AuditedChange): boolean =>
@@ -147,8 +147,8 @@ function truncate(text: string): string {
 }
 
 /**
- * Trims the audit log to its size limits by deleting the oldest entries. Among denied requests, the entries of the user
- * with the most denials are deleted first.
+ * Deletes the oldest entries until the audit log is within its size limits. When denied requests are trimmed, the
+ * entries of the user with the most denials are deleted first.
  */
 export function trimAuditLog(draft: Draft, now: Instant): void {
   const rows = [...draft.auditBatches()];

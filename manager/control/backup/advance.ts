@@ -27,8 +27,8 @@ import { continueAfterStop, failOnError } from "./steps.ts";
 export const blockedMsMax = 10 * 60_000;
 
 /**
- * Advances backup schedules and runs as far as possible without input from the nodes. Returns the time at which it must
- * be called again.
+ * Advances backup schedules and runs as far as possible without input from the nodes. Returns the time at which this
+ * function must be called again.
  */
 export function advanceBackups(draft: Draft, context: AdvanceContext): Instant {
   const wakeTimes = [advanceSchedules(draft, context)];
@@ -75,7 +75,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   if (isLost(draft, nodeId)) return end(draft, run, now, `node ${run.hostname} went down`);
   const replica = findReplica(draft, run);
   const timeoutMs = (replica && getBackupPolicy(replica.service.spec))?.timeoutMs ?? defaultRunTimeoutMs;
-  // Fail the run if the clock was set back, because its deadlines would now be too far in the future.
+  // Fail the run if the clock was set back, because the run's deadlines would now be too far in the future.
   if (now < (run.heldAt ?? startedAt)) return end(draft, run, now, "the leader's clock was set back during the run");
   if (now >= startedAt + timeoutMs)
     return end(draft, run, now, `the run did not finish within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
@@ -88,8 +88,8 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
 
 /**
  * Supervises the step in which the node swaps the restored data into the volumes. Only the node can confirm that the
- * volumes are complete, so the task stays stopped until the node reports. Waiting adds no downtime, because the task
- * cannot run on any other node.
+ * volumes are complete, so the task stays stopped until the node sends its report. This wait adds no downtime, because
+ * the task cannot run on any other node.
  */
 function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant {
   if (draft.node(run.nodeId) === undefined) return end(draft, run, now, `node ${run.hostname} was removed`);

@@ -28,7 +28,10 @@ export function isHeld({ service, slot }: Replica, run: BackupRun): boolean {
   return findHold(service, slot)?.owner === run.id;
 }
 
-/** Returns an obstacle if another operation, such as a volume move, is already keeping the task stopped. */
+/**
+ * Returns an obstacle if another operation, such as a volume move, has already stopped the task and is keeping it
+ * stopped.
+ */
 export function findOtherHold({ service, slot }: Replica): Obstacle | undefined {
   const hold = findHold(service, slot);
   return hold && { obstacle: `the task is stopped for ${hold.reason}`, isBrief: true };
@@ -48,8 +51,8 @@ export function switchReplica(
   // currently running.
   for (const from of new Set([to, ...abandoned]))
     switchVolumes(draft, { serviceId: service.id, slot, names, to, from, now });
-  // Clear the error of tasks that were waiting for the lost node. It advises the user to abandon the data and start
-  // with an empty volume, which no longer applies.
+  // Clear the error of the tasks that were waiting for the lost node. That error advises the user to abandon the data
+  // and start with an empty volume. This advice no longer applies after the restore.
   for (const task of listTasks(draft, { service, slot }).filter(({ status }) => status.runningAt === undefined))
     draft.put("task", { ...task, status: omit(task.status, ["error", "blocked"]) });
   for (const nodeId of abandoned.filter((id) => isLost(draft, id)))
@@ -57,9 +60,9 @@ export function switchReplica(
 }
 
 /**
- * Gives up on the tasks of a node that the user has declared lost, so that no replacement waits for them, even with
- * `skein.on-lost=fence`. If the node returns, it stops these tasks. This includes tasks of other services that share
- * the abandoned volumes.
+ * Abandons the tasks of a node that the user has declared lost, including tasks of other services that share the
+ * abandoned volumes. Replacement tasks then do not wait for these tasks, even with `skein.on-lost=fence`. If the node
+ * returns, it stops the abandoned tasks.
  */
 function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void {
   for (const task of tasks) {
@@ -69,8 +72,8 @@ function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void 
 }
 
 /**
- * Abandons release command tasks on lost nodes. Otherwise such a task would block the restore from stopping the replica
- * for as long as its node is down.
+ * Abandons release command tasks on lost nodes. Otherwise the restore could not stop the replica until the lost node
+ * returned.
  */
 export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Instant): void {
   const isReleaseOnLostNode = (task: Task): boolean =>
@@ -79,8 +82,9 @@ export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Ins
 }
 
 /**
- * Returns how long the backup run may keep the task stopped. A restore gets at least the default limit, because a limit
- * chosen for a brief pause during backups may not even give the task time to stop.
+ * Returns how long the backup run may keep the task stopped. A restore gets at least the default limit. The user may
+ * have chosen a lower limit for the brief pause during backups, and that limit may be too short even for the task to
+ * stop.
  */
 export function getDowntimeLimit({ service }: Replica, run: BackupRun): number {
   const limitMs = getBackupPolicy(service.spec)?.maxDowntimeMs ?? defaultMaxDowntimeMs;

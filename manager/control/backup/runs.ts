@@ -21,7 +21,10 @@ export interface RunContext {
   mint<Kind extends string>(): Id<Kind>;
 }
 
-/** The limits on the number of finished runs that are kept: per replica and kind of run, and for the whole cluster. */
+/**
+ * The maximum numbers of finished runs to keep. One limit applies per replica and kind of run, and the other applies to
+ * the whole cluster.
+ */
 export const historyPerReplicaMax = 10;
 const historyMax = 1_000;
 
@@ -86,7 +89,7 @@ export function releaseRun(draft: Draft, run: BackupRun, now: Instant): BackupRu
 
 export const cancelledError = "the run was cancelled";
 
-/** Stores the run's result with its schedule, which is the source for backup alerts and metrics. */
+/** Stores the run's result in the corresponding schedule. Backup alerts and metrics are computed from the schedules. */
 function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
   const { kind, error, slot, service, target, startedAt = now } = run;
   const schedule = draft.backupSchedule(getScheduleId(service?.id, target));
@@ -125,8 +128,8 @@ function trimHistory(draft: Draft, ended: BackupRun): void {
 }
 
 /**
- * After the cluster state is restored from a backup, removes the runs that were unfinished when that backup was taken.
- * Those runs ended long ago, and repeating a restore or a prune would destroy newer data.
+ * Removes unfinished runs after the cluster state has been restored from a backup. These runs were in progress when the
+ * backup was taken, and ended long ago. Repeating a restore or a prune would destroy newer data.
  */
 export function dropUnfinishedRuns(draft: Draft, now: Instant): void {
   for (const run of listUnfinished(draft)) {

@@ -11,7 +11,8 @@ import type { Draft } from "../../store/draft.ts";
 import { findDuplicate, queueRun, type RunContext } from "./runs.ts";
 
 /**
- * Something that is backed up on a schedule: either a service with backup labels, or the cluster state for one target.
+ * The subject of a backup schedule. This is either a service with backup labels, or the cluster state on one backup
+ * target.
  */
 interface Subject {
   readonly target: string;
@@ -32,8 +33,8 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
   for (const [id, subject] of subjects) {
     const schedule = advanceSchedule(draft, id, subject, context);
     if (!isSame(schedule, draft.backupSchedule(id))) draft.put("backupSchedule", schedule);
-    // Ignore due times in the past. They occur only in suspended schedules, and the commit that resumes the schedules
-    // wakes the backup loop.
+    // Ignore due times in the past, which occur only in suspended schedules. No timer is needed for them, because
+    // resuming the schedules wakes the backup loop.
     for (const { at } of Object.values(schedule.due)) if (at > context.now) wakeAt = Math.min(wakeAt, at);
   }
   return wakeAt;

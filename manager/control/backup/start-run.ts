@@ -20,14 +20,15 @@ export interface AdvanceContext extends RunContext {
 export type StartedRun = BackupRun & { readonly nodeId: NodeId };
 
 /**
- * The maximum number of concurrent scheduled runs per node. It limits the disk load when many schedules are due at
- * once, such as at midnight. A slow backup also keeps its containers paused for longer.
+ * The maximum number of concurrent scheduled runs per node. This limits the disk load when many schedules are due at
+ * once, such as at midnight. A high disk load slows down backups, and a slow backup keeps its containers paused for
+ * longer.
  */
 const scheduledRunsPerNodeMax = 2;
 
 /**
- * Returns the replica that a run applies to. Returns undefined if the service was removed or the run backs up the
- * cluster state.
+ * Returns the replica that a run applies to. Returns undefined if the service was removed, or if the run is a backup of
+ * the cluster state.
  */
 export function findReplica(view: View, { service: subject, slot }: BackupRun): Replica | undefined {
   const service = subject && view.service(subject.id);
@@ -84,7 +85,10 @@ export function isNodeBusy(draft: Draft, run: BackupRun, nodeId: NodeId): boolea
   return run.isScheduled === true && active.length >= scheduledRunsPerNodeMax;
 }
 
-/** Starts a run on the node, or returns why it cannot start yet. Throws PRECONDITION if it can never start. */
+/**
+ * Starts a run on the node. If the run cannot start yet, returns the reason. Throws PRECONDITION if the run can never
+ * start.
+ */
 export function startRun(draft: Draft, queued: BackupRun, nodeId: NodeId, { now }: RunContext): Obstacle | undefined {
   const run: StartedRun = {
     ...omit(queued, ["waitingFor", "blockedSince", "job"]),

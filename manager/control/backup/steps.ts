@@ -19,7 +19,10 @@ import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
 
 /* Moves a run to its next step when the current step has ended. */
 
-/** Runs `change`. If it throws SkeinError, its writes are discarded and the run fails with that message. */
+/**
+ * Calls `change`. If `change` throws SkeinError, its writes are discarded, and the backup run fails with the error's
+ * message.
+ */
 export function failOnError(draft: Draft, run: BackupRun, { now }: RunContext, change: (draft: Draft) => void): void {
   const nestedDraft = createDraft(draft);
   try {
@@ -135,8 +138,8 @@ function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): read
 }
 
 /**
- * Commits the snapshots of a backup. Fails if a snapshot is missing, or if the task had to stay stopped but was
- * restarted before the snapshots were complete.
+ * Commits the snapshots of a backup. Fails if a snapshot is missing. Also fails if the backup required a stopped task,
+ * and the task was restarted before the snapshots were complete.
  */
 function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobResult, now: Instant): void {
   const snapshotIds = [...new Set(report.snapshotIds)];
@@ -181,8 +184,8 @@ export function applySnapshotList(
 }
 
 /**
- * The maximum number of snapshots that one prune removes. It limits the size of the stored run. The next prune removes
- * the rest.
+ * The maximum number of snapshots that one prune removes. This limit keeps the stored run small. The next prune removes
+ * the remaining snapshots.
  */
 const forgottenSnapshotsMax = 500;
 
@@ -196,7 +199,8 @@ function forgetExpiredSnapshots(draft: Draft, run: StartedRun, snapshots: readon
   }).slice(0, forgottenSnapshotsMax);
   if (snapshotIds.length > 0) assignJob(draft, run, "forget", { kind: "forget", snapshotIds });
   else {
-    // Nothing needs pruning. Finish the run so that it clears any earlier failure, but do not keep it in the history.
+    // There is nothing to prune. Finish the run, which clears any earlier failure, but do not keep the run in the
+    // history.
     finishRun(draft, run, { now });
     draft.drop("backupRun", run.id);
   }

@@ -8,8 +8,8 @@ import type { Draft } from "../../store/draft.ts";
 import { done, getCluster, precondition } from "../check.ts";
 
 /**
- * The time allowed per node in a CA rotation. The leader can sign about 100 certificates per second alongside its other
- * work.
+ * The time to allow for each node in a CA rotation. The leader can sign about 100 certificates per second while doing
+ * its other work.
  */
 const rotationMsPerNode = 10;
 /**
@@ -24,8 +24,8 @@ export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChan
   if (change.kind === "stay") {
     return { ...rest, rootCa: change.root, ...(nextRoot !== undefined && { rootMoveMs }) };
   }
-  // Reject the change if an outdated root CA cross-signed the new root. This happens if an earlier rotation finished
-  // after the cross-signing.
+  // Reject the change if the new root was cross-signed by a root CA that is no longer current. This happens if an
+  // earlier rotation finished after the cross-signing.
   if (change.from !== cluster.rootCa.certificate) throw new SkeinError("OUT_OF_SEQUENCE", {});
   if (nextRoot?.certificate !== change.root.certificate) requireRotationSupport(draft);
   return { ...rest, nextRoot: change.root, rootMoveMs };
@@ -40,7 +40,7 @@ export function finishRotation(
   if (nextRoot?.certificate !== certificate) return done;
   const { crossSigned, ...rootCa } = nextRoot;
   const retiredRoot = { certificate: cluster.rootCa.certificate, successor: crossSigned };
-  // A root CA that is in use again is dropped from the list of previous roots.
+  // If a previous root CA becomes the current root again, drop it from the list of previous roots.
   const previous = (cluster.formerRoots ?? []).filter((root) => root.certificate !== certificate);
   draft.put("cluster", {
     ...cluster,
@@ -53,8 +53,8 @@ export function finishRotation(
 }
 
 /**
- * Records unreachable nodes as having switched to the new root CA. Otherwise clients that wait for the CA rotation to
- * finish would wait for those nodes.
+ * Marks unreachable nodes as already switched to the new root CA. Otherwise, a client that waits for the end of the CA
+ * rotation would have to wait for those nodes.
  */
 export function markNodesRotated(draft: Draft, { nodes, tls }: Command & { kind: "expectOnRoot" }): CommandResult {
   for (const id of nodes) {

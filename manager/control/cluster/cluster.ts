@@ -77,7 +77,7 @@ export function updateCluster(
   return done;
 }
 
-/** The networks that every engine has, and that services can refer to by name. */
+/** The networks that exist on every engine. Services can refer to these networks by name. */
 const predefinedNetworkDrivers = { bridge: "bridge", host: "host", none: "null" } as const;
 
 function seedIngress(draft: Draft, context: Context, request: SubnetRequest): void {

@@ -12,8 +12,8 @@ import type { Context } from "../context.ts";
 const expiredRetentionMs = 30 * 24 * 3_600_000;
 
 /**
- * Creates a grant. An existing grant with the same name is replaced, which revokes its credential. Also removes
- * long-expired grants.
+ * Creates a grant. If a grant with the same name exists, it is replaced and its credential is revoked. Also removes
+ * grants that expired long ago.
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
   for (const { id, expiresAt } of [...draft.grants()])

@@ -142,8 +142,8 @@ function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
 }
 
 /**
- * All VXLAN endpoints must use the same address family. The required family is taken from a manager's address. Workers'
- * addresses are not trusted for this, because a worker could report any address.
+ * All VXLAN endpoints must use the same address family. The required family is taken from a manager's address. A
+ * worker's address is not used for this, because a worker could report any address.
  */
 function rejectOtherIpFamily(draft: Draft, address: string): void {
   if (address === "") return;
@@ -163,8 +163,8 @@ function rejectOtherIpFamily(draft: Draft, address: string): void {
 function allocateFreeNodeIndex(draft: Draft): number {
   let conflictingBlocks: ReadonlySet<number> | undefined;
   const isConflictingBlock = (block: number): boolean => {
-    // An address block that nodes already use needs no overlap check. The block was free when those nodes joined, and
-    // networks created since then avoid it.
+    // Skip the overlap check for an address block that nodes already use. The block was free when those nodes joined,
+    // and newer networks cannot overlap it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
     conflictingBlocks ??= findConflictingBlocks(getCluster(draft).meshPool, [
       ...listSubnets(draft),
@@ -199,7 +199,7 @@ function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
 }
 
 /**
- * Marks as many of the node's tasks as orphaned as fit into one Raft entry. The planner handles the remaining tasks
+ * Marks the node's tasks as orphaned, up to the size limit of one Raft entry. The planner handles the remaining tasks
  * (`reapService`).
  */
 function orphanTasks(draft: Draft, node: Node, now: Instant): void {

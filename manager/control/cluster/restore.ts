@@ -13,8 +13,8 @@ import { failUnfinishedReleases } from "../service/held-update.ts";
 import { joinNode, takeOver } from "./node.ts";
 
 /**
- * Makes a new node the only manager of a cluster restored from a backup. The node never reuses the ID of a previous
- * manager, because tasks and volumes refer to that ID and their data is not on this host.
+ * Makes a new node the only manager of a cluster that was restored from a backup. The node never reuses the ID of a
+ * previous manager. Tasks and volumes refer to that ID, but their data is not on this host.
  */
 export function adoptBackup(
   draft: Draft,
@@ -54,8 +54,8 @@ export function usesBackups(view: View): boolean {
 
 /**
  * Whether any service updates automatically when its image tag changes. A restored cluster must not resume such updates
- * immediately, because the original cluster may have deployed a newer image and run its release command since the
- * backup.
+ * immediately. Since the backup was taken, the original cluster may have deployed a newer image and run its release
+ * command.
  */
 export function followsTags(view: View): boolean {
   return [...view.services()].some((service) => getFollowInterval(service) !== undefined);
@@ -77,7 +77,8 @@ export function isManager({ spec, manager }: Node): boolean {
 }
 
 /**
- * Finds this host's previous node in the backup. Hostnames need not be unique, so an ambiguous match returns undefined.
+ * Finds this host's previous node in the backup, by hostname. Hostnames are not always unique. Returns undefined if the
+ * match is ambiguous.
  */
 export function findPredecessor(
   { description, dataPathAddress }: JoinCommand,

@@ -24,7 +24,10 @@ export function getUpdatedUnlockKeys(
   return { unlockKeys: [newest, ...(getCluster(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
 }
 
-/** Activates the unlock key, so that managers encrypt their disks with it. Fails if the key has since been replaced. */
+/**
+ * Activates the unlock key, so that managers encrypt their disks with it. Fails if the key has been replaced in the
+ * meantime.
+ */
 export function activateUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "activateUnlockKey" }): CommandResult {
   const cluster = getCluster(draft);
   const newest = getNewestUnlockKey(cluster);
@@ -39,8 +42,8 @@ export function isAutolocked(draft: Draft): boolean {
 }
 
 /**
- * Throws PRECONDITION if the node's version does not support autolock. A node without a description is assumed to be
- * capable.
+ * Throws PRECONDITION if the node's version does not support autolock. A node that has not reported its description yet
+ * is assumed to support autolock.
  */
 export function requireAutolock({ id, description }: Pick<Node, "id" | "description">): void {
   if (description === undefined || description.canLock === true) return;

@@ -7,7 +7,7 @@ import { listImageReferences } from "../../../model/image/references.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Context } from "../context.ts";
 
-/** Adds the owner, or replaces the owner with the same stack. */
+/** Adds the owner to the image. An existing owner entry for the same stack is replaced. */
 export function withOwner(image: StoredImage, owner: ImageOwner): StoredImage {
   return { ...image, owners: [...image.owners.filter(({ stack }) => stack !== owner.stack), owner] };
 }
@@ -19,8 +19,8 @@ export function putOrDropImage(draft: Draft, image: StoredImage): void {
 }
 
 /**
- * Grants the service's stack access to the stored image that the API resolved for the caller. This happens in the same
- * transaction as the service change, so garbage collection cannot delete the image in between.
+ * Grants the service's stack access to the stored image that the API resolved for the caller. Access is granted in the
+ * same transaction as the service change, so that garbage collection cannot delete the image in between.
  */
 export function shareImage(
   draft: Draft,
@@ -53,8 +53,8 @@ export function removeImage(
   if (image === undefined || owner === undefined) throw new SkeinError("NOT_FOUND", { kind: "image", name });
   const tags = owner.tags.filter((tag) => !removed.includes(tag));
   const references = listImageReferences(draft).get(digest) ?? [];
-  // If the tag belongs to no stack, services in any stack may depend on it, so check them all. The caller can see them,
-  // because a caller limited to certain stacks cannot remove such a tag.
+  // If the tag belongs to no stack, services in any stack may depend on it, so check all services. This reveals no
+  // hidden services, because only a caller with access to all stacks can remove such a tag.
   const users = references.filter((reference) => reference.stack === stack || stack === "");
   const current = users.find(({ isCurrent }) => isCurrent);
   const blockingReference = removed.length === 0 ? (current ?? users[0]) : force ? undefined : current;

@@ -48,7 +48,7 @@ export function stageImage(
   const stored = draft.image(digest);
   const previous = stored && getImageOwner(stored, stack);
   if (previous === undefined) requireCapacity(draft, stack, source !== undefined);
-  // Never mark a pushed image as a cached copy, because it cannot be downloaded again from a registry.
+  // Never mark a pushed image as a cached copy, because a pushed image cannot be downloaded again from a registry.
   const isCached = source !== undefined && (previous === undefined || previous.source !== undefined);
   const owner: ImageOwner = { stack, tags: previous?.tags ?? [], at: now, ...(isCached && { source }) };
   const image: StoredImage =

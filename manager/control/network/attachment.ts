@@ -29,8 +29,8 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   const current = before?.spec.TaskTemplate.Networks ?? [];
   if (command.networks.length > limits.networksMax)
     throw invalid(`a container can be connected to at most ${limits.networksMax} networks`);
-  // Keeps the stored entry for a network that the container is already on, because the node's copy may be stale, for
-  // example after a rename.
+  // If the container is already on a network, keep the stored entry for that network. The node's copy of the entry may
+  // be stale, for example after a rename.
   const networks = command.networks.map(
     (requested) =>
       current.find(({ Target }) => Target === requested.Target) ??
@@ -100,7 +100,8 @@ function toIpv4Request(draft: Draft, { IPv6Address, ...requested }: NetworkAttac
 }
 
 /**
- * Validates a network that the container joins, and frees its requested static address if a stopped container holds it.
+ * Validates a network that the container joins. If the container requests a static address that a stopped container
+ * holds, that address is freed.
  */
 function validateAttachment(
   draft: Draft,
@@ -116,8 +117,8 @@ function validateAttachment(
   const { subnet, gateway } = findPool(network, address);
   requireHostAddress(subnet, address, "--ip");
   const [holder] = draft.find("task", "address", addressKey(network.id, address));
-  // docker compose creates the new container before it stops the old container, which still holds the address. The new
-  // container therefore gets the address only when it starts.
+  // docker compose creates the new container before it stops the old container. The old container still holds the
+  // address at this point, so the new container gets the address only when it starts.
   if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
   if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
   if (![gateway, ...getReservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))

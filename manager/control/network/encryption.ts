@@ -38,7 +38,7 @@ export function updateEncryption(draft: Draft, context: Context): void {
 
 /**
  * Throws PRECONDITION if the node lacks the encryption support that the cluster requires for this role. A node that has
- * not described itself yet is assumed to have it.
+ * not reported its description yet is assumed to support encryption.
  */
 export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "description">, role: Role): void {
   const cluster = getCluster(draft);
@@ -58,8 +58,8 @@ export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "descrip
 }
 
 /**
- * Preserves encryption labels that an update omits. Some clients send no labels at all, which must not disable
- * encryption.
+ * Keeps the existing encryption labels if an update omits them. Some clients send no labels at all, and such an update
+ * must not disable encryption.
  */
 export function withEncryptionLabels(spec: SwarmSpec, before: SwarmSpec): SwarmSpec {
   const names: readonly string[] = Object.values(encryptionLabels);
@@ -68,8 +68,8 @@ export function withEncryptionLabels(spec: SwarmSpec, before: SwarmSpec): SwarmS
 }
 
 /**
- * Applies swarm-wide encryption to a new network's spec. Throws INVALID if the spec opts out while all new networks
- * must be encrypted.
+ * Applies swarm-wide encryption to a new network's spec. Throws INVALID if all new networks must be encrypted and the
+ * spec disables encryption.
  */
 export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpec {
   const isOverlay = !spec.Ingress && ["", "overlay"].includes(spec.Driver);
@@ -79,8 +79,8 @@ export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpe
 }
 
 /**
- * Warns about a new network that a swarm with `--encrypt` cannot encrypt. Bridge networks are exempt, because their
- * traffic stays on the node.
+ * Returns a warning if the swarm uses `--encrypt` but the new network cannot be encrypted. Bridge networks get no
+ * warning, because their traffic stays on the node.
  */
 export function getUnencryptedWarnings(draft: Draft, { Driver, Name }: NetworkSpec): readonly string[] {
   if (Driver === "bridge" || !encryptsEverything(getCluster(draft).spec)) return [];

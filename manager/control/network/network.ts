@@ -33,8 +33,8 @@ import { getUnencryptedWarnings, updateEncryption, withSwarmEncryption } from ".
 import { allocateSubnets, rejectHostNetworkOverlap, rejectRangeOutsideSubnet } from "./subnets.ts";
 
 /**
- * Creates a network. An overlay's subnet and VNI are allocated immediately, so that an overlap is reported as an error
- * instead of producing a broken network.
+ * Creates a network. The subnet and VNI of an overlay network are allocated immediately. An overlap is then reported as
+ * an error, instead of producing a broken network.
  */
 export function createNetwork(draft: Draft, requested: NetworkSpec, context: Context): CommandResult {
   const spec = withSwarmEncryption(draft, requested);
@@ -62,8 +62,8 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
 }
 
 /**
- * Removes a network unless a service or an active task uses it. Tasks that are shutting down may still use it, so the
- * network is hidden immediately and deleted after they exit.
+ * Removes a network unless a service or an active task uses it. Tasks that are shutting down may still use the network.
+ * It is therefore hidden immediately, but deleted only after those tasks have exited.
  */
 export function removeNetwork(draft: Draft, id: NetworkId, context: Context): CommandResult {
   const network = requireRow(draft, "network", id);
@@ -73,8 +73,8 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
-    // If an older version created the container, this is the only record of the container's ports. In that case, delete
-    // the record only if the container has no ports.
+    // If an older version created the container, the stored attachment is the only record of the container's ports. In
+    // that case, delete the attachment only if the container has no ports.
     const isSafeToDelete = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
     if (isStoppedContainer(owner, task) && isSafeToDelete) releaseContainer(draft, task);
   }
@@ -136,9 +136,9 @@ function usesNetwork(task: Task): boolean {
 }
 
 /**
- * Creates a node-local network, which each node implements with a Docker Engine driver such as macvlan. If the network
- * has a subnet, the managers allocate its addresses. This prevents nodes on the same physical network from using the
- * same address.
+ * Creates a node-local network. Each node implements such a network with a Docker Engine driver such as macvlan. If the
+ * network has a subnet, the managers allocate its addresses. This prevents two nodes on the same physical network from
+ * using the same address.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
   const olderManager = [...draft.nodes()].find(
@@ -181,8 +181,8 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
 }
 
 /**
- * Throws PRECONDITION if the node's version is too old for a manager. If such a node became the leader, it would treat
- * a node-local network as an overlay network.
+ * Throws PRECONDITION if the node's version is too old for the node to be a manager. If such a node became the leader,
+ * it would treat a node-local network as an overlay network.
  */
 export function requireLocalNetworkSupport(draft: Draft, node: Pick<Node, "description">): void {
   if (!lacksLocalNetworks(node)) return;

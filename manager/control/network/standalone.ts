@@ -46,8 +46,8 @@ export function reserveForStart(draft: Draft, service: Service, bindings: readon
 }
 
 /**
- * Stores the published ports in both the task and its hidden service. Listing them in the service prevents other
- * services from publishing them on the routing mesh.
+ * Stores the published ports in both the task and its hidden service. The entry in the service prevents other services
+ * from publishing the same ports on the routing mesh.
  */
 function putPorts(draft: Draft, service: Service, task: Task, ports: readonly PortConfig[]): void {
   const spec = { ...service.spec, EndpointSpec: { Mode: "dnsrr", Ports: ports } } as const;
@@ -104,7 +104,10 @@ function toBinding({ Protocol, TargetPort, PublishedPort = 0 }: PortConfig): Por
   return { Protocol, TargetPort, PublishedPort };
 }
 
-/** A container's name is its first alias on each network. After `docker rename`, the new name replaces it. */
+/**
+ * A container's name is its first alias on each network. After `docker rename`, that alias is replaced with the new
+ * name.
+ */
 function withAliasReplaced(service: Service, oldName: string | undefined, newName: string | undefined): Service {
   if (oldName === undefined || newName === undefined || oldName === newName) return service;
   const { TaskTemplate } = service.spec;

@@ -46,8 +46,9 @@ export function requireMultiSubnetSupport(draft: Draft, node: Pick<Node, "descri
 }
 
 /**
- * Throws if the node's version is too old for a manager. If such a node became the leader, it would send nodes only the
- * first subnet of each network. A node that has not reported its description yet is accepted.
+ * Throws if the node's version is too old for the node to be a manager. If such a node became the leader, it would send
+ * only the first subnet of each network to the other nodes. A node that has not reported its description yet is
+ * accepted.
  */
 function rejectOlderManager({ description }: Pick<Node, "description">): void {
   if (description === undefined || description.hasIpv6 !== undefined) return;
@@ -77,8 +78,9 @@ function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][nu
 }
 
 /**
- * Returns the networks whose subnets a new network must avoid. If the subnet is chosen automatically, removed networks
- * are included. Otherwise the new network's tasks would have to wait for the removed network's tasks to stop.
+ * Returns the networks whose subnets must not overlap the subnet of a new network. If the subnet is chosen
+ * automatically, removed networks are included. Otherwise the tasks on the new network would have to wait until the
+ * tasks on the removed network have stopped.
  */
 function listCompetingNetworks(draft: Draft, requestedSubnet = ""): readonly Network[] {
   return requestedSubnet === "" ? [...draft.networks()] : listActiveNetworks(draft);

@@ -60,7 +60,7 @@ function withImage(spec: ServiceSpec, Image: string, supported: Platforms): Serv
 
 /**
  * Returns the platforms for the updated spec. If the current spec has exactly one platform, the user may have chosen it
- * (`platform` in a compose file), so it is kept if the new image supports it.
+ * (`platform` in a compose file). That platform is kept if the new image supports it.
  */
 function selectPlatforms(current: Platforms, supported: Platforms): Platforms {
   const [only, ...others] = current;

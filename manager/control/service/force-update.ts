@@ -4,8 +4,9 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 
 /**
- * If the caller changed the ForceUpdate counter, raises the counter above its value in every existing task. After a
- * rollback, some tasks may have a higher counter than the spec, and those tasks would otherwise not be restarted.
+ * If the caller changed the ForceUpdate counter, raises the counter above the highest value that any existing task has.
+ * After a rollback, some tasks may have a higher counter than the spec. Without this step, those tasks would not be
+ * restarted.
  */
 export function withForcedRestart(
   draft: Pick<Draft, "tasksOfService">,

@@ -31,8 +31,8 @@ import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 
 /*
- * User commands for held updates, which leave the replicas unchanged until a release command has succeeded or canary
- * tasks are promoted. See model/release/hold.ts.
+ * User commands for updates that are on hold. Such an update leaves the replicas unchanged until its release command
+ * has succeeded or its canary tasks are promoted. See model/release/hold.ts.
  */
 
 /**
@@ -47,13 +47,13 @@ export function getInitialHold(draft: Draft, spec: ServiceSpec, now: Instant): P
 
 interface UpdateOptions {
   readonly now: Instant;
-  /** True if the user submitted the same spec again, which retries a failed release command or canary. */
+  /** True if the user submitted the same spec again in order to retry a failed release command or canary. */
   readonly isRetry: boolean;
 }
 
 /**
- * Puts an update on hold if it must first run a release command or canary tasks. `updated` is the service as an
- * ordinary update would have stored it.
+ * Puts an update on hold if it must first run a release command or canary tasks. `updated` is the service that would be
+ * stored for an ordinary update.
  */
 export function holdUpdate(draft: Draft, before: Service, updated: Service, options: UpdateOptions): Service {
   const next = isHeld(before) ? keepServingSpec(before, updated) : updated;
@@ -73,8 +73,8 @@ function startHold(service: Service, now: Instant): HeldStatus | undefined {
 }
 
 /**
- * Keeps the spec that the replicas are running as the previous spec when a new update replaces an update that is on
- * hold. The replaced spec never ran on the replicas, so it must not be used for restarts or as the rollback target.
+ * Handles a new update that replaces an update on hold. The spec that the replicas are running remains the previous
+ * spec. The replaced spec never ran on the replicas, so it must not be used for restarts or as the rollback target.
  */
 function keepServingSpec(before: HeldService, updated: Service): Service {
   const { previousSpec, previousSpecVersion, previousRegistryAuth } = before;
@@ -109,8 +109,8 @@ function continueHold(
   }
   if (release === undefined || !hasSameCommand(before.spec, next.spec)) return startHold(next, now);
   const { releaseTaskId, phase } = updateStatus.hold;
-  // Replace a release task that has not been allowed to start yet, because the update may have changed its timeout or
-  // placement.
+  // Replace a release command task that is still waiting to start, because the update may have changed the task's
+  // timeout or placement.
   const isPrepared = releaseTaskId !== undefined && draft.task(releaseTaskId)?.desiredState === "ready";
   if (isPrepared && phase === "release_pending") return startRelease(updateStatus.startedAt);
   return retry(before, options) ?? updateStatus;
@@ -130,8 +130,8 @@ export function retry(
 }
 
 /**
- * Rejects a forced restart while an update is on hold. A restart would replace the old tasks, which must keep running
- * until the update is promoted.
+ * Rejects a forced restart while an update is on hold. A restart would replace the old tasks, but those tasks must keep
+ * running until the update is promoted.
  */
 function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
   const { ForceUpdate } = spec.TaskTemplate;
@@ -157,9 +157,9 @@ function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
 }
 
 /**
- * Returns the service to store after a manual rollback. If that aborts an update that was on hold, the update's spec
- * is not kept as the previous spec. Otherwise a second rollback would deploy it without running its release command or
- * canary tasks.
+ * Returns the service to store after a manual rollback. If the rollback aborts an update that was on hold, the spec of
+ * that update does not become the previous spec. Otherwise a second rollback would deploy that spec without running its
+ * release command or canary tasks.
  */
 export function afterRollback(before: Service, rolledBack: Service): Service {
   const next = rolledBack.specVersion === before.specVersion ? rolledBack : omit(rolledBack, ["automaticRollback"]);
@@ -186,7 +186,7 @@ export function failUnfinishedReleases(draft: Draft): void {
   }
 }
 
-/** Promotes an update that is on hold, so that it proceeds to the replicas. */
+/** Promotes an update that is on hold, so that the replicas are updated. */
 export function promoteService(draft: Draft, command: Command & { kind: "promoteService" }): CommandResult {
   const service = requireRow(draft, "service", command.id);
   if (command.attempt !== undefined && !isAttempt(service, command.attempt, ["canary_observing"])) return done;

@@ -6,8 +6,9 @@ import type { Draft } from "../../store/draft.ts";
 import { precondition, requireRow } from "../check.ts";
 
 /**
- * Places a hold on the slot: the planner stops the slot's tasks and starts no new task there until the hold is released
- * or expires. An existing hold by the same owner is replaced. Throws PRECONDITION if another owner holds the slot.
+ * Keeps a slot stopped by placing a hold on it. The planner stops the slot's tasks, and starts no new task in the slot
+ * until the hold is released or expires. An existing hold by the same owner is replaced. Throws PRECONDITION if another
+ * owner holds the slot.
  */
 export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   const service = requireRow(draft, "service", id);
@@ -17,7 +18,8 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   const current = findHold(service, hold.slot);
   if (current !== undefined && current.owner !== hold.owner)
     throw precondition(`${Name}.${hold.slot} is stopped for ${current.reason}: retry when that has finished`);
-  // A hold does not stop a running release command, which uses the slot's volumes, so check for such a command first.
+  // Check for a running release command first. Such a command uses the slot's volumes, and holding the slot would not
+  // stop the command.
   const isReleaseCommandRunning = draft
     .tasksOfService(id)
     .some(
@@ -34,8 +36,8 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
 }
 
 /**
- * Removes this owner's holds on the service's slots. The stopped tasks are replaced immediately, regardless of the
- * restart policy.
+ * Releases the slots of the service that this owner keeps stopped. The stopped tasks are replaced immediately,
+ * regardless of the restart policy.
  */
 export function releaseSlots(draft: Draft, id: ServiceId, owner: string): void {
   const service = draft.service(id);

@@ -42,8 +42,8 @@ export function getUpdatedJobFields(before: Service, spec: ServiceSpec, now: Ins
 }
 
 /**
- * Returns the job fields that rerun a job after an update that changed nothing. Returns undefined if the service is not
- * a job, is stopped or has a schedule.
+ * Returns the job fields for rerunning a job after a no-op update. Returns undefined if the service is not a job, is
+ * stopped, or has a schedule.
  */
 export function getRerunJobFields(service: Service, now: Instant): JobFields | undefined {
   const { spec } = service;
@@ -51,7 +51,10 @@ export function getRerunJobFields(service: Service, now: Instant): JobFields | u
   return getUpdatedJobFields(service, spec, now);
 }
 
-/** Returns the job fields after a rollback, which reruns the job. A scheduled job waits for its next run instead. */
+/**
+ * Returns the job fields after a rollback. A rollback reruns an unscheduled job. A scheduled job waits for its next
+ * run.
+ */
 export function getRolledBackJobFields(before: Service, spec: ServiceSpec, now: Instant): JobFields {
   const { ForceUpdate } = before.spec.TaskTemplate;
   return getUpdatedJobFields(before, { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } }, now);
@@ -64,7 +67,10 @@ export function getResumedJobFields(before: Service, spec: ServiceSpec, now: Ins
   return { runs: reschedule(before, { schedule, isResumed: !isStopped(spec) }, now) };
 }
 
-/** Recomputes the next run from now after a schedule change. A run queued by the old schedule is skipped. */
+/**
+ * Recomputes the time of the next run after a schedule change, starting from the current time. A run that the old
+ * schedule queued is skipped.
+ */
 function reschedule(
   before: Service,
   { schedule, isResumed }: { readonly schedule: Schedule; readonly isResumed: boolean },
@@ -85,7 +91,7 @@ function getNextDueTime(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> 
 }
 
 /**
- * Creates a history entry for the last run of a job that had no schedule until now. That run may still be in progress.
+ * Creates a history entry for a job's last run when the job first gets a schedule. That run may still be in progress.
  */
 function createInitialHistory({ jobIteration, jobLastExecution }: Service): JobRuns["history"] {
   if (jobIteration === undefined || jobLastExecution === undefined) return [];

@@ -32,7 +32,8 @@ export function rollBackTo(
       `revision ${revision} of service ${spec.Name} never passed its release command or canary: choose another revision, or deploy that version again`,
     );
   }
-  // Validate the revision's spec again, because its networks, secrets and configs may have been removed since.
+  // Validate the revision's spec again, because its networks, secrets and configs may have been removed in the
+  // meantime.
   const requested = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
   const warnings = checkRoutes(draft, to.spec, { service, context });

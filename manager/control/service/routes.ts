@@ -23,8 +23,8 @@ export interface RouteCheck {
 
 /**
  * Validates the HTTP routes of a spec returned by `resolveSpec`, and returns warnings. Conflicts within a stack are
- * tolerated during a stack deploy. A deploy updates one service at a time, so it could not otherwise move a host to
- * another service or change the host's `tls` setting.
+ * tolerated during a stack deploy, because a deploy updates one service at a time. Without this exception, a deploy
+ * could not move a host to another service or change the host's `tls` setting.
  */
 export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck): readonly string[] {
   if (getServiceSettings(spec).routes.length === 0) return [];
@@ -64,8 +64,8 @@ function listNodeWarnings(draft: Draft): readonly string[] {
     ({ manager, description }) => manager && description && !description.proxy,
   );
   const nodes = listIngressNodes(draft);
-  // Check for port conflicts only before the first route is created. After that, the proxies themselves use the ports,
-  // and each proxy reports if it cannot bind them.
+  // Check for port conflicts only before the first route is created. After that, the proxies themselves use the ports.
+  // A proxy that cannot bind the ports reports the error itself.
   const nodesWithPortConflict = hasRoutes(draft)
     ? []
     : nodes.filter((node) => Object.values(proxyPorts).some((port) => isListening(node, port)));

@@ -99,7 +99,10 @@ export function updateService(
   return result;
 }
 
-/** Whether a concurrent deploy may have started the job after the caller read it. That run must not be interrupted. */
+/**
+ * Whether a concurrent deploy may have started the job after the caller read the service. That run must not be
+ * interrupted.
+ */
 function hasUnseenRun(draft: Draft, service: Service, version: number): boolean {
   if (draft.before("service", service.id)?.jobIteration !== service.jobIteration) return true;
   return version < service.meta.version && [...draft.tasksOfService(service.id)].some((task) => !isTerminal(task));
@@ -150,7 +153,8 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
   // A new update cancels any running update.
   const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
-  // Scaling does not deploy the release that failed, so its rollback is still reported.
+  // Keep reporting an automatic rollback if the update leaves the tasks unchanged, as scaling does. Such an update does
+  // not deploy the failed release again.
   const rest = keepsTasks ? kept : omit(kept, ["automaticRollback"]);
   const updated: Service = {
     ...rest,
@@ -200,10 +204,11 @@ export function removeService(
 function rollBack(draft: Draft, service: Service, context: Context, by: Origin["by"]): CommandResult {
   const { now } = context;
   const previous = getRollbackTarget(service);
-  // A temporary spec from `skein takeover` would stop the service or pin it to some of its nodes.
+  // Never roll back to a temporary spec from `skein takeover`. Such a spec would stop the service or pin it to some of
+  // its nodes.
   if (previous === undefined || previous.spec.Labels?.[switchLabel] !== undefined)
     throw precondition(`service ${service.id} does not have a previous spec`);
-  // Validate the previous spec again, because its networks, secrets and configs may have been removed since.
+  // Validate the previous spec again, because its networks, secrets and configs may have been removed in the meantime.
   const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
   const warnings = checkRoutes(draft, previousSpec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
@@ -221,8 +226,8 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Origin["
 }
 
 /**
- * Returns the update status at the start of a rollback. Jobs have none, because they are rerun rather than updated task
- * by task.
+ * Returns the update status at the start of a rollback. Jobs have no update status, because a job is rerun rather than
+ * updated task by task.
  */
 export function getRollbackStatus({ spec }: Service, message: string, now: Instant): Pick<Service, "updateStatus"> {
   return isJob(spec) ? {} : { updateStatus: { state: "rollback_started", startedAt: now, message } };
@@ -275,8 +280,8 @@ function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
 }
 
 /**
- * Handles a no-op update. It creates no new version or event, and keeps the previous spec for rollback. It resumes a
- * paused update, unless that update is on hold for a release command or canary.
+ * Handles a no-op update. No new version or event is created, and the previous spec is kept for rollback. A paused
+ * update is resumed, unless it is on hold for a release command or canary.
  */
 function keepSpec(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
   const { updateStatus, ...rest } = service;
@@ -291,8 +296,8 @@ function keepSpec(draft: Draft, service: Service, registryAuth: string | undefin
 }
 
 /**
- * Returns a spec version that no revision or remaining task uses, because a task with the same version would be
- * considered up to date.
+ * Returns a spec version that no revision or remaining task uses. If the version were reused, an old task with that
+ * version would be considered up to date.
  */
 function nextSpecVersion(draft: Draft, service: Service): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(

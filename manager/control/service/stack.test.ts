@@ -8,8 +8,8 @@ import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 
 /*
- * Simulates two concurrent deploys of one stack, in which both read the services before either writes. These are the
- * requests that the docker CLI sends in that case.
+ * Simulates two concurrent deploys of one stack. Both deploys read the services before either deploy writes. The tests
+ * send the same requests that the docker CLI sends in that case.
  */
 
 const labels = { "com.docker.stack.namespace": "shop" };

@@ -6,8 +6,8 @@ import type { Draft } from "../../store/draft.ts";
 
 /*
  * `stack deploy` reads a stack's objects, creates the missing objects, and replaces each service's spec with the spec
- * from the compose file. Two deploys of the same stack may run concurrently, and neither may fail because the other
- * made a change first.
+ * from the compose file. Two deploys of the same stack may run concurrently. A deploy must not fail just because the
+ * other deploy made a change first.
  */
 
 /**
@@ -29,8 +29,8 @@ export function isSameStackObject(existing: NamedObject, requested: NamedObject)
 
 /**
  * Returns the spec if it comes from a compose file and targets a service of the same stack. Such a spec may overwrite
- * concurrent changes, because the file defines the whole service. It is recognized by its network references: a compose
- * file uses names, whereas a spec that a client read and modified has IDs.
+ * concurrent changes, because the file defines the whole service. The spec's network references show where it came
+ * from. A compose file refers to networks by name, whereas a spec that a client read and modified contains IDs.
  */
 export function asComposeSpec(
   draft: Draft,
@@ -39,7 +39,8 @@ export function asComposeSpec(
 ): ServiceSpec | undefined {
   if (!isSameStackObject(existing, requested) || !isFromComposeFile(draft, requested)) return undefined;
   const { ForceUpdate } = requested.TaskTemplate;
-  // Keep the higher ForceUpdate counter, so that a restart requested after the deploy read the service is not undone.
+  // Keep the higher ForceUpdate counter. A user may have requested a restart after the deploy read the service, and the
+  // deploy must not undo that restart.
   const highestForceUpdate = Math.max(ForceUpdate, existing.TaskTemplate.ForceUpdate);
   return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: highestForceUpdate } };
 }

@@ -12,7 +12,7 @@ import { requireRow } from "../check.ts";
 
 export interface VolumeSwitch {
   readonly serviceId: ServiceId;
-  /** The slot whose data is switched. Call `holdSlot` first, so that its tasks have been told to stop. */
+  /** The slot whose data is switched. Call `holdSlot` first to request that the slot's tasks stop. */
   readonly slot: number;
   readonly names: readonly string[];
   /** The node that has the complete data. */
@@ -26,8 +26,9 @@ export interface VolumeSwitch {
 }
 
 /**
- * Makes a slot use the volume copies on one node, and marks the previous copies as superseded. No task is scheduled
- * onto a superseded copy unless a user selects it again with `skein volume use`. This function deletes no files.
+ * Makes a slot use the volume copies on one node, and marks the previous copies as obsolete (superseded). No task is
+ * scheduled onto an obsolete copy unless a user selects that copy again with `skein volume use`. This function deletes
+ * no files.
  */
 export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, now }: VolumeSwitch): void {
   const node = requireRow(draft, "node", to);
@@ -43,8 +44,8 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
   for (const name of names) {
     const stored = draft.volume(volumeId(to, name));
     const copy = { ...(stored && clearAbandonmentFields(stored)), ...createCopy(draft, node, name, now) };
-    // `isChosen` prevents this record from being deleted until a task has used the copy. Otherwise a node report from
-    // before the switch, which does not list the volume, would delete it.
+    // `isChosen` keeps this record from being deleted until a task has used the copy. A node report from before the
+    // switch does not list the volume, and would otherwise cause the record to be deleted.
     draft.put("volume", { ...copy, meta: stored?.meta ?? copy.meta, content: "data", isChosen: true });
   }
   for (const task of draft.tasksOfService(serviceId))

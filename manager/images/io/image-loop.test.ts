@@ -5,7 +5,7 @@ import { unusedImageGraceMs } from "../../../model/image/limits.ts";
 import { digestOf, ImageScenario } from "../test/image-scenario.ts";
 import { ImageLoop } from "./image-loop.ts";
 
-/** A node's session, whose long poll stays open until the test replies. */
+/** A fake node session. Its long poll stays open until the test replies. */
 class FakeSession {
   isOpen = true;
   reply: ((report: unknown) => void) | undefined;

@@ -16,7 +16,7 @@ interface SessionClient {
   sendQuery(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
 }
 
-/** The leader functions that the image loop depends on. */
+/** The parts of the leader that the image loop uses. */
 export interface ImageLoopPort {
   readonly leaderId: NodeId;
   readonly view: () => View;
@@ -71,8 +71,8 @@ export class ImageLoop {
   }
 
   /**
-   * Call after each status report from a node. Watching the stored nodes is not enough, because a node that reconnects
-   * quickly gets a new session without any change to its stored state.
+   * Call this after each status report from a node. Watching the stored nodes is not enough. If a node reconnects
+   * quickly, it gets a new session while its stored record stays unchanged.
    */
   onObservation(nodeId: NodeId): void {
     if (this.#targets.has(nodeId)) this.#startPoll(nodeId);
@@ -98,7 +98,7 @@ export class ImageLoop {
       if (!signal.aborted) this.#collectionTimer ??= setTimeout(() => this.#onCollectionDue(), collectIntervalMs);
     } catch (error) {
       if (!signal.aborted) log("failed to update the image store; retrying", { error: getErrorMessage(error) });
-      await wait(retryMs, signal).catch(() => undefined); // The wait rejects when leadership is lost, which can be ignored here.
+      await wait(retryMs, signal).catch(() => undefined); // Ignore the rejection, which only means that leadership was lost.
       this.#wake();
     }
   }
@@ -135,7 +135,10 @@ export class ImageLoop {
     void this.#poll(nodeId, client);
   }
 
-  /** Polls a node for image reports until its session ends or it no longer has to store any image. Never rejects. */
+  /**
+   * Polls a node for image reports until the node's session ends, or until the node no longer has to store any image.
+   * Never rejects.
+   */
   async #poll(nodeId: NodeId, client: SessionClient): Promise<void> {
     const signal = AbortSignal.any([this.#port.signal]);
     const isOpen = (): boolean => !signal.aborted && client.supports(imageStoreTopic);
@@ -157,9 +160,10 @@ export class ImageLoop {
         lastLoggedError = reason;
         delayMs = retryMs;
       }
-      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // The wait rejects when leadership is lost, which can be ignored here.
+      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // Ignore the rejection, which only means that leadership was lost.
     }
-    // Delete only this session's report, because a newer session of the node may already have replaced it.
+    // Delete the report only if it came from this session. A newer session of the node may already have replaced the
+    // report.
     if (this.#reports.get(nodeId) === copies) this.#reports.delete(nodeId);
     this.#polledClients.delete(client);
   }

@@ -81,8 +81,8 @@ export class ImageScenario extends ScenarioRunner {
   }
 
   /**
-   * Creates or updates a service that uses the image. `isShared` simulates a caller who has access to the image, which
-   * shares the image with the service's stack.
+   * Creates or updates a service that uses the image. `isShared` simulates a caller who has access to the image. The
+   * image is then shared with the service's stack.
    */
   deploy(service: string, image: string, { stack = "", isShared = false, options = "" } = {}): string {
     const parsed = serviceSpec(service, [`image=app:1@${digestOf(image)}`, ...options.split(" ").filter(Boolean)]);

@@ -51,9 +51,9 @@ export async function issueCertificate(
   const cluster = leader.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
   const context = { cluster, request, call };
-  // Authenticate first, so that a caller with neither a token nor a certificate causes no further work.
+  // Authenticate first, so that no further work is done for a caller that has neither a token nor a certificate.
   const earlyDecision = request.expiredCertificate ? undefined : decideRequest(port, context, getCaller(context));
-  // Imported lazily, because a node that is only restarting does not need it.
+  // Import this module lazily, because a node that is only restarting does not need it.
   const { readRequestKey } = await import("../../ca/io/request.ts");
   const publicKey = readRequestKey(request.request ?? "");
   const decision =
@@ -89,7 +89,7 @@ export async function issueCertificate(
     role,
     certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`,
     rootCertificate: roots,
-    // List the leader first, so that the new node connects to it.
+    // List the leader first, so that the new node connects to the leader.
     managers: [...leader.managers].sort(
       (left, right) => Number(right.nodeId === port.self) - Number(left.nodeId === port.self),
     ),

@@ -43,7 +43,7 @@ class TestRotation {
     this.world.observe({ kind: "nodeStatus", nodeId: id, state, message: "", address: "", description });
   }
 
-  /** Starts a rotation to the named root CA, cross-signed by the current root CA. */
+  /** Starts a rotation to the named root CA. The current root CA cross-signs the new root. */
   to(name: string, from = this.cluster.rootCa.certificate): SkeinError | undefined {
     const root = { ...rootNamed(name), crossSigned: `${name} by ${from}` };
     return this.try({

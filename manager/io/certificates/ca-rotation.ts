@@ -6,7 +6,8 @@ import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 /** A step of a CA rotation. */
 export type CaRotationStep =
   /**
-   * Every reachable node trusts the new root CA and has a certificate from it, so the previous root CA can be removed.
+   * Every reachable node trusts the new root CA and has a certificate that the new root CA issued. The previous root CA
+   * can now be removed.
    */
   | { readonly kind: "finish" }
   /**

@@ -131,7 +131,9 @@ interface WaitOptions {
   readonly timeoutMs: number;
 }
 
-/** Waits until `begin` calls `resolve`. Destroys `resource` on failure, on timeout, or when the signal aborts. */
+/**
+ * Waits until `begin` calls `resolve`. Destroys `resource` if the wait fails, times out, or is aborted by the signal.
+ */
 async function waitOrDestroy(
   resource: { destroy(): unknown },
   { signal, timeoutMs, createTimeoutError }: WaitOptions & { readonly createTimeoutError: () => Error },
@@ -181,7 +183,10 @@ function encodeFrame(message: Buffer): Buffer {
   return Buffer.concat([prefix, message]);
 }
 
-/** Extracts the message from a response. It is never compressed, because the request does not offer compression. */
+/**
+ * Extracts the message from a response. The message is never compressed, because the request does not offer
+ * compression.
+ */
 function decodeFrame(body: Buffer): Buffer {
   const isComplete = body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
   if (!isComplete) throw serviceError(grpc.status.INTERNAL, "the response does not contain exactly one message");

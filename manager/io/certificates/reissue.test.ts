@@ -15,7 +15,7 @@ import { dayMs } from "../../ca/renewal.ts";
 import { createState } from "../../store/state.ts";
 import { reissueCertificate } from "./reissue.ts";
 
-/* Tests a manager with a certificate from a previous root CA while there is no leader. */
+/* Tests how a manager with a certificate from a previous root CA is handled while the swarm has no leader. */
 
 const now = Math.floor(realClock.now() / 1_000) * 1_000;
 const [previous, current] = [createRoot(now - 50 * dayMs, realRandom), createRoot(now, realRandom)];

@@ -15,7 +15,7 @@ export interface AssignmentPart extends SetContent {
   readonly payloadsFollow: boolean;
 }
 
-/** The lists are mutable, because the generated code requires it. */
+/** The lists are mutable, because the generated code requires mutable arrays. */
 interface SetContent {
   readonly put: Put[];
   readonly drop: string[];
@@ -30,8 +30,8 @@ interface Put {
 interface Delta {
   readonly groups: readonly SharedGroup[];
   /**
-   * The keys of the items that are sent individually to this worker. These are the worker's node-specific items, and
-   * removals of shared items that the worker no longer needs.
+   * The keys of the items that are sent individually to this worker. The set contains the keys of the worker's
+   * node-specific items, and the keys of shared items that the worker must remove because it no longer needs them.
    */
   readonly keys: ReadonlySet<string>;
   /**
@@ -67,8 +67,8 @@ export class AssignmentStream {
   }
 
   /**
-   * Whether some secrets or configs were left out of the last assignment set to limit its size. If so, `next` has more
-   * to send even if nothing changes.
+   * Whether some secrets or configs were left out of the last assignment set to keep that set small. If so, `next`
+   * returns more messages even if the assignments have not changed.
    */
   get payloadsFollow(): boolean {
     return this.#payloadsFollow;
@@ -110,9 +110,9 @@ export class AssignmentStream {
   }
 
   /**
-   * Limits the new secrets and configs in one assignment set. The smallest are sent first and the rest are deferred to
-   * later sets. The worker applies a set atomically, so large configs on a slow link would otherwise delay every other
-   * change for this node.
+   * Limits the size of the new secrets and configs in one assignment set. The smallest are sent first, and the rest are
+   * deferred to later sets. The worker applies a set atomically. Without this limit, large configs on a slow link would
+   * delay every other change for this node.
    */
   #applyPayloadLimit(own: Assignments): Assignments {
     if (own === this.#sentNodeAssignments) return own;
@@ -162,8 +162,8 @@ export class AssignmentStream {
   }
 
   /**
-   * Computes the delta to send. Returns undefined if the worker's copy of the shared assignments is too old to compute
-   * a delta from.
+   * Computes the delta to send. Returns undefined if no delta can be computed because the worker's copy of the shared
+   * assignments is too old.
    */
   #computeDelta(before: Assignments, { own, shared }: DesiredAssignments): Delta | undefined {
     const groups: SharedGroup[] = [];
@@ -181,8 +181,8 @@ export class AssignmentStream {
       if (shared.includes(part)) continue;
       const changed = part.changedSince(version);
       if (changed === undefined) return undefined;
-      // The worker no longer needs these shared assignments. Include every key that it may have received from them,
-      // even keys that have since been removed.
+      // The worker no longer needs this set of shared assignments. Include every key that the worker may have received
+      // from the set, even keys that have since been removed.
       for (const key of [...part.keys(), ...changed]) keys.add(key);
     }
     if (own === before) return { groups, keys, kept: [] };
@@ -197,7 +197,7 @@ function hasItemChanged(before: AssignmentItem | undefined, after: AssignmentIte
   return before !== after && !isShallowCopy(before, after) && JSON.stringify(before) !== JSON.stringify(after);
 }
 
-/** A cheap equality check, which recognizes most items that were rebuilt without changes. */
+/** A cheap equality check. It detects most cases in which an item was rebuilt without changes. */
 function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
   // The cast is safe because an item has no other fields.
   const fields = Object.keys({ ...before, ...after }) as (keyof AssignmentItem)[];

@@ -21,7 +21,7 @@ export class Broadcast {
    */
   #queuedUrgency: Urgency | undefined;
   #spentMs = 0;
-  /** When the last round ended, on the monotonic clock. */
+  /** The time at which the last round ended, on the monotonic clock. */
   #endedAt = 0;
 
   constructor(listNodes: () => readonly NodeId[], update: (node: NodeId) => void) {
@@ -72,12 +72,12 @@ export class Broadcast {
   }
 }
 
-/** Nodes per event loop iteration, which amounts to a few milliseconds of work. */
+/** The number of nodes to update per event loop iteration. A batch of this size takes a few milliseconds. */
 const batchSize = 100;
 /**
  * The delay before the next round is the last round's duration multiplied by one of these factors. The factors are
- * large because the measured duration excludes most of the work: messages are encrypted and sent after the round has
- * ended.
+ * large, because most of the work is not included in the measured duration. Messages are encrypted and sent only after
+ * the round has ended.
  */
 const delayFactor = { soon: 12, later: 100 } as const;
 const maxDelayMs = 2_000;

@@ -5,8 +5,8 @@ import type { SharedPart } from "../../assign/shared-part.ts";
 import { encodeGroups, type SharedGroup } from "./shared-groups.ts";
 
 /**
- * Returns the current buckets of a set of shared assignments. The caller must read them before the assignments change
- * again.
+ * Returns the current buckets of a set of shared assignments. The caller must read the buckets before the assignments
+ * change again.
  */
 export function getBuckets(part: SharedPart): Iterable<SharedBucket> {
   const bucketIndex = indexes.get(part) ?? new BucketIndex(part);

@@ -116,8 +116,8 @@ export class ChannelRelay {
     this.#pending.set(id, { node: to, resolve });
     try {
       return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
-        // Ignore a successful reply and handle only errors, because the node replies only after the channel handshake
-        // has completed.
+        // Handle only errors here. A successful reply needs no action, because the node sends it only after the channel
+        // handshake has completed.
         client.sendQuery(channelTopic(kind), { ...request, id } satisfies ChannelQuery, timeout).catch(reject);
         return abortable(promise, timeout);
       });

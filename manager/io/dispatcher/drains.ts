@@ -28,13 +28,16 @@ interface PendingDrain {
 
 /** How often to check for timeouts and for nodes that have reconnected or gone down. */
 const retryMs = 250;
-/** The task limit for one drain request. Once it is reached, no further drains are added to the request. */
+/**
+ * The maximum number of tasks in one drain request. When this limit is reached, no further drains are added to the
+ * request.
+ */
 const tasksPerRequest = 2_000;
 
 /**
- * Coordinates connection draining. A stopping task keeps `isDraining` set until every node that may send it traffic has
- * confirmed that its load balancers no longer use the task, or until a timeout. Each node has at most one drain request
- * in flight.
+ * Coordinates connection draining. `isDraining` stays set on a stopping task until the drain is confirmed or times out.
+ * Every node that may send traffic to the task must confirm that its load balancers no longer use the task. Each node
+ * has at most one drain request in flight.
  */
 export class DrainCoordinator {
   readonly #options: DrainsOptions;

@@ -21,8 +21,8 @@ interface PendingDrain {
   readonly drain: Drain;
   readonly startedAt: number;
   /**
-   * The nodes that have not confirmed the drain yet. Each maps to the time of its last reply, or to the start of the
-   * drain if it has not replied.
+   * The nodes that have not confirmed the drain yet. The value is the time of the node's last reply, or the start time
+   * of the drain if the node has not replied.
    */
   readonly unconfirmed: Map<NodeId, number>;
 }
@@ -31,8 +31,9 @@ const pollMs = 250;
 const tasksPerRequest = 2_000;
 
 /**
- * Polls the ingress nodes until their proxies have no in-flight requests to a stopping task. A drain lasts longer than
- * the load balancers' drain timeout only while a node keeps replying, so a failed node causes no additional delay.
+ * Polls the ingress nodes until their proxies have no in-flight requests to a stopping task. A drain can exceed the
+ * load balancers' drain timeout, but only while a node keeps replying. A failed node therefore causes no additional
+ * delay.
  */
 export class ProxyDrainCoordinator {
   readonly #options: ProxyDrainOptions;

@@ -27,17 +27,19 @@ export type SessionCall = grpc.ServerDuplexStream<
 type WorkerMessage = ReturnType<typeof dispatcher.session.requestDeserialize>;
 type ManagerMessage = Parameters<typeof dispatcher.session.responseSerialize>[0];
 
-/** The leader functions that a session depends on. */
+/** The parts of the leader that a session uses. */
 export interface SessionPort {
   heartbeatMs(): number;
-  /** The period over which workers spread their reconnection attempts if they all lose their sessions at once. */
+  /**
+   * Returns the period over which workers should spread their reconnection attempts if all sessions are lost at once.
+   */
   spreadMs(): number;
   /**
-   * False while this leader is still applying earlier Raft entries. The state may then lack tasks that a previous
-   * leader assigned, so sending assignments would make workers stop those tasks.
+   * False while this leader is still applying earlier Raft entries. During that time, the state may lack tasks that a
+   * previous leader assigned. Sending assignments would make workers stop those tasks.
    */
   isCaughtUp(): boolean;
-  /** Called for every message from a node. Its next heartbeat is due after `periodMs`. */
+  /** Called for every message from a node. The node's next heartbeat is due after `periodMs`. */
   recordHeartbeat(node: NodeId, periodMs: number): void;
   /** Records a status report from the node. Resolves when the resulting changes are committed. */
   observe(observation: Observation): Promise<void>;
@@ -128,8 +130,8 @@ export class Session {
       return;
     }
     this.#sendManagers();
-    // Withhold the proxy's assignments from a node that was just downgraded. Its stored description still claims proxy
-    // support until the new description is committed, and the older version would write the proxy's private keys to
+    // Do not send the proxy's assignments to a node that was just downgraded. The node's stored description still lists
+    // proxy support until the new description is committed. The older version would write the proxy's private keys to
     // disk.
     const isProxyUnsupported = desired.proxy !== undefined && !this.queryClient.supports(proxyDrainTopic);
     const parts = stream.next(
@@ -144,8 +146,8 @@ export class Session {
 
   /** Sends a small message ahead of any in-flight assignments. */
   send(message: ManagerMessage, done?: (error?: Error | null) => void): void {
-    // Write even if the buffer is full, because unlike assignments, this message cannot be recomputed later. Assignment
-    // updates wait for the buffer to drain.
+    // Write even if the buffer is full, because this message cannot be recomputed later. Assignment updates can be
+    // recomputed, so they wait for the buffer to drain.
     if (!this.#hasEnded && !this.#call.write(message, done)) this.#isBufferFull = true;
   }
 
@@ -258,8 +260,8 @@ export class Session {
 }
 
 /**
- * The session of a manager that is locked by autolock. The node is not marked down, so it keeps its tasks. It is not
- * marked ready either, so it gets no new tasks.
+ * The session of a manager that is locked by autolock. The node is not marked as down, so it keeps its tasks. The node
+ * is not marked as ready either, so it gets no new tasks.
  */
 export class LockedManagerSession extends Session {
   protected override get connectedStatus(): Pick<NodeStatus, "state" | "message"> {

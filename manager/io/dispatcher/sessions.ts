@@ -40,8 +40,8 @@ export class Sessions {
   }
 
   /**
-   * A new session replaces the node's previous session. A worker opens only one session at a time, so a second session
-   * means that the previous connection failed without the leader noticing.
+   * A new session replaces the node's previous session. A worker opens only one session at a time. A second session
+   * therefore means that the previous connection has failed, even though the leader has not detected the failure.
    */
   open(node: NodeId, call: SessionCall, { isLocked = false } = {}): void {
     const session = new (isLocked ? LockedManagerSession : Session)(node, call, this.#port, (ended) => {
@@ -116,5 +116,5 @@ export class Sessions {
   }
 }
 
-/** How long to defer sending a new backend to workers if its service already has other backends. */
+/** The delay before a new backend is sent to workers. It applies only if the service already has other backends. */
 const deferralMs = { firstMs: 20, maxMs: 1_000 } as const;

@@ -18,7 +18,7 @@ export interface SharedDelta {
 
 interface DeltaCache {
   readonly version: number;
-  /** The deltas that lead to this version, keyed by the version that each delta starts from. */
+  /** The cached deltas to this version. The key is the version that the delta starts from. */
   readonly deltas: Map<number, SharedDelta | undefined>;
 }
 

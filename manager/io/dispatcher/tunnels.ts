@@ -75,8 +75,8 @@ export class Tunnels {
   #onFirstMessage(call: TunnelCall, take: (part: Part) => void): void {
     this.#calls.add(call);
     for (const event of ["close", "cancelled"]) call.on(event, () => this.#calls.delete(call));
-    // Send the response headers immediately. Until they arrive, the caller's grpc-js keeps a copy of everything it
-    // sends, for a possible retry.
+    // Send the response headers immediately. Until the headers arrive, grpc-js on the caller's side keeps a copy of all
+    // sent data for a possible retry.
     call.sendMetadata(new grpc.Metadata());
     call.once("data", (part: Part) => {
       call.pause();

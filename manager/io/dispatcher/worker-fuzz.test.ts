@@ -232,7 +232,7 @@ async function swarm(): Promise<void> {
   await leader.waitUntilApplied();
 }
 
-/** Returns all stored objects, except for those that belong to w9 or to the service that runs only on w9. */
+/** Returns all stored objects, except the objects that belong to w9 or to the service that runs only on w9. */
 function otherRows(): readonly string[] {
   const { state } = leader.store;
   const nodes = [...state.nodes()].filter(({ id }) => id !== "w9");

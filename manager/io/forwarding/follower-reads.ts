@@ -22,8 +22,8 @@ export interface FollowerReadsOptions {
 }
 
 /**
- * Serves linearizable reads on a follower: it requests the leader's read index and waits until that index is applied
- * locally. Reads that arrive while a request is in flight share the next request.
+ * Serves linearizable reads on a follower. The follower requests the leader's read index, and waits until that index is
+ * applied locally. Reads that arrive while a request is in flight share the next request.
  */
 export class FollowerReads {
   readonly #options: FollowerReadsOptions;
@@ -52,7 +52,8 @@ export class FollowerReads {
 
   async #requestNext(): Promise<ReadBackend | undefined> {
     await this.#lastRequest;
-    // Let reads that have already arrived join this request. Otherwise the first read of a burst would be sent alone.
+    // Wait one event loop iteration, so that other reads that have already arrived can share this request. Otherwise
+    // the first read of a burst would get a request of its own.
     await setImmediate();
     this.#nextRequest = undefined;
     const request = this.#request();
@@ -118,8 +119,9 @@ class FollowerReadView implements ReadBackend {
   }
 
   /**
-   * Returns false if the service is not in the leader's list of no-op updates. If it is listed, throws so that the
-   * leader serves the read instead. The local state may be newer than the list, so the list entry could be outdated.
+   * Returns false if the service is not in the leader's list of no-op updates. If the service is in the list, throws so
+   * that the leader serves the read instead. The list entry could be outdated, because the local state may be newer
+   * than the list.
    */
   wasLastUpdateNoOp({ id }: Service): boolean {
     if (this.#repeatedUpdates.has(id)) throw new SkeinError("NO_LEADER", {});

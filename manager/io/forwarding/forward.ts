@@ -31,7 +31,7 @@ export function serveForward(call: ForwardCall, handle: RequestHandler): void {
 }
 
 /**
- * Converts an error from a request that had no effect into a redirect, which makes followers of any version retry with
+ * Converts the error to a redirect if the request had no effect. A redirect makes followers of any version retry with
  * the next leader.
  */
 function toRedirectError(error: unknown): unknown {

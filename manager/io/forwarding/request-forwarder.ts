@@ -36,8 +36,8 @@ interface RequestForwarderOptions {
  */
 export const leaderTimeoutMs = 15_000;
 /**
- * How long a write waits for a response from a leader that has lost leadership. That manager needs this time to learn
- * from the new leader which entries were committed.
+ * How long a write waits for a response from a manager that has just lost leadership. That manager needs this time to
+ * find out from the new leader which entries were committed.
  */
 const deposedGraceMs = 2_000;
 
@@ -47,7 +47,7 @@ export class RequestForwarder {
   #client:
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
-  /** Set to the current Raft term if that term's leader runs a version without the ReadPoint RPC. */
+  /** The Raft term whose leader runs a version without the ReadPoint RPC, if any. */
   #termWithoutReadIndex: number | undefined;
 
   constructor(options: RequestForwarderOptions) {
@@ -66,8 +66,8 @@ export class RequestForwarder {
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
-      // Ignore the error. The reads are then forwarded to the leader, and if the error persists, the client receives it
-      // from the forwarded request.
+      // Ignore the error, so that the reads are forwarded to the leader instead. If the error persists, the forwarded
+      // request reports it to the client.
       return undefined;
     }
   }
@@ -78,7 +78,7 @@ export class RequestForwarder {
     return leaderId === 0 || leaderId === this.#options.raftId ? undefined : leaderAddress;
   }
 
-  /** Forwards a request to the leader. If that manager is no longer the leader, retries with the next leader. */
+  /** Forwards a request to the leader. If the target manager has lost leadership, retries with the next leader. */
   async forward(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse> {
     const timeout = AbortSignal.any([signal, this.#options.stopped, AbortSignal.timeout(leaderTimeoutMs)]);
     for (;;) {
@@ -122,8 +122,8 @@ export class RequestForwarder {
   }
 
   /**
-   * Handles the request locally, because this manager has since been elected. Returns undefined if this manager loses
-   * leadership before the request changes anything.
+   * Handles the request locally, because this manager has been elected in the meantime. Returns undefined if this
+   * manager loses leadership before the request changes anything.
    */
   async #handleLocally(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse | undefined> {
     try {

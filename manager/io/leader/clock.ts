@@ -1,17 +1,17 @@
 import type { Clock, Instant } from "../../../base/clock.ts";
 
 /**
- * If the wall clock is more than this far behind the leader's last recorded time, that time is assumed to be wrong and
- * the wall clock is used.
+ * If the wall clock is behind the leader's last recorded time by more than this limit, the recorded time is assumed to
+ * be wrong. The wall clock is then used instead.
  */
 const maxBehindMs = 24 * 3_600_000;
-/** The wall clock must be behind by more than this before a warning is logged. */
+/** A warning is logged if the wall clock is behind by more than this. */
 const behindWarningMs = 1_000;
 
 /**
- * The clock for the leader's decisions. It never runs backwards. If the wall clock is set back, or a new leader's clock
- * is behind, this clock runs at half speed until the wall clock catches up. With the plain wall clock, setting the time
- * back by an hour would delay a pending restart by an hour.
+ * The clock that the leader uses for its decisions. It never runs backwards. If the wall clock is set back, or if a new
+ * leader's wall clock is behind, this clock runs at half speed until the wall clock catches up. If the leader used the
+ * wall clock directly, setting the time back by an hour would delay a pending restart by an hour.
  */
 export class LeaderClock {
   readonly #clock: Clock;

@@ -92,8 +92,8 @@ const maxQueuedWatchChanges = 10_000;
 const reconcileIntervalMs = 2_000;
 
 /**
- * Owns the components that run only on the leader. Created when this manager is elected, and discarded when it loses
- * leadership.
+ * Owns the components that run only on the leader. An instance is created when this manager is elected, and discarded
+ * when the manager loses leadership.
  */
 export class Leader implements ManagerBackend {
   readonly loop: LeaderLoop;
@@ -217,7 +217,7 @@ export class Leader implements ManagerBackend {
     this.#stopListening = store.onCommit((changes) => this.#onCommit(changes));
   }
 
-  /** Runs until `stop`. */
+  /** Starts the leader's components. They run until `stop` is called. */
   start(): void {
     this.loop.run().catch((error: unknown) => this.#options.onFatal(error));
     this.usage.run().catch((error: unknown) => this.#options.onFatal(error));
@@ -234,7 +234,7 @@ export class Leader implements ManagerBackend {
   /** Stops the leader and fails all pending client and worker requests. Streams end with `error`. */
   stop(error: unknown): void {
     this.#shutdown.abort(new SkeinError("NO_LEADER", {}));
-    this.#diskGuard.check(); // A full disk may have caused the loss of leadership.
+    this.#diskGuard.check(); // Check for full disks, because a full disk may have caused the loss of leadership.
     this.#stopListening();
     this.loop.stop();
     this.sessions.close(error);
@@ -286,8 +286,8 @@ export class Leader implements ManagerBackend {
   }
 
   /**
-   * Returns the read index, and the leader-only data that a follower needs to serve reads with the same results as this
-   * leader.
+   * Returns the read index, together with the data that only the leader has. A follower needs this data to serve reads
+   * with the same results as the leader.
    */
   readPoint(index: number): skein.v1.ReadPointResponse.$Properties {
     return {
@@ -328,7 +328,7 @@ export class Leader implements ManagerBackend {
   /** Returns the signer for this cluster's certificates. */
   async signer(cluster: Cluster): Promise<Signer> {
     if (this.#signer?.cluster === cluster) return this.#signer.signer;
-    // Imported lazily, because a node that is only restarting does not need it.
+    // Import this module lazily, because a node that is only restarting does not need it.
     const { createSigner } = await import("../../ca/io/signer.ts");
     const signer = createSigner(cluster, this.#options);
     this.#signer = { cluster, signer };
@@ -519,8 +519,8 @@ export class Leader implements ManagerBackend {
         await this.#reconcileMembers();
         await this.#advanceCaRotation();
       } catch (error) {
-        // The next reconciliation retries the step. Until then, a member that could not be removed (for example,
-        // because there was no quorum) stays in Raft.
+        // The next reconciliation retries the failed step. For example, a member that could not be removed because
+        // there was no quorum stays in Raft until then.
         if (!this.#shutdown.signal.aborted)
           this.#options.log("failed to reconcile Raft membership", { error: getErrorMessage(error) });
       }

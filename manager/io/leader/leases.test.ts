@@ -35,8 +35,8 @@ test("extends all leases by the time that the process was stalled", () => {
 });
 
 /**
- * Returns the timeout after a node's last heartbeat when its earlier heartbeats were late by `delaysMs`. The heartbeat
- * period is one second.
+ * Simulates heartbeats that are late by `delaysMs`, and returns the resulting timeout after the last heartbeat. The
+ * heartbeat period is one second.
  */
 function timeoutAfter(delaysMs: readonly number[]): number {
   const leases = new Leases();

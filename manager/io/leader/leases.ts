@@ -4,14 +4,14 @@ import { DelayTracker } from "../../../raft/core/delay-tracker.ts";
 
 interface Lease {
   readonly until: number;
-  /** When the node's next heartbeat is due. Undefined before the first heartbeat. */
+  /** The time at which the node's next heartbeat is due. Undefined before the first heartbeat. */
   readonly dueAt: number | undefined;
   readonly delays: DelayTracker;
 }
 
 /**
- * The multiplier for the adaptive heartbeat timeout. A node times out when its heartbeat is later than this many times
- * its longest recent heartbeat delay.
+ * The multiplier for the adaptive heartbeat timeout. The node's longest recent heartbeat delay is multiplied by this
+ * value. The node times out if a heartbeat is later than the result.
  */
 const delayMultiplier = 4;
 /** The adaptive timeout never exceeds the normal timeout multiplied by this factor. */
@@ -21,7 +21,7 @@ const maxExtensionFactor = 5;
 export class Leases {
   readonly #leases = new Map<NodeId, Lease>();
   /**
-   * A lower bound on the next expiry time. It need not be updated when a lease is renewed, because a renewal only makes
+   * A lower bound on the next expiry time. Renewing a lease does not update this value, because a renewal can only make
    * the lease expire later.
    */
   #earliestExpiry = Number.POSITIVE_INFINITY;
@@ -32,8 +32,8 @@ export class Leases {
   }
 
   /**
-   * Records a heartbeat. The next heartbeat is due after `periodMs`. A CPU-starved host sends late heartbeats but is
-   * still alive, so a node that was late before gets a longer timeout.
+   * Records a heartbeat. The next heartbeat is due after `periodMs`. A node whose earlier heartbeats were late gets a
+   * longer timeout, because a CPU-starved host sends late heartbeats but is still alive.
    */
   recordHeartbeat(node: NodeId, now: number, periodMs: number): void {
     const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new DelayTracker() };
@@ -50,7 +50,7 @@ export class Leases {
     return this.#leases.has(node);
   }
 
-  /** When to call `takeExpired` again. */
+  /** The time at which `takeExpired` must be called again. */
   get next(): number {
     return this.#earliestExpiry;
   }

@@ -299,7 +299,7 @@ describe("a new leader", () => {
       await states(200);
       await seen("w1");
       await states(2_800);
-      await seen("w2"); // Nodes that are reconnecting can delay the heartbeats of nodes that are already connected.
+      await seen("w2"); // Reconnecting nodes can delay the heartbeats from nodes that are already connected.
       expect(await states(5_700)).toEqual({ m1: "ready", w1: "ready", w2: "ready" });
       expect(await states(6_000)).toEqual({ m1: "down", w1: "down", w2: "down" });
     });

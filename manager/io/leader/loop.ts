@@ -44,13 +44,16 @@ interface QueuedInput {
   readonly input: Input;
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: unknown) => void;
-  /** True if the caller has aborted. The input is then dropped, unless a planning cycle is already processing it. */
+  /**
+   * True if the caller has aborted. The input is then dropped, unless a planning cycle is already processing that
+   * input.
+   */
   isAborted: boolean;
   readonly isOwn: boolean;
 }
 
 /**
- * The leader's main loop, which runs from election until leadership is lost. Each planning cycle takes all queued
+ * The leader's main loop. It runs from the election until leadership is lost. Each planning cycle takes all queued
  * inputs and proposes one Raft entry.
  */
 export class LeaderLoop {
@@ -122,7 +125,7 @@ export class LeaderLoop {
     await Promise.all(parts.map((part) => this.#enqueue({ kind: "observation", observation: part }, undefined)));
   }
 
-  /** Records a heartbeat from the node. Its next heartbeat is due after `periodMs`. */
+  /** Records a heartbeat from the node. The node's next heartbeat is due after `periodMs`. */
   recordHeartbeat(node: NodeId, periodMs: number): void {
     const now = this.#options.clock.monotonic();
     this.#leases.recordHeartbeat(node, now, periodMs);
@@ -130,14 +133,14 @@ export class LeaderLoop {
   }
 
   /**
-   * Starts a lease for a node that was just issued a certificate. The timeout is long, because a manager joins Raft
-   * before it opens its first session.
+   * Starts a lease for a node that has just received a certificate. The timeout is long, because a new manager must
+   * join Raft before it opens its first session.
    */
   expect(node: NodeId): void {
     this.#leases.renew(node, this.#options.clock.monotonic() + firstSessionTimeoutMs);
   }
 
-  /** The time that a planning cycle would use now. */
+  /** Returns the current time as a planning cycle would see it. */
   now(): Instant {
     return this.#time.now();
   }
@@ -147,7 +150,10 @@ export class LeaderLoop {
     return this.#isCaughtUp;
   }
 
-  /** The heartbeat period from the swarm spec, increased in large clusters to limit the load on the leader. */
+  /**
+   * The heartbeat period. It comes from the swarm spec, but is increased in large clusters to limit the load on the
+   * leader.
+   */
   get heartbeatMs(): number {
     const { state } = this.#options.store;
     const nanos = state.cluster()?.spec.Dispatcher.HeartbeatPeriod ?? 0;
@@ -161,16 +167,19 @@ export class LeaderLoop {
     return nodes * times.spreadMsPerNode + Math.max(0, nodes - 1_000) * times.spreadMsPerExtraNode;
   }
 
-  /** Marks all nodes that are not down as unknown. Each node must connect to this leader before it is ready again. */
+  /**
+   * Sets the state of every node to "unknown", except for nodes that are down. Each node becomes ready again when it
+   * connects to this leader.
+   */
   #startReconnectGrace(): void {
     const { store, clock } = this.#options;
     const unknownStatusInputs: QueuedInput[] = [];
     const expectedNodeIds: NodeId[] = [];
     let needsLongerGrace = this.#options.leaderlessMs > times.leaderlessBackoffAfterMs;
     for (const { id, status } of store.state.nodes()) {
-      if (status?.state === "down") continue; // A node stored by an older version may lack any field.
+      if (status?.state === "down") continue; // Use optional chaining, because any field may be missing from a node that an older version stored.
       const isNew = status?.address === "";
-      // A node that has already connected to this leader has a lease, which must not be replaced.
+      // Do not replace the lease of a node that has already connected to this leader.
       if (isNew && !this.#leases.has(id)) this.expect(id);
       if (!this.#leases.has(id)) expectedNodeIds.push(id);
       // A node that is already "unknown" never connected to the previous leader either, so allow a longer grace period.
@@ -191,11 +200,14 @@ export class LeaderLoop {
       graceMs,
     });
     // Put the "unknown" updates at the front of the queue. A node that has already connected reports "ready" only once,
-    // so that report must be applied after them.
+    // so its report must be applied after these updates.
     this.#queue.unshift(...unknownStatusInputs);
   }
 
-  /** Detects event loop stalls. Heartbeats sent during a stall have not been read yet, so all leases are extended. */
+  /**
+   * Detects event loop stalls. After a stall, all leases are extended, because the heartbeats that were sent during the
+   * stall have not been read yet.
+   */
   #detectStall(): void {
     const now = this.#options.clock.monotonic();
     const lateMs = now - this.#stallCheckAt - stallCheckMs;
@@ -271,8 +283,8 @@ export class LeaderLoop {
   }
 
   /**
-   * Leadership was lost, but the next leader may still commit the entry. Responds to the pending commands once the
-   * outcome is known.
+   * Handles the loss of leadership while an entry is pending. The next leader may still commit the entry, so the
+   * pending commands get their responses once the outcome is known.
    */
   #respondWhenResolved(
     processedInputs: readonly QueuedInput[],
@@ -293,8 +305,8 @@ export class LeaderLoop {
   }
 
   /**
-   * Commits the entry. If a command changed nothing, there is no entry, but this manager must still confirm that it is
-   * the leader.
+   * Commits the entry. If a command changed nothing, there is no entry to commit. This manager must then still confirm
+   * that it is the leader.
    */
   async #commit(entry: PlanningCycle["entry"], inputs: readonly Input[]): Promise<void> {
     const { raft, store } = this.#options;
@@ -381,7 +393,10 @@ function respond(queued: QueuedInput, outcome: Outcome | undefined): void {
   else queued.reject(outcome.error);
 }
 
-/** Converts a failed proposal into an error for callers. A non-Raft error is a bug and is fatal. */
+/**
+ * Converts the error of a failed proposal into an error for callers. An error that does not come from Raft indicates a
+ * bug and is fatal.
+ */
 function toProposalError(error: unknown): SkeinError {
   if (!(error instanceof RaftError)) throw error;
   switch (error.code) {

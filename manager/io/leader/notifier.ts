@@ -26,7 +26,7 @@ export class Notifier {
 }
 
 /**
- * The maximum timer duration. Very long timers would overflow and fire immediately, and one spurious wake-up per hour
- * is harmless.
+ * The maximum timer duration. A very long timer would overflow and fire immediately. The limit causes one unnecessary
+ * wake-up per hour, which is harmless.
  */
 const maxWaitMs = 3_600_000;

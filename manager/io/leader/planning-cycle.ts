@@ -20,7 +20,7 @@ export type Input =
   | { readonly kind: "command"; readonly command: Command }
   | { readonly kind: "observation"; readonly observation: Observation };
 
-/** The result of applying one input. It takes effect only once the cycle's Raft entry is committed. */
+/** The result of applying one input. The result takes effect only when the cycle's Raft entry is committed. */
 export type Outcome =
   | { readonly kind: "done"; readonly result: CommandResult }
   | { readonly kind: "refused"; readonly error: SkeinError };
@@ -28,7 +28,7 @@ export type Outcome =
 export interface PlanningCycle {
   /** One outcome per processed input, in order. The remaining inputs are left for the next cycle. */
   readonly outcomes: readonly Outcome[];
-  /** The entry to propose, with its content; undefined if nothing has changed. */
+  /** The Raft entry to propose, with its encoded bytes. Undefined if nothing has changed. */
   readonly entry: (Entry & { readonly bytes: Uint8Array }) | undefined;
   readonly wakeAt: Instant;
 }
@@ -36,13 +36,13 @@ export interface PlanningCycle {
 export interface CycleOptions {
   readonly context: Context;
   /**
-   * Writes all changes that follow from the inputs to `draft`, and returns when to plan next. May throw
+   * Writes all changes that result from the inputs to `draft`. Returns the time of the next planning cycle. May throw
    * UnplannableError.
    */
   readonly plan: (draft: Draft) => Instant;
   /** Quarantines the nodes and services that the error identifies, so that the planner skips them. */
   readonly quarantine: (error: UnplannableError) => void;
-  /** Called on an internal error. The cluster continues without the input that caused it. */
+  /** Called on an internal error. The input that caused the error is discarded, and the cluster keeps running. */
   readonly onInternalError: (error: Error) => void;
   readonly entryBytesMax?: number;
 }
@@ -64,8 +64,8 @@ export function runPlanningCycle(state: State, inputs: readonly Input[], options
 }
 
 /**
- * Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find the faulty
- * input.
+ * Returns undefined if there are several inputs and one of them makes planning fail. The caller then bisects the inputs
+ * to find the faulty input.
  */
 function attemptPlannableCycle(
   state: State,
@@ -85,8 +85,8 @@ function attemptPlannableCycle(
     }
     if (inputs.length > 1) return undefined;
     const isCommand = inputs[0]?.kind === "command";
-    // Reject the input, but still commit the plan that was made without the input. The planner's cache already reflects
-    // that plan, so the cluster state must match it.
+    // Reject the input, but still commit the plan that was computed without that input. The planner's cache already
+    // reflects this plan, so the cluster state must reflect it too.
     if (cycle.cause instanceof EntryTooLargeError && (isCommand || cycle.faultyRows.length === 0)) {
       return { ...before, outcomes: [{ kind: "refused", error: invalid(cycle.cause.message) }] };
     }
@@ -116,8 +116,8 @@ function tryAttemptCycle(
 }
 
 /**
- * Estimates how many inputs fit into one Raft entry, based on their number of task reports. Overestimating is
- * expensive, because a planning cycle that must be discarded takes as long as one that is committed.
+ * Estimates how many inputs fit into one Raft entry, based on the number of task reports in each input. An estimate
+ * that is too high is expensive, because a discarded planning cycle takes as long as a committed cycle.
  */
 function countFittingInputs(inputs: readonly Input[]): number {
   let reports = 0;
@@ -160,8 +160,8 @@ class EntryTooLargeError extends Error {}
 
 /**
  * Builds the error for an oversized entry. The error names the service that takes up most of the entry, so that this
- * service is quarantined. Without the quarantine, Raft would reject the same plan in every cycle. Only objects accepted
- * by an older version can be this large.
+ * service is quarantined. Without the quarantine, Raft would reject the same plan in every cycle. This can happen only
+ * with oversized objects that an older version accepted.
  */
 function createTooLargeError(
   bytes: number,
@@ -196,12 +196,15 @@ function isUserCommand(input: Input): boolean {
   return input.kind === "command" && input.command.by !== undefined;
 }
 
-/** Old audit entries are pruned about once in this many cycles, because pruning scans all entries. */
+/**
+ * The approximate number of planning cycles between two prunes of the audit log. Pruning is infrequent because it scans
+ * all audit entries.
+ */
 const auditPruneInterval = 32;
 
 type ApplyOptions = Pick<CycleOptions, "context" | "onInternalError"> & { readonly size: EntrySize };
 
-/** Applies one input. If a user's command is rejected, only the rejection is recorded, in the audit log. */
+/** Applies one input. If a user's command is rejected, the only change is an audit log entry for the rejection. */
 function applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): Outcome {
   const outcome = tryInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;

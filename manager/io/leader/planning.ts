@@ -12,22 +12,25 @@ const nothingDirty: DirtySet = { services: new Set(), nodes: new Set() };
 const suspensionMs = 10_000;
 
 /**
- * Runs the planner incrementally, with a cache. The cache is valid only while every plan made with it has been
- * committed.
+ * Runs the planner incrementally, using a cache. The cache is valid only if every plan that was computed from it has
+ * been committed.
  */
 export class IncrementalPlanner {
   readonly #quarantine = new Quarantine();
   #cache = new PlanCache();
   #dirty: DirtySet = "everything";
-  /** True while the outcome of the last plan is unknown: it has been neither committed nor reported as lost. */
+  /**
+   * True while the outcome of the last plan is unknown. The outcome is known once the plan has been committed or
+   * reported as lost.
+   */
   #isPlanPending = false;
-  /** Set while planning is suspended: the end time and the reason. */
+  /** The end time of the planning suspension, and its reason. Undefined while planning is not suspended. */
   #suspension: { readonly until: Instant; readonly reason: string } | undefined;
   #draft: Draft | undefined;
 
   /**
-   * Runs the planner on the uncommitted changes in `draft`, and adds its results to the draft. Returns when to plan
-   * next. Throws UnplannableError.
+   * Runs the planner on the uncommitted changes in `draft`, and writes the results to `draft`. Returns the time of the
+   * next planning cycle. Throws UnplannableError.
    */
   plan(draft: Draft, options: { readonly now: Instant; readonly mint: <Kind extends string>() => Id<Kind> }): Instant {
     const { now } = options;
@@ -37,8 +40,8 @@ export class IncrementalPlanner {
     if (this.#quarantine.retry(draft.changes(), now)) this.#resetCache();
     const maskedDraft = this.#quarantine.mask(draft);
     try {
-      // A plan that is still pending here was never proposed, because its Raft entry was too large. Undo that plan's
-      // cache updates.
+      // If the previous plan is still pending here, it was never proposed because its Raft entry was too large. Undo
+      // the cache updates of that plan.
       if (this.#isPlanPending) this.#cache.undo();
       this.#isPlanPending = true;
       const { wakeAt } = plan(maskedDraft, { ...options, dirty: this.#dirty, cache: this.#cache });

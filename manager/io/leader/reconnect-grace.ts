@@ -4,11 +4,11 @@ export interface ReconnectGraceTimes {
   readonly now: number;
   /** The minimum time before a missing node is marked down. */
   readonly timeoutMs: number;
-  /** A missing node is not marked down until this much time has passed since any node last reconnected. */
+  /** A missing node is marked down only after no node has reconnected for this long. */
   readonly quietMs: number;
   /**
-   * Used instead of `quietMs` while many nodes are missing, because they are then probably slow to reconnect rather
-   * than down. After each reconnect, the heartbeat timeouts of connected nodes are also suspended for this long.
+   * Replaces `quietMs` while many nodes are missing, because those nodes are probably slow to reconnect rather than
+   * down. The heartbeat timeouts of connected nodes are also suspended for this long after each reconnect.
    */
   readonly graceMs: number;
   /** After this time, all missing nodes are marked down unconditionally. */
@@ -17,8 +17,8 @@ export interface ReconnectGraceTimes {
 
 /**
  * Tracks the nodes that have not reconnected after a leader change. A leader needs time to accept thousands of
- * sessions, and a node that is waiting to be accepted is not down. The leader therefore waits until reconnects have
- * stopped before it marks the missing nodes as down.
+ * sessions, and a node that is still waiting for its session is not down. The leader therefore marks the missing nodes
+ * as down only after nodes have stopped reconnecting.
  */
 export class ReconnectGrace {
   readonly #missingNodes: Set<NodeId>;
@@ -47,8 +47,8 @@ export class ReconnectGrace {
   }
 
   /**
-   * Missed heartbeats are ignored until this time. While the leader is busy with reconnecting nodes, it processes
-   * heartbeats late.
+   * Missed heartbeats are ignored until this time, because the leader processes heartbeats late while it is busy with
+   * reconnecting nodes.
    */
   get suppressExpiryUntil(): number {
     return this.#suppressExpiryUntil;
@@ -59,12 +59,15 @@ export class ReconnectGrace {
     this.#extendGrace(now);
   }
 
-  /** When to call `takeMissing` again. */
+  /** The time at which `takeMissing` must be called again. */
   get next(): number {
     return this.#missingNodes.size === 0 ? Number.POSITIVE_INFINITY : this.#endsAt;
   }
 
-  /** Returns the nodes to mark as down: none during the grace period, then all missing nodes. */
+  /**
+   * Returns the nodes to mark as down. The list is empty during the grace period. Afterwards it contains all missing
+   * nodes.
+   */
   takeMissing(now: number): readonly NodeId[] {
     if (now < this.next) return [];
     const missing = [...this.#missingNodes];

@@ -4,8 +4,8 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 
 /**
- * Tracks the services whose last update was a no-op. For such a service, Docker reports the current spec as the
- * previous spec too.
+ * Tracks the services whose last update was a no-op. For such a service, Docker reports the current spec as
+ * `PreviousSpec`.
  */
 export class RepeatedUpdates {
   readonly #specs = new Map<ServiceId, ServiceSpec>();
@@ -21,12 +21,15 @@ export class RepeatedUpdates {
     return this.#specs.get(id) === spec;
   }
 
-  /** Returns the IDs of the tracked services, after evicting services whose spec has since changed. */
+  /** Returns the IDs of the tracked services. Services whose spec has changed in the meantime are evicted first. */
   ids(view: View): readonly ServiceId[] {
     for (const [id, spec] of this.#specs) if (view.service(id)?.spec !== spec) this.#specs.delete(id);
     return [...this.#specs.keys()];
   }
 }
 
-/** The maximum number of tracked services. It is limited because every ReadPoint response lists all of them. */
+/**
+ * The maximum number of tracked services. The limit is needed because every ReadPoint response lists all tracked
+ * services.
+ */
 const maxServices = 1_000;

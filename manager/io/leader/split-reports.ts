@@ -5,8 +5,8 @@ import type { TaskReport } from "../../../model/task/assignment.ts";
 import { EntrySize, textBytes } from "../../store/entry-size.ts";
 
 /**
- * Splits a node's task reports into batches that each fit into a Raft entry. A report is small, but applying it
- * rewrites the whole stored task. Without splitting, the leader could reject the reports as too large, and the node
+ * Splits a node's task reports into batches, so that each batch fits into a Raft entry. A report is small, but applying
+ * it rewrites the whole stored task. Without splitting, the leader could reject the reports as too large, and the node
  * would resend them in every session.
  */
 export function splitReports(view: View, observation: Observation): readonly Observation[] {

@@ -4,7 +4,7 @@ import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
 import { getNodeName, getTargetTasks, hasLog, type LogReader, type PlacedTask, type RelayPort } from "./log-source.ts";
 import { type FollowContext, TaskFollower } from "./task-follower.ts";
 
-/** The interval between retries, and between heartbeats. */
+/** The interval for both retries and heartbeats. */
 export const followTickMs = 1_000;
 /**
  * The number of ticks to wait before warning about a node that has no session but is not marked down. Workers need a
@@ -17,7 +17,7 @@ export class LogFollower {
   readonly #context: FollowContext;
   readonly #followers = new Map<TaskId, TaskFollower>();
   readonly #finishedTasks: Set<TaskId>;
-  /** For each node without a session, the number of ticks that it has been missing. */
+  /** For each node without a session, the number of ticks for which the session has been missing. */
   readonly #missedTicksByNode = new Map<NodeId, number>();
   readonly #warnedNodes = new Set<NodeId>();
 
@@ -74,7 +74,7 @@ export class LogFollower {
     }
   }
 
-  /** Handles a deleted task. If its log is still being read, nothing happens until that stream ends. */
+  /** Handles a deleted task. If the task's log is still being read, the deletion is handled when that stream ends. */
   #handleTaskRemoved(id: TaskId): void {
     if (this.#finishedTasks.has(id)) this.#forget(id);
     else if (this.#context.request.target.id === id && !this.#followers.has(id)) this.#finish(id);
@@ -89,7 +89,7 @@ export class LogFollower {
     else if (port.view().task(taskId) === undefined) this.#forget(taskId);
   }
 
-  /** Drops a deleted task from the list of finished tasks, which bounds the memory usage of a long-running stream. */
+  /** Drops a deleted task from the list of finished tasks. This limits the memory usage of a long-running stream. */
   #forget(taskId: TaskId): void {
     this.#finishedTasks.delete(taskId);
     this.#context.reader.records.push({ kind: "removed", taskId });

@@ -18,7 +18,7 @@ export interface RelayPort {
 
 /** The maximum bytes buffered for a slow client. Above this limit, the workers' streams are paused. */
 const maxBufferBytes = 4 * 1024 * 1024;
-/** Estimated bytes of a log record without its text. */
+/** The estimated size of a log record in bytes, excluding its text. */
 const recordBytes = 400;
 
 export type SourceEnd =
@@ -63,7 +63,7 @@ export function getNodeName(view: View, id: NodeId): string {
   return (node === undefined ? "" : getHostname(node)) || id;
 }
 
-/** Holds a client's log buffer and the worker requests that fill it. */
+/** Holds a client's log buffer, and the requests to workers that fill the buffer. */
 export class LogReader {
   readonly records: AsyncQueue<LogRecord>;
   readonly #port: RelayPort;
@@ -129,7 +129,7 @@ export class LogReader {
     this.#pausedCalls.add(call);
   }
 
-  /** Ends the stream after the buffered records, with the error if there is one. */
+  /** Ends the stream once the buffered records have been read. If `error` is set, the stream ends with that error. */
   close(error?: unknown): void {
     this.records.close(error);
     this.#closed.abort();

@@ -23,7 +23,7 @@ export function readOnce(reader: LogReader, request: LogsRequest, port: RelayPor
     reader.close();
   };
   if (tasks.length === 0) reader.close();
-  // The leader applies `until`, so that the option also works with workers of older versions.
+  // Apply `until` on the leader, so that the option also works with workers that run an older version.
   const until = request.until === undefined ? undefined : parseSince(request.until);
   for (const task of tasks) {
     const onLine = (line: TimedLine): void => {

@@ -52,8 +52,8 @@ export class LogRelay {
   publish(node: NodeId, call: PublishCall, reply: PublishReply): void {
     let source: LogSource | undefined;
     let isRejected = false;
-    // Send the response headers immediately. Until they arrive, the worker's grpc-js keeps a copy of everything it
-    // sends, for a possible retry.
+    // Send the response headers immediately. Until the headers arrive, grpc-js on the worker keeps a copy of all sent
+    // data for a possible retry.
     call.sendMetadata(new grpc.Metadata());
     call.on("data", (chunk: skein.v1.LogChunk.$Properties) => {
       if (isRejected) return;

@@ -19,7 +19,7 @@ export interface FollowContext {
   readonly reader: LogReader;
   readonly request: LogsRequest;
   readonly port: RelayPort;
-  /** When the client started following the logs, possibly under a previous leader. */
+  /** The time at which the client started following the logs. A different manager may have been the leader then. */
   readonly startedAt: Instant;
   warn(task: PlacedTask, message: string): void;
   /** Called once, when the task's log has ended. */
@@ -32,15 +32,15 @@ const maxFailures = 3;
 
 type Range = Pick<LogsRequest, "tail" | "since">;
 
-/** Follows the log of one task. After each interruption, it requests the remaining lines. */
+/** Follows the log of one task. After each interruption, the remaining lines are requested again. */
 export class TaskFollower {
   readonly task: PlacedTask;
   readonly #context: FollowContext;
   #position: LogPosition | undefined;
   #source: LogSource | undefined;
   /**
-   * True if the request to the worker is sent noticeably later than the client's request. `tail` could then skip lines
-   * that were written between the two requests.
+   * True if the request to the worker is sent noticeably later than the client's request. In that case, `tail` could
+   * skip lines that were written between the two requests.
    */
   #isLate: boolean;
   #ignoresTail = false;
@@ -113,7 +113,7 @@ export class TaskFollower {
 
   /**
    * Requests the log again without `tail`. The task has written at least `tail` lines since the client started
-   * following, so `tail` may have skipped some of them.
+   * following, so the request with `tail` may have skipped some of those lines.
    */
   #restartWithoutTail(): void {
     if (this.#source !== undefined) this.#context.reader.cancel(this.#source);
@@ -130,9 +130,9 @@ export class TaskFollower {
   }
 
   /**
-   * A stream that ends without an error does not prove that the log is complete, because streams also end when the
-   * engine or the worker restarts. The log is therefore requested again after the task has terminated. It is complete
-   * if that request returns no new lines.
+   * Handles the end of a log stream. A stream also ends without an error when the engine or the worker restarts, so the
+   * log may still be incomplete. The log is therefore requested again after the task has terminated. The log is
+   * complete if that request returns no new lines.
    */
   #handleStreamEnd(end: SourceEnd, isDrained: boolean): void {
     this.#source = undefined;

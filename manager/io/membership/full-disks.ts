@@ -38,7 +38,7 @@ export function lacksQuorumForSpace({ members }: Members): boolean {
   return votersWithSpace.length < voters.length && 2 * usableVoters.length <= voters.length;
 }
 
-/** Returns the status updates that bring `fullLogDirectory` of the stored nodes up to date. */
+/** Returns the status updates for the stored nodes whose `fullLogDirectory` field is out of date. */
 export function getLogDiskChanges({ members }: Members, view: View): readonly Observation[] {
   return [...view.nodes()].flatMap(({ id: nodeId, manager, fullLogDirectory }) => {
     const member = manager && members.find(({ id }) => id === manager.raftId);
@@ -61,7 +61,7 @@ export class FullDiskGuard {
     this.#view = view;
   }
 
-  /** Runs `submit`. Throws SkeinError UNAVAILABLE instead if the command cannot be committed. */
+  /** Runs `submit`. If the command cannot be committed, throws SkeinError UNAVAILABLE instead. */
   async run<Result>(submit: (signal: AbortSignal) => Promise<Result>, signal: AbortSignal): Promise<Result> {
     const disks = this.#describeBlockingDisks();
     if (disks !== undefined) throw new SkeinError("UNAVAILABLE", { reason: `failed to store the change: ${disks}` });

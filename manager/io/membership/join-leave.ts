@@ -20,7 +20,7 @@ export interface MemberChangePort {
 
 type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
 const dialBackTimeoutMs = 5_000;
-/** How long a single call waits for a new manager to catch up. Well below the caller's timeout. */
+/** How long a single call waits for a new manager to catch up. This is much shorter than the caller's timeout. */
 const catchUpTimeoutMs = 5_000;
 
 /**
@@ -50,21 +50,21 @@ export async function addManager(
   // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
   const member = raft.status().members.find(({ id }) => id === raftId);
-  // Do not re-add a member that was removed. The member could apply the log entry of its own removal at any moment and
-  // stop. By then the quorum might depend on its vote.
+  // Do not re-add a member that was removed. At any moment, the member could apply the log entry of its own removal and
+  // shut down. The quorum might already depend on the member's vote by then.
   if (request.returns && member === undefined) return { removed: true };
   const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.
   if (nodeId === port.self || (isRegistered && member?.learner === false && member.address === address)) return {};
-  // Skip the connectivity check for a learner. An earlier call already verified its address, and the state transfer may
-  // now be saturating its link.
+  // Skip the connectivity check for a learner. An earlier call has already verified the learner's address, and the
+  // state transfer may now be saturating the learner's network link.
   if (!(member?.learner === true && member.address === address))
     await verifyAdvertisedAddress(port, { nodeId, address }, signal);
   leader.joiningRaftIds.add(raftId);
   try {
     const before = row.manager;
-    // The manager has a new Raft ID because it lost its disk. Remove its old Raft member, which will never respond
-    // again.
+    // The manager has a new Raft ID because it lost its disk. Remove the Raft member with the old ID, because that
+    // member will never respond again.
     if (before !== undefined && before.raftId !== raftId) await raft.removeMember(before.raftId, { signal });
     if (member !== undefined && member.address !== address)
       await raft.updateMember({ id: raftId, address }, { signal });
@@ -78,8 +78,8 @@ export async function addManager(
 
 /**
  * Adds a voting member. Throws InProgressError if the member is reachable but has not caught up yet. Catching up can
- * take minutes for a large state on a slow link. In the meantime the member stays a learner, and the state transfer
- * continues between calls.
+ * take minutes if the state is large and the link is slow. The member remains a learner during that time, and the state
+ * transfer continues between calls.
  */
 async function addVoter(
   raft: RaftNode,
@@ -144,7 +144,10 @@ function requireRaftIdAvailable(
   if (isTaken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
 }
 
-/** Verifies that the advertised address leads to the calling node, before the quorum starts to depend on that node. */
+/**
+ * Verifies that the advertised address reaches the calling node. This check runs before the quorum starts to depend on
+ * that node.
+ */
 async function verifyAdvertisedAddress(
   port: MemberChangePort,
   { nodeId, address }: { readonly nodeId: NodeId; readonly address: string },

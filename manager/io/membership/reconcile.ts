@@ -4,7 +4,7 @@ import type { Member, RaftStatus } from "../../../raft/io/types.ts";
 import { keepsQuorum, type Voter } from "../../control/context.ts";
 import { isHealthy } from "./full-disks.ts";
 
-/** A step towards making the Raft membership match the managers in the cluster state. */
+/** One step in reconciling the Raft membership with the managers in the cluster state. */
 export type MembershipAction =
   /**
    * This manager has recovered from a loss of quorum and is now the only Raft member. The cluster state still contains
@@ -71,8 +71,8 @@ export function getVoters({ members }: Pick<RaftStatus, "members">): readonly Vo
 }
 
 /**
- * How long a Raft member without a node in the cluster state is tolerated before it is removed. The member may have
- * started joining under the previous leader.
+ * How long to wait before removing a Raft member that has no node in the cluster state. The member may have started
+ * joining under the previous leader.
  */
 export const unknownMemberTimeoutMs = 30_000;
 

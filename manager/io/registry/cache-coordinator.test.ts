@@ -46,7 +46,8 @@ function addNode(name: string, architecture = "x86_64"): void {
 }
 
 /**
- * Sends a cache request from `node` for the task that runs on `owner`. Advances the clock past the leader's long poll.
+ * Sends a cache request from `node` for the task that runs on `owner`. Then advances the clock until the leader's long
+ * poll ends.
  */
 async function send(node: string, step: CacheStep | object, owner = node): Promise<CacheResponse> {
   const taskId = leader.state.tasksOfNode(asId(owner))[0]?.id;

@@ -52,19 +52,20 @@ interface Claimant {
 const useEngineResponse: CacheResponse = { action: "useEngine" };
 
 /**
- * Selects one task to download each image from its external registry, and adds the downloaded image to the cluster's
- * image store. Download leases are kept only in memory, because losing a lease causes at most one extra download.
+ * For each image, selects one task that downloads the image from its external registry. Then adds the downloaded image
+ * to the cluster's image store. Download leases are kept only in memory, because a lost lease causes at most one extra
+ * download.
  */
 export class ImageCacheCoordinator {
   readonly #port: CachePort;
   /**
-   * The download leases, keyed by repository and digest. Including the repository prevents a slow registry from
-   * delaying a download of the same digest from another registry.
+   * The download leases, keyed by repository and digest. The key includes the repository, so that a slow registry
+   * cannot delay the download of the same digest from another registry.
    */
   readonly #leases = new Map<string, Lease>();
   /**
-   * When each failed download may be retried. The key includes the stack, because another stack may have valid
-   * credentials.
+   * The time at which each failed download may be retried. The key includes the stack, because another stack may have
+   * valid credentials.
    */
   readonly #failedUntil = new Map<string, MonotonicTime>();
 
@@ -114,8 +115,8 @@ export class ImageCacheCoordinator {
     const response = this.#decide(claimant);
     const lease = this.#leases.get(getLeaseKey(claimant.wanted));
     if (response.action !== "wait" || lease === undefined) return response;
-    // Wait until the current lease ends, but do not grant the lease here. The worker must ask again, so a worker that
-    // has disconnected in the meantime never receives the lease.
+    // Wait until the current lease ends, but do not grant the lease here. The worker must send another request. This
+    // ensures that the lease never goes to a worker that has disconnected in the meantime.
     await withTimeout(imageCacheTimeouts.pollMs, signal, (limited) => abortable(lease.ended.promise, limited)).catch(
       () => signal.throwIfAborted(),
     );
@@ -176,8 +177,7 @@ export class ImageCacheCoordinator {
     { manifests, downloaded }: CacheRequest & { readonly step: "finish" },
     signal: AbortSignal,
   ): Promise<CacheResponse> {
-    // Plan the download again, because an image whose blobs were going to be reused may have been removed in the
-    // meantime.
+    // Plan the download again. The first plan may reuse the blobs of an image that has been removed in the meantime.
     const { content, plan } = this.#plan(claimant, manifests);
     if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngineResponse;
     const seeds = [claimant.node.id, ...plan.seeds];
@@ -227,6 +227,6 @@ function parseObject(json: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     return asObject(JSON.parse(Buffer.from(json).toString("utf8")));
   } catch {
-    return {}; // Treat invalid JSON as an empty request, which the caller rejects because it has no step.
+    return {}; // Treat invalid JSON as an empty request. The caller rejects an empty request, because it has no `step` field.
   }
 }

@@ -29,9 +29,9 @@ export interface FollowPort {
   readonly signal: AbortSignal;
 }
 
-/** The first check is at a random time within this period, so that a new leader sends no burst of requests. */
+/** The first check runs at a random time within this period, so that a new leader does not send a burst of requests. */
 const firstCheckMs = 30_000;
-/** The retry delay while a service update is in progress, and the initial retry delay after a network error. */
+/** The retry delay while a service update is in progress. It is also the initial retry delay after a network error. */
 const retryMs = 10_000;
 const backoffMaxMs = 3_600_000;
 /** The number of consecutive network errors that are not reported, so that a brief outage causes no alert. */
@@ -77,8 +77,8 @@ export function followTags(port: FollowPort): void {
 }
 
 /**
- * Returns a key that changes with the tag, the interval or the credentials. A change restarts the checks, so that a
- * user's fix takes effect without waiting for the backoff.
+ * Returns a key that changes whenever the tag, the interval or the credentials change. A new key restarts the checks,
+ * so that a user's fix takes effect without waiting for the backoff.
  */
 function getScheduleKey({ spec, registryAuth }: Service, intervalMs: number): string {
   return JSON.stringify([getTaggedName(spec.TaskTemplate.ContainerSpec.Image), intervalMs, registryAuth]);
@@ -96,11 +96,11 @@ async function followService(port: FollowPort, id: ServiceId, intervalMs: number
     failures = reason === undefined ? 0 : failures + 1;
     delayMs = getDelay(intervalMs, failures, reason) * (0.9 + 0.2 * port.random.fraction());
     if (reason === undefined || (failures <= toleratedFailures && !isRejection(reason))) continue;
-    // Keep the recorded failure if the network error persists. Such errors contain varying ports and addresses, so
-    // updating the reason would cause a write for every check.
+    // Keep the recorded failure if the network error persists. The error messages contain varying ports and addresses,
+    // so storing each new message would cause a write for every check.
     if (service.follow?.failure !== undefined && !isRejection(reason) && failures > toleratedFailures + 1) continue;
     port.log("failed to check an image tag for updates", { service: service.spec.Name, error: reason });
-    // Ignore a failed write, because the next failed check writes the failure again.
+    // Ignore errors while storing the failure. The next failed check stores the failure again.
     await submitCheck(port, service, { kind: "failed", reason }, signal).catch(() => undefined);
   }
 }

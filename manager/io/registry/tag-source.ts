@@ -22,8 +22,8 @@ import { asObject } from "../../api/json.ts";
 const timeoutMs = { head: 15_000, engine: 30_000 } as const;
 
 /**
- * Checks the service's tag where its current image came from: the cluster's image store or a registry. A push to the
- * store can therefore never replace an image from a registry.
+ * Checks the service's tag at the source of its current image. The source is either the cluster's image store or a
+ * registry. A push to the store can therefore never replace an image from a registry.
  */
 export async function checkTag(engine: Engine, view: View, service: Service, signal: AbortSignal): Promise<TagCheck> {
   return checkStoredTag(view, service) ?? (await checkRegistryTag(engine, service, signal));
@@ -40,8 +40,8 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
   const owner = current && getImageOwner(current, stack);
   if (owner === undefined || owner.source !== undefined) return undefined;
   const tag = normalizeTag(spec.TaskTemplate.ContainerSpec.Image);
-  // Use a tag that belongs to no stack only if it was explicitly shared with this stack. A deployer can put any name
-  // before a digest, and must not gain access to another image that way.
+  // Use a tag that belongs to no stack only if the tag was explicitly shared with this stack. A deployer can put any
+  // name in front of a digest, and that must not give the deployer access to another image.
   const shared = owner.sharedTags?.includes(tag) === true ? resolveStoredTag(view, "", tag) : undefined;
   const image = resolveStoredTag(view, stack, tag) ?? shared;
   if (image === undefined) {
@@ -55,7 +55,8 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
 
 /**
  * Checks a service's tag in its registry, normally with a single HEAD request. Docker Engine downloads the whole
- * manifest, so it is used only to get the platforms of a new digest, or if Skein cannot reach the registry directly.
+ * manifest instead. The engine is therefore used in only two cases: to get the platforms of a new digest, and if Skein
+ * cannot reach the registry directly.
  */
 export async function checkRegistryTag(engine: Engine, service: Service, signal: AbortSignal): Promise<TagCheck> {
   const image = getTaggedName(service.spec.TaskTemplate.ContainerSpec.Image);

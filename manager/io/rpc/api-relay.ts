@@ -14,13 +14,14 @@ import type { ServerNames } from "../../ca/io/server-certificate.ts";
 import type { SignerOptions } from "../../ca/io/signer.ts";
 
 /*
- * A worker or a locked manager cannot sign a server certificate for the API. It must not be given one either, because
- * it could then collect clients' tokens. Instead, such a node relays a client's TLS connection to a manager. The
- * manager completes the handshake, and responds to every request with an error that explains why the node cannot serve
- * it. The private key stays on the manager, and relayed requests are never executed.
+ * A worker or a locked manager cannot sign a server certificate for the API. Such a node must not be given a
+ * certificate either, because the node could then collect the tokens of clients. Instead, the node relays a client's
+ * TLS connection to a manager. The manager completes the handshake. It responds to every request with an error that
+ * explains why the node cannot serve the request. The private key stays on the manager, and relayed requests are never
+ * executed.
  *
- * Protocol: the node sends one line of JSON, the manager replies with one byte if it accepts, and then the client's
- * bytes follow.
+ * Protocol: the node sends one line of JSON. The manager accepts the connection by replying with one byte. The client's
+ * bytes then follow.
  */
 
 /** The ALPN name of relayed connections. */
@@ -47,7 +48,9 @@ interface Responder {
 }
 
 const maxRequestBytes = 16_384;
-/** The minimum interval between certificates signed for the same node, which limits the work that a node can cause. */
+/**
+ * The minimum interval between two certificates signed for the same node. This limits the work that a node can cause.
+ */
 const signingIntervalMs = 5_000;
 const responderLifetimeMs = 600_000;
 
@@ -72,8 +75,8 @@ export class ApiRelayHandler {
     const view = this.#options.view();
     const [cluster, node] = [view.cluster(), view.node(request.nodeId)];
     if (cluster === undefined || node === undefined) throw new Error("the node is not part of this swarm");
-    // An unauthenticated peer, such as a locked manager after a reboot, gets a certificate only for the names stored in
-    // the cluster state.
+    // An unauthenticated peer, such as a locked manager after a reboot, gets a certificate only for the names that are
+    // stored in the cluster state.
     const isAuthenticated =
       socket.authorized && parseWorkerIdentity(socket.getPeerCertificate().subject)?.nodeId === node.id;
     const subject = isAuthenticated ? { names: request.names, addresses: request.addresses } : getStoredNames(node);

@@ -20,7 +20,7 @@ export const channelOptions = {
   "grpc.enable_channelz": 0,
 } as const;
 
-/** The part of a method definition that a call needs. Every entry in proto/rpc.ts satisfies it. */
+/** The parts of a gRPC method definition that a call needs. Every entry in proto/rpc.ts satisfies this interface. */
 export interface Method<Request, Response> {
   readonly path: string;
   readonly requestSerialize: (message: Request) => Buffer;
@@ -39,12 +39,14 @@ export function createClient(address: string, credentials: grpc.ChannelCredentia
   return new grpc.Client(address, credentials, {
     ...channelOptions,
     ...channelNames,
-    // A proxy configured in the environment is for internet access, and cannot reach other nodes.
+    // Ignore any HTTP proxy configured in the environment. Such a proxy is meant for internet access and cannot reach
+    // other nodes.
     "grpc.enable_http_proxy": 0,
     // Use a short backoff in order to reconnect quickly to a restarted manager.
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 1_000,
-    // Closes streams to a manager whose host disappeared without closing its connections.
+    // Keepalive pings detect a manager whose host disappeared without closing its connections, so that the streams to
+    // that manager are closed.
     "grpc.keepalive_time_ms": 10_000,
     "grpc.keepalive_timeout_ms": 10_000,
   });
@@ -113,8 +115,8 @@ export class InProgressError extends Error {}
 const inProgressKey = "skein-in-progress";
 
 /**
- * Makes a unary call to the leader, trying managers and following redirects until the timeout. The timeout restarts
- * whenever the leader reports progress. Throws SkeinError.
+ * Makes a unary call to the leader. Tries each manager and follows redirects until the timeout expires. The timeout
+ * restarts whenever the leader reports progress. Throws SkeinError.
  */
 export async function callLeader<Request, Response>(
   method: Method<Request, Response>,
@@ -158,7 +160,7 @@ export async function callLeader<Request, Response>(
 
 const retryMs = 150;
 
-/** Wraps a function as a unary handler. Errors that it throws become the call's gRPC status. */
+/** Wraps a function as a unary handler. If the function throws, the error becomes the call's gRPC status. */
 export function unary<Request, Response>(
   handle: (request: Request, call: grpc.ServerUnaryCall<Request, Response>, signal: AbortSignal) => Promise<Response>,
 ): grpc.handleUnaryCall<Request, Response> {

@@ -4,8 +4,8 @@ import { commonServerName } from "../../ca/identity.ts";
 import { type Credentials, requireManager, tlsVersion } from "./trust.ts";
 
 /**
- * The ALPN protocol of node channels, on the managers' gRPC port. Each end of a channel has its own TLS connection, so
- * that bulk data never delays heartbeats or Raft messages, and TCP provides backpressure.
+ * The ALPN protocol for node channels, which use the managers' gRPC port. Each end of a channel has its own TLS
+ * connection. Bulk data therefore never delays heartbeats or Raft messages, and TCP provides backpressure.
  */
 export const channelProtocol = "skein-channel/1";
 

@@ -15,8 +15,9 @@ import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
 export type CallerKind = Role | "anonymous";
 
 /**
- * gRPC settings for each kind of caller. Only managers send Raft entries and snapshots, which are large. An anonymous
- * caller only requests a certificate, so its connection is closed after a short time.
+ * The gRPC settings for each kind of caller. Only managers may send large messages, because only managers send Raft
+ * entries and snapshots. An anonymous caller only requests a certificate, so its connection is closed after a short
+ * time.
  */
 export const serverOptions = {
   manager: {},
@@ -42,8 +43,8 @@ export class ManagerListener {
   readonly #stopUpdates: () => void;
   readonly #anonymousSockets = new Set<TLSSocket>();
   /**
-   * Relayed API connections. They have their own limit, so that a worker's API clients cannot use up the connections
-   * that joining nodes need.
+   * The relayed API connections. They have a separate limit, so that a worker's API clients cannot use up the
+   * connections that joining nodes need.
    */
   readonly #relays = new Set<TLSSocket>();
 
@@ -100,7 +101,7 @@ export class ManagerListener {
     });
     this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(toTlsContext(credentials)));
     this.#server.on("secureConnection", (socket) => {
-      socket.on("error", () => undefined); // The caller disconnected. Its calls fail with their own errors.
+      socket.on("error", () => undefined); // Ignore socket errors. They mean that the caller disconnected, and each affected call reports its own error.
       if (socket.alpnProtocol === apiRelayProtocol) {
         if (admitSocket(socket, this.#relays, maxApiRelays)) onApiRelay(socket);
         return;

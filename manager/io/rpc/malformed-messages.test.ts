@@ -58,7 +58,10 @@ const plain = places.flatMap((place) => [
   ...numbers.map((number) => field(place, 1, number)),
   ...contents.map((content) => field(place, 2, content)),
 ]);
-/** The malformed inputs: a truncated message, an empty message, and each field above in place of a nested message. */
+/**
+ * The malformed inputs are a truncated message, an empty message, and each of the fields above used in place of a
+ * nested message.
+ */
 const wrong = [Buffer.alloc(0), Buffer.from([0x0a, 0x7f]), ...plain];
 const nested = places.flatMap((place) => plain.map((part) => field(place, 2, part)));
 const hello = field(1, 2, Buffer.alloc(0));
@@ -115,7 +118,7 @@ test.each([
   expect(single.manager.store.state.count("node")).toBe(before);
 });
 
-/** Runs an admin command that reads the hostnames, networks and ports that nodes reported. */
+/** Runs an admin command that reads the data reported by nodes: hostnames, networks and ports. */
 async function runAdminCommand(name: string): Promise<void> {
   const leader = single.manager.leading();
   const signal = AbortSignal.timeout(10_000);
@@ -126,8 +129,8 @@ async function runAdminCommand(name: string): Promise<void> {
 }
 
 /**
- * Returns all stored objects, except for those that belong to the calling nodes. The status of nodes that never started
- * is ignored.
+ * Returns all stored objects, except the objects that belong to the calling nodes. Ignores the status of nodes that
+ * never started.
  */
 function getRows(state: State): readonly string[] {
   const nodes = [...state.nodes()].filter(({ id }) => id !== asId("w1") && id !== asId("m2"));

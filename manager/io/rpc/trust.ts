@@ -10,8 +10,8 @@ export interface Credentials {
 }
 
 /**
- * Holds the node's current credentials. They can be replaced at runtime: open connections continue, and new connections
- * use the new credentials.
+ * Holds the node's current credentials. The credentials can be replaced at runtime. Open connections stay open, and new
+ * connections use the new credentials.
  */
 export class Trust {
   #credentials: Credentials;

@@ -13,20 +13,22 @@ import { parseRemovalOutcome } from "../../volume/move-replies.ts";
 import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./port.ts";
 import { MoveRunner } from "./runner.ts";
 
-/** The polling interval while a volume move off a drained node, or a cleanup, is waiting for a node. */
+/**
+ * The polling interval while the loop is waiting for a node, either to move volumes off a drained node or to clean up.
+ */
 const recheckMs = 2_000;
 /**
- * The polling interval while no destination node can be found for a drained node's volumes. It is longer, because each
- * search for a destination reads all tasks.
+ * The polling interval while no destination node can be found for the volumes of a drained node. This interval is
+ * longer, because each search for a destination reads all tasks.
  */
 const blockedRecheckMs = 10_000;
 const retryMs = 30_000;
-/** The maximum sleep time, which limits how long a clock jump can delay the timer. */
+/** The maximum sleep time. It limits how long a clock jump can delay the timer. */
 const maxSleepMs = 3_600_000;
 
 /**
- * Runs the active volume moves, starts moves for drained nodes, and deletes the data of failed moves and expired
- * copies. All of its work is derived from the cluster state. No timer runs while there is nothing to wait for.
+ * Runs the active volume moves, and starts moves for drained nodes. Also deletes expired volume copies and the data of
+ * failed moves. All work is derived from the cluster state. No timer runs while there is nothing to wait for.
  */
 export class MoveLoop {
   readonly #port: MovePort;
@@ -141,7 +143,7 @@ export class MoveLoop {
     });
   }
 
-  /** Starts the job unless it is running or has failed recently. Returns when to try again. */
+  /** Starts the job unless it is already running or has failed recently. Returns the time of the next attempt. */
   #startJob(key: string, work: () => Promise<unknown>): Instant {
     const { clock, log, signal } = this.#port;
     const delayMs = (this.#retryAt.get(key) ?? 0) - clock.monotonic();

@@ -22,13 +22,13 @@ import { parseFingerprints, parseSourceReport } from "../../volume/move-replies.
 import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./port.ts";
 
 /**
- * The limits for the copy passes that run before the task is stopped. These passes end once a pass takes less than
- * `shortMs`, is not much faster than the previous pass, or reaches the count `max`.
+ * The limits for the copy passes that run before the task is stopped. Copying ends when a pass takes less than
+ * `shortMs`, when a pass is not much faster than the previous pass, or after `max` passes.
  */
 const passLimits = { shortMs: 1_000, minGain: 0.75, max: 6 } as const;
 /**
- * How many times, and after what delay, copying resumes after a node or connection failure. The destination keeps the
- * data that it has already received.
+ * The retry count and delay for resuming a copy after a node or connection failure. The destination keeps the data that
+ * it has already received.
  */
 const resumeLimits = { max: 5, delayMs: 1_000 } as const;
 const connectTimeoutMs = 60_000;
@@ -39,8 +39,8 @@ const connectTimeoutMs = 60_000;
 const sessionCheckMs = 250;
 
 /**
- * Performs one volume move on the leader. Only the `commit` step changes which copy the service uses. After any other
- * outcome, including a leader change after the task has stopped, the task restarts on the source node.
+ * Performs one volume move on the leader. Only the `commit` step changes which copy the service uses. If the move ends
+ * in any other way, the task restarts on the source node. This includes a leader change after the task has stopped.
  */
 export class MoveRunner {
   readonly #port: MovePort;
@@ -62,7 +62,7 @@ export class MoveRunner {
     const stopListening = this.#port.onCommit(() => this.#checkConditions());
     try {
       this.#checkConditions();
-      // Fail the move, which restarts the task on the source node. That is faster and more reliable than determining
+      // Fail the move, so that the task restarts on the source node. This is faster and more reliable than determining
       // how far the previous leader got.
       if (this.#move.state === "switching") throw new Error("the leader changed while the task was stopped");
       await this.#switchNodes(await this.#copyWhileRunning());

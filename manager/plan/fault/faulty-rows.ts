@@ -4,8 +4,8 @@ import type { Draft } from "../../store/draft.ts";
 import { type FaultyRow, UnplannableError } from "./unplannable.ts";
 
 /**
- * Finds the stored objects that made planning fail. Nodes are checked for schema violations first, because one corrupt
- * node makes many healthy services fail, and those services would be wrongly quarantined.
+ * Finds the stored objects that made planning fail. Nodes are checked for schema violations first. One corrupt node can
+ * make many healthy services fail, and those services would otherwise be quarantined by mistake.
  */
 export function findFaultyRows(error: unknown, draft: Draft): UnplannableError {
   const nodes = [...draft.nodes()].filter((node) => getNodeQuarantineReason(node) === undefined);

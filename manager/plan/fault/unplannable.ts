@@ -1,6 +1,6 @@
 import { getErrorMessage } from "../../../base/error.ts";
 
-/** A stored node or service that makes planning fail, because it is corrupt or because of a bug. */
+/** A stored node or service that makes planning fail. The cause is either corrupt data or a bug. */
 export interface FaultyRow {
   readonly table: "service" | "node";
   readonly id: string;
@@ -18,8 +18,8 @@ export class UnplannableError extends Error {
   /** Empty if the faulty objects could not be identified. */
   readonly faultyRows: readonly FaultyRow[];
   /**
-   * True if the objects were already faulty before this planning cycle, so the cycle's commands and status reports are
-   * not the cause.
+   * True if the objects were already faulty before this planning cycle. In that case, the cycle's commands and status
+   * reports are not the cause.
    */
   readonly isOld: boolean;
 

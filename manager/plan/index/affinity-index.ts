@@ -6,13 +6,12 @@ import type { Service } from "../../../model/service/service.ts";
 /** Tracks the services with affinity rules, so that placement can skip affinity checks for all other services. */
 export class AffinityIndex {
   readonly #servicesWithRules = new Set<ServiceId>();
-  /** Maps a service name to the services that have an anti-affinity rule against it. */
+  /** Maps each service name to the services whose anti-affinity rules refer to that name. */
   readonly #antiAffinityByName = new Map<string, Set<ServiceId>>();
 
   /**
-   * Call when a service is created, updated or deleted. `undefined` means that the service does not exist. The result
-   * says how placement is affected: not at all, by a change to the set of services, or by a change to a service's
-   * affinity rules.
+   * Call this when a service is created, updated or deleted. `undefined` means that the service does not exist. The
+   * result indicates what changed for placement: nothing, the set of services, or a service's affinity rules.
    */
   change(before: Service | undefined, after: Service | undefined): "no" | "presence" | "asked" {
     if (exists(before) !== exists(after)) {
@@ -33,7 +32,7 @@ export class AffinityIndex {
 
   /**
    * Returns the services that may have an anti-affinity rule against this service name. The caller must verify each
-   * match, because within a stack the same name can refer to a different service.
+   * match, because the name may refer to a different service inside a stack.
    */
   against(name: string): Iterable<ServiceId> {
     return this.#antiAffinityByName.get(name) ?? [];

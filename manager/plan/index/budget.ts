@@ -5,18 +5,18 @@ import type { Service } from "../../../model/service/service.ts";
 import { EntrySize, jsonBytes, type SizedTask } from "../../store/entry-size.ts";
 
 /**
- * Limits how much a planning cycle reads and writes, which bounds the size of its Raft entry and its duration.
- * Remaining work is left to the next cycle.
+ * Limits how much a planning cycle reads and writes. This bounds both the duration of the cycle and the size of its
+ * Raft entry. Remaining work is left to the next cycle.
  */
 export interface Budget {
   /**
    * Returns whether the budget allows writing another task. If so, deducts the size of the task. Also deducts the size
-   * of the given networks, which are rewritten when the task's addresses are allocated.
+   * of the given networks, because allocating the task's addresses rewrites those networks.
    */
   spend(task: SizedTask, networks?: readonly Network[]): boolean;
   /**
-   * Like `spend`, but for a service, whose size includes its previous specs. Each service is deducted only once, even
-   * if it is written several times.
+   * Like `spend`, but for a service. The size of a service includes its previous specs. Each service is deducted only
+   * once, even if it is written several times.
    */
   spendService(service: Service): boolean;
   /** Whether enough budget remains to reconcile one more service. */
@@ -27,7 +27,7 @@ export interface Budget {
 
 /**
  * Creates the budget for a planning cycle. `written` lists the changes that commands and status reports have already
- * made, which count against the budget.
+ * made. These changes are deducted from the budget.
  */
 export function createBudget(written: readonly Change[]): Budget {
   /** Computed lazily, because most cycles write no rows. */
@@ -75,8 +75,8 @@ function getSize(changes: readonly Change[]): EntrySize {
 }
 
 /**
- * The fraction of a Raft entry that the budget may fill. The rest is reserved for writes that the budget does not
- * count: status changes and deletions.
+ * The fraction of a Raft entry that the budget may fill. The rest is reserved for status changes and deletions, because
+ * the budget does not count those writes.
  */
 const entryFraction = 0.75;
 /** The maximum number of tasks to examine in one planning cycle. Examining this many takes about ten milliseconds. */

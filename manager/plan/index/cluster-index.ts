@@ -24,8 +24,8 @@ interface ClusterIndexOptions {
 }
 
 /**
- * The planner's cluster-wide index of node loads, each service's tasks per node, and pending tasks. It is built from
- * the cluster state once, and then updated incrementally on every write.
+ * The planner's cluster-wide index. It tracks the load of each node, the tasks of each service per node, and the
+ * pending tasks. The index is built from the cluster state once, and then updated incrementally on every write.
  */
 export class ClusterIndex {
   readonly fleet = new Fleet();
@@ -37,8 +37,8 @@ export class ClusterIndex {
   /** True if an address may have been freed since the last failed allocation. */
   mayHaveFreeAddress = true;
   /**
-   * Networks that had no free address at the last search. Searching is slow, so they are skipped until an address is
-   * freed.
+   * The networks that had no free address at the last search. Searching is slow, so these networks are skipped until an
+   * address is freed.
    */
   readonly fullNetworks = new Set<NetworkId>();
   /** For each service, the number of consecutive cycles in which its reconciler did not converge. */
@@ -46,8 +46,8 @@ export class ClusterIndex {
   /** The view used to look up predecessors and removed networks. */
   rows: Pick<View, "task" | "networks">;
   /**
-   * A service with at most this many tasks is always reconciled in full. For such a small service, that is faster than
-   * tracking which replica slots changed.
+   * A service with at most this many tasks is always reconciled in full. For a small service, a full reconciliation is
+   * faster than tracking which replica slots changed.
    */
   readonly fullReconcileMaxTasks: number;
   /** Service loads and mesh addresses are computed lazily, because most services and nodes rarely get new tasks. */
@@ -59,8 +59,8 @@ export class ClusterIndex {
   #hasMembershipChanged = true;
 
   /**
-   * Errors for objects that cannot be indexed are added to `errors`. The index is then incomplete: it can still be used
-   * for API requests, but not for planning.
+   * If an object cannot be indexed, its error is added to `errors`, and the index is incomplete. An incomplete index
+   * can still be used for API requests, but not for planning.
    */
   constructor(view: View, { fullReconcileMaxTasks = 128, errors = new PlanErrors() }: ClusterIndexOptions = {}) {
     this.fullReconcileMaxTasks = fullReconcileMaxTasks;
@@ -84,8 +84,8 @@ export class ClusterIndex {
   }
 
   /**
-   * Call when a task is created, updated or deleted. `before` and `after` are versions of the same task, and
-   * `undefined` means that it does not exist.
+   * Call this when a task is created, updated or deleted. `before` and `after` are versions of the same task.
+   * `undefined` means that the task does not exist.
    */
   changeTask(before: Task | undefined, after: Task | undefined): void {
     const task = after ?? before;
@@ -99,8 +99,8 @@ export class ClusterIndex {
     this.queue.change(before, after);
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
     if (before !== undefined && freesAddresses(before, after)) this.markAddressFreed();
-    // A new error means that the node failed to kill this task. If the task's network was removed, pending tasks that
-    // need the same subnet can now stop waiting.
+    // A new error means that the node failed to kill this task. Pending tasks may be waiting for this task to release
+    // the subnet of a removed network. They can now stop waiting.
     if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayHaveFreeAddress = true;
   }
 
@@ -110,8 +110,8 @@ export class ClusterIndex {
   }
 
   changeNode(id: NodeId, after: Node | undefined): void {
-    // Pending tasks may be waiting for old tasks to release the subnet of a removed network. The wait ends when the
-    // node of the old tasks goes down or is removed.
+    // Pending tasks may be waiting for old tasks to release the subnet of a removed network. That wait ends if the node
+    // that runs the old tasks goes down or is removed.
     if (after === undefined || after.status.state === "down")
       this.mayHaveFreeAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
     if (this.fleet.setNode(id, after)) this.#hasMembershipChanged = true;
@@ -130,7 +130,7 @@ export class ClusterIndex {
     if (change === "asked") this.queue.wake("all");
   }
 
-  /** The service's tasks by node, and its recent failures. */
+  /** Returns the service's task counts per node, and its recent failures. */
   serviceLoad(view: View, id: ServiceId): ServiceLoad {
     const cached = this.#serviceLoads.get(id);
     if (cached !== undefined) return cached;
@@ -146,8 +146,8 @@ export class ClusterIndex {
   }
 
   /**
-   * Returns the predecessor that must stop before `task` starts, but only if the predecessor holds resources or ports
-   * on a node.
+   * Returns the predecessor that must stop before `task` starts. Returns undefined if the predecessor holds no
+   * resources or ports on a node.
    */
   predecessorOf(task: Task): Task | undefined {
     const pair = this.#successors.of(task).find(({ successor }) => successor.id === task.id);
@@ -200,8 +200,8 @@ export class ClusterIndex {
   }
 
   /**
-   * Returns the hosts whose node object or load has changed since the last call, or "all" if any node has joined or
-   * left.
+   * Returns the hosts whose stored node or load has changed since the last call. Returns "all" if any node has joined
+   * or left.
    */
   takeChangedHosts(): ReadonlySet<Host> | "all" {
     const changedHosts = this.#hasMembershipChanged ? "all" : this.#changedHosts;
@@ -226,7 +226,7 @@ export class ClusterIndex {
     this.#addresses.get(task.nodeId)?.count(task, -1);
   }
 
-  /** Adjusts the loads so that a task and its waiting successor are not counted twice. */
+  /** Adjusts the loads so that a task and its waiting successor are counted as one task. */
   #countSuccessorPair(pair: SuccessorPair, by: 1 | -1): void {
     const { predecessor, successor } = pair;
     this.#serviceLoads.get(predecessor.serviceId)?.pair(pair, by);
@@ -241,7 +241,7 @@ export class ClusterIndex {
   }
 }
 
-/** Throws if the stored task is so corrupt that it would later make the planning of other services fail or hang. */
+/** Throws if the stored task is corrupt in a way that would later cause planning to fail or hang for other services. */
 function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): void {
   const isKnown = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
   if (!isKnown) throw new Error(`task ${id} has an unknown state`);
@@ -253,7 +253,8 @@ function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): v
 function freesAddresses(before: Task, after: Task | undefined): boolean {
   if (before.attachments.length === 0 || isTerminal(before)) return false;
   if (after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length) return true;
-  // Treat a stopped standalone container's address as freed, because it can be reclaimed when the network is full.
+  // Treat the address of a stopped standalone container as free, because the address can be reclaimed when the network
+  // is full.
   return after.status.isStopped === true && before.status.isStopped !== true;
 }
 

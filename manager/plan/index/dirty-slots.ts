@@ -23,7 +23,9 @@ export interface CleanSlots {
 
 const noCleanSlots: CleanSlots = { count: 0, has: () => false };
 
-/** Returns the slots that changed since the last full reconciliation, or all slots if that is unknown. */
+/**
+ * Returns the slots that changed since the last full reconciliation. Returns all slots if the changes were not tracked.
+ */
 export function getDirtySlots(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots {
   const changedSlots = getChangedSlots(draft, clusterIndex, service);
   if (changedSlots !== undefined) return changedSlots;

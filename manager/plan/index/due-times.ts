@@ -2,8 +2,8 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { Heap } from "../../../base/heap.ts";
 
 /**
- * Timers for services, nodes and pending tasks that must be reconciled at a certain time even if nothing changes. The
- * leader keeps the timers between planning cycles, and rebuilds them from the cluster state when it replans everything.
+ * Timers for services, nodes and pending tasks. A timer triggers a reconciliation at a certain time, even if nothing
+ * changes. The leader keeps the timers between planning cycles. A full replan rebuilds them from the cluster state.
  */
 export class DueTimes {
   readonly #times = {
@@ -11,7 +11,7 @@ export class DueTimes {
     node: new Map<string, Instant>(),
     place: new Map<string, Instant>(),
   };
-  /** May contain stale entries. `#times` is authoritative. */
+  /** The heap may contain stale entries. `#times` holds the current due times. */
   #heap = new Heap<Entry>(isEarlier);
   /** The number of entries added since the heap was last rebuilt. */
   #addedCount = 0;
@@ -28,8 +28,8 @@ export class DueTimes {
   }
 
   /**
-   * Adds an entry, and periodically rebuilds the heap. Otherwise a stale entry would stay in the heap until it is due,
-   * which may take months.
+   * Adds an entry, and periodically rebuilds the heap. Without the rebuild, a stale entry would stay in the heap until
+   * its due time, which may be months away.
    */
   #add(entry: Entry): void {
     this.#heap.push(entry);
@@ -42,7 +42,7 @@ export class DueTimes {
     }
   }
 
-  /** Returns the due IDs by kind. They remain due until their time is set again. */
+  /** Returns the IDs whose timers are due, grouped by kind. An ID stays due until its timer is set again. */
   due(now: Instant): { readonly [Kind in TimerKind]: readonly string[] } {
     const due = { service: [] as string[], node: [] as string[], place: [] as string[] };
     const entries = new Map<string, Entry>();
@@ -72,8 +72,8 @@ export class DueTimes {
 }
 
 /**
- * The kind of work that a timer triggers. A "place" timer schedules pending tasks. It is due if the last cycle freed an
- * address, or if the last cycle ran out of budget while tasks were still pending.
+ * The kind of work that a timer triggers. A "place" timer schedules pending tasks. That timer is due if the last cycle
+ * freed an address, or if the last cycle ran out of budget while tasks were still pending.
  */
 export type TimerKind = "service" | "node" | "place";
 

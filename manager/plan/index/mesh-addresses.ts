@@ -1,7 +1,7 @@
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import { findFreeMeshHost, getNodeGateway } from "../../../overlay-net/ipam/node-index.ts";
 
-/** Tracks the mesh addresses of one node's tasks by their last byte. */
+/** Tracks the mesh addresses of one node's tasks. Each address is identified by its last byte. */
 export class MeshAddresses {
   /**
    * Holds two adjacent counters for each possible value of the last address byte. The first counter counts the live
@@ -33,12 +33,12 @@ export class MeshAddresses {
   }
 
   /**
-   * Returns a free address for the task. To delay address reuse, the address of a terminated task is chosen only if no
-   * other address is free.
+   * Returns a free address for the task. The address of a terminated task is chosen only if no other address is free.
+   * This delays the reuse of addresses.
    */
   free(meshPool: string, nodeIndex: number, taskId: string): string | undefined {
-    // Start the search at a hash of the task ID. Starting at the lowest byte would reuse an address as soon as its last
-    // task is deleted.
+    // Start the search at a position derived from a hash of the task ID. If the search always started at the lowest
+    // address, an address would be reused as soon as its last task is deleted.
     const start = 2 + (hashString(taskId) % 253);
     const host =
       findFreeMeshHost((candidate) => this.#counts[2 * candidate + 1] !== 0, start) ??
@@ -65,7 +65,8 @@ function getLastByte(address: string): number {
   let byte = 0;
   for (let position = 0; position < address.length; position += 1) {
     const digit = address.charCodeAt(position) - 48;
-    // "." has a lower character code than "0", so a negative digit means a dot, which starts a new byte.
+    // "." has a lower character code than "0", so a negative `digit` means that the character is a dot. A dot starts a
+    // new byte.
     byte = digit < 0 ? 0 : byte * 10 + digit;
   }
   return byte;

@@ -15,8 +15,8 @@ export class MissingVirtualIps {
   }
 
   /**
-   * Stops tracking a service until it is next modified. Used when the service lacks virtual IPs only on networks that
-   * do not support them.
+   * Stops tracking a service until the service is next modified. Call this if the only networks without a virtual IP
+   * are networks that do not support virtual IPs.
    */
   forget(id: ServiceId): void {
     this.#services.delete(id);

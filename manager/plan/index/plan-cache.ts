@@ -9,15 +9,15 @@ import { ClusterIndex } from "./cluster-index.ts";
 import { DueTimes, type TimerKind } from "./due-times.ts";
 
 /**
- * Planner state that the leader caches between cycles, so that a cycle processes only changes. Each leader has its own
- * cache, and rebuilds it when the outcome of a cycle is unknown.
+ * The planner state that the leader caches between planning cycles, so that a cycle has to process only the changes.
+ * Each leader has its own cache. The cache is rebuilt if the outcome of a cycle is unknown.
  */
 export class PlanCache {
   readonly dueTimes = new DueTimes();
   readonly #fullReconcileMaxTasks: number | undefined;
   #clusterIndex: ClusterIndex | undefined;
   #base: IndexedView | undefined;
-  /** This cycle's writes, kept so that the index can be rolled back. */
+  /** The writes of this planning cycle. They are kept so that the index can be rolled back. */
   #writes: Write[] = [];
   #timerChanges: { readonly kind: TimerKind; readonly id: string; readonly before: Instant }[] = [];
   /** True if an index update failed partway. The index is then inconsistent and must be rebuilt. */
@@ -75,8 +75,8 @@ export class PlanCache {
       for (const write of this.#writes.reverse()) updateIndex(clusterIndex, invertWrite(write));
       // Addresses allocated in this cycle are free again.
       clusterIndex.markAddressFreed();
-      // The undone cycle marked the slots that it reconciled as clean. Reconciling these services in full is simpler
-      // than restoring the marks.
+      // The cycle that is being undone marked its reconciled slots as clean. Reconcile the affected services in full,
+      // which is simpler than restoring the previous marks.
       clusterIndex.invalidateSlots(
         this.#timerChanges.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)),
       );
@@ -111,8 +111,8 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "service":
       clusterIndex.changeService(write.before, write.after);
-      // If the label for moving volumes on drain has changed, retry all pending tasks, because that label allows tasks
-      // to start on a drained node.
+      // Retry all pending tasks if the label that moves volumes during a drain has changed. That label allows tasks to
+      // start on a drained node.
       if (
         write.before &&
         write.after &&

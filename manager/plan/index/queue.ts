@@ -7,23 +7,26 @@ import { byAge, getGroupKey, getWaitingTask, isSameGroup, WaitingGroup, type Wai
 
 /**
  * The queue of pending tasks. Tasks with the same service and spec form a group, so that the scheduler's filters run
- * once per group. The group with the oldest task comes first. An unschedulable group is skipped until either its tasks
- * change or a node change alters the result of the filters.
+ * once per group. The group with the oldest task comes first. An unschedulable group is skipped until its tasks change,
+ * or until a node changes in a way that affects the filter results.
  */
 export class PendingQueue {
   /** The groups of pending tasks for each service. There is usually one group per spec version. */
   readonly #groups = new Map<ServiceId, WaitingGroup[]>();
   readonly #heap = new Heap<Entry>((left, right) => byAge(left.first, right.first) < 0);
-  /** Each group's latest heap entry. Older entries remain in the heap and are skipped. */
+  /** The latest heap entry of each group. Older entries remain in the heap and are skipped. */
   readonly #entries = new Map<WaitingGroup, Entry>();
   readonly #unschedulableGroups = new Set<WaitingGroup>();
   /** The task groups that depend on volumes and are currently out of the queue. `wakeVolumeUsers` requeues them. */
   readonly #volumeDependentGroups = new Set<WaitingGroup>();
-  /** For each node, the pending tasks that must run on that node (such as global tasks), each mapped to its group. */
+  /**
+   * The pending tasks that must run on a specific node, such as global tasks. The outer key is the node. The inner map
+   * leads from each task to its group.
+   */
   readonly #preassignedByNode = new Map<NodeId, Map<TaskId, WaitingGroup>>();
   /**
-   * Tasks that still need an address on one of their networks. They are queued for a node only after they have their
-   * addresses.
+   * The tasks that still need an address on one of their networks. A task is queued for scheduling only after it has
+   * all its addresses.
    */
   readonly #tasksWithoutAddress = new Map<TaskId, WaitingTask>();
   #dequeuedGroups: WaitingGroup[] = [];
@@ -60,8 +63,8 @@ export class PendingQueue {
   }
 
   /**
-   * Requeues the unschedulable groups that may fit now that these hosts have changed. Pass "all" if hosts joined or
-   * left. Returns true if any group was requeued.
+   * Requeues the unschedulable groups that may have become schedulable because these hosts changed. Pass "all" if hosts
+   * joined or left. Returns true if any group was requeued.
    */
   wake(hosts: ReadonlySet<Host> | "all"): boolean {
     // Return early. Most changes affect no host, and should not cause a scan of all pending services.
@@ -80,7 +83,8 @@ export class PendingQueue {
   }
 
   /**
-   * Requeues the unschedulable groups with affinity rules, after a service was added or removed or changed its rules.
+   * Requeues the unschedulable groups that have affinity rules. Call this after a service was added or removed, or
+   * after its affinity rules changed.
    */
   wakeAffinityGroups(): void {
     for (const group of [...this.#unschedulableGroups])
@@ -185,7 +189,7 @@ export class PendingQueue {
 
   /**
    * Requeues a group of pending tasks. Does nothing while the group is being placed, because any change to the group at
-   * that time was caused by its own placement.
+   * that time comes from the placement itself.
    */
   reopen(group: WaitingGroup): void {
     if (group.isBeingPlaced) return;
@@ -218,7 +222,7 @@ export class PendingQueue {
 
 interface Entry {
   readonly group: WaitingGroup;
-  /** The task that was oldest in the group at the time the group was queued. It determines the heap order. */
+  /** The oldest task in the group at the time when the group was queued. This task determines the heap order. */
   readonly first: WaitingTask;
 }
 

@@ -6,8 +6,8 @@ import { isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 export type SlotKey = number | NodeId;
 
 /**
- * Tracks which replica slots of a large service need reconciling. After one full reconciliation, a slot needs
- * reconciling only if it has changed or has a waiting task.
+ * Tracks which replica slots of a large service must be reconciled. After one full reconciliation, a slot must be
+ * reconciled again only if it has changed or has a waiting task.
  */
 export class SlotIndex {
   /** The service's fingerprint at the last full reconciliation. Undefined if a full reconciliation is needed. */
@@ -42,8 +42,8 @@ export class SlotIndex {
   }
 
   /**
-   * Marks all slots as clean, except for the slots in `held`. Those slots have a task that the disruption budget does
-   * not allow to stop yet.
+   * Marks all slots as clean, except for the slots in `held`. Each of those slots has a task that cannot be stopped yet
+   * because of the disruption budget.
    */
   markClean(held: Iterable<SlotKey>): void {
     this.#dirtySlots.clear();
@@ -89,11 +89,11 @@ export class SlotIndex {
 /** Whether a task waits for its start time or for its node. */
 function isWaiting(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
-  // A task that runs a release command is always waiting, because its timeout must be checked.
+  // Always treat a task that runs a release command as waiting, because the command's timeout must be checked.
   if (task.release !== undefined) return isLive(task);
   // The task terminated before it was started. Its slot is retried at `startAfter`.
   if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined;
-  // This replacement task is on a down node. The task that it replaces must therefore keep waiting too.
+  // This replacement task is on a down node, so the original task is still waiting to be replaced.
   if (away !== undefined && evacuates === true) return true;
   return desiredState === "ready" || (nodeId !== undefined && status.state === "pending");
 }

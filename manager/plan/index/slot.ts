@@ -4,23 +4,21 @@ import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 
 /**
- * A replica slot: the place of one replica in a service, filled by successive tasks. It is identified by a number, or
- * by a node for a global service.
+ * A replica slot. It represents one replica of a service, and is filled by a succession of tasks. A slot is identified
+ * by its number, or by its node in a global service.
  */
 export interface Slot {
   readonly number: number;
   readonly nodeId?: NodeId;
   /** The slot's tasks, oldest first, excluding tasks marked for removal. */
   readonly tasks: readonly Task[];
-  /**
-   * The tasks that should be running according to their desired state, including tasks that have already terminated.
-   */
+  /** The tasks whose desired state is to run. This includes such tasks that have already terminated. */
   readonly wanted: readonly Task[];
 }
 
 /**
- * Returns the task's slot number, or its node ID for a global service. The service mode must be checked, because both
- * global tasks and the first slot of a replicated job use slot number 0.
+ * Returns the task's slot number, or the node ID if the service is global. The service mode must be checked, because
+ * slot number 0 is ambiguous. Global tasks use that number, and so does the first slot of a replicated job.
  */
 export function getSlotKey({ spec }: Pick<Service, "spec">, task: Task): number | NodeId | undefined {
   return spec.Mode.Global === undefined && spec.Mode.GlobalJob === undefined ? task.slot : task.nodeId;

@@ -18,8 +18,8 @@ function successor(id: string, part: Parameters<typeof sampleTask>[1] = {}): Tas
 }
 
 /**
- * Writes these tasks in order to a new cluster index, and returns its counts. Predecessors are looked up among all
- * given tasks, including those not yet written.
+ * Writes these tasks in order to a new cluster index, and returns the counts from that index. Predecessors are looked
+ * up among all given tasks, including tasks that have not been written yet.
  */
 function counted(...rows: readonly Task[]) {
   const clusterIndex = new ClusterIndex(createState());

@@ -3,8 +3,8 @@ import { isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts"
 import type { SuccessorPair } from "../../../scheduler/service-load.ts";
 
 /**
- * Links each task to the successor that is waiting for it to stop. The two tasks never run concurrently, so they count
- * as one task on their node. When either task changes, the planner uses this index to find the other task.
+ * Links each task to the successor that is waiting for the task to stop. The two tasks never run concurrently, so they
+ * are counted as one task on their node. When either task changes, the planner uses this index to find the other task.
  */
 export class SuccessorIndex {
   readonly #byPredecessor = new Map<TaskId, Succession>();
@@ -22,7 +22,7 @@ export class SuccessorIndex {
     return this.#byPredecessor.size === 0;
   }
 
-  /** Returns the pairs that contain the task, as predecessor or successor. */
+  /** Returns the pairs in which the task is the predecessor or the successor. */
   of(task: Task): readonly SuccessorPair[] {
     if (this.#byPredecessor.size === 0) return [];
     const { id, startAfterTask } = task;

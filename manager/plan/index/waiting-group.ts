@@ -17,29 +17,30 @@ export class WaitingGroup {
    */
   readonly isPreassigned: boolean;
   /**
-   * Used only if the tasks already have nodes. Lists the tasks that still need evaluating: new tasks, and rejected
-   * tasks whose node has changed since the rejection.
+   * The tasks that still have to be evaluated. These are new tasks, and rejected tasks whose node has changed since the
+   * rejection. The set is used only if the tasks already have nodes.
    */
   readonly open = new Set<TaskId>();
   /**
-   * Why no node can run the group's tasks. The scheduler skips the group until a change may have removed this cause.
+   * The reason why no node can run the group's tasks. The scheduler skips the group until something changes that could
+   * resolve this reason.
    */
   failure: PlacementFailure | undefined;
   /**
-   * True if the group's placement depends on volume locations, so it must be retried when volumes, nodes or services
-   * change.
+   * True if the group's placement depends on the location of volumes. Placement must then be retried when volumes,
+   * nodes or services change.
    */
   dependsOnVolumes = false;
   /**
-   * True if all tasks in the group are waiting for their volumes. The scheduler skips the group until a change may have
-   * ended the wait.
+   * True if all tasks in the group are waiting for their volumes. The scheduler skips the group until something changes
+   * that could end the wait.
    */
   isAwaitingVolumes = false;
   isBeingPlaced = false;
   readonly #tasks = new Map<TaskId, WaitingTask>();
   /**
-   * The tasks, oldest first. Entries before index `#nextIndex` are obsolete. Tasks that were removed from the group stay in
-   * the array and are skipped when it is read.
+   * The tasks, oldest first. Entries before index `#nextIndex` are obsolete. A task that is removed from the group
+   * stays in the array, and readers skip it.
    */
   #sortedTasks: WaitingTask[] = [];
   #nextIndex = 0;
@@ -110,7 +111,10 @@ export class WaitingGroup {
   }
 }
 
-/** The fields that a group's tasks share. Their nodes may differ, but either all tasks have a node or none do. */
+/**
+ * The fields that all tasks of a group have in common. The tasks may be on different nodes, but either every task has a
+ * node or no task has a node.
+ */
 interface GroupKey {
   readonly serviceId: ServiceId;
   readonly specVersion: number;
@@ -125,8 +129,8 @@ export function getGroupKey(task: Task): GroupKey {
 }
 
 /**
- * Whether a task must be scheduled individually rather than in a group. This applies to a successor created by an
- * update. The successor may use the resources of its running predecessor, but other tasks in a group must not.
+ * Whether a task must be scheduled individually rather than in a group. This applies to a successor that an update
+ * created. Such a task may use the resources of its running predecessor, whereas the other tasks in a group may not.
  */
 export function isPlacedAlone(task: Task): boolean {
   return task.byUpdate === true && task.nodeId === undefined && isSuccessor(task);

@@ -22,8 +22,8 @@ import { findNetworkReuseWait } from "./network-reuse.ts";
  * service.
  */
 export function allocateEndpoint(draft: Draft, service: Service): Service {
-  // While an update waits for its release command or canary, allocate for the previous spec. The new ports and networks
-  // take effect when the update proceeds.
+  // While an update waits for its release command or canary, allocate the ports and virtual IPs of the previous spec.
+  // The new ports and networks take effect when the update proceeds.
   const servingService = getServingService(service);
   const ports = allocatePorts(draft, servingService);
   const virtualIps = allocateVirtualIps(draft, servingService);
@@ -40,7 +40,10 @@ export function hasVirtualIps(draft: Draft, id: string): boolean {
   return network !== undefined && network.kind !== "predefined" && network.kind !== "local";
 }
 
-/** Allocates a new task's addresses on all of its service's networks, or returns the first network that is full. */
+/**
+ * Allocates an address for a new task on each of the service's networks. If a network is full, returns that network
+ * instead.
+ */
 function allocateAttachments(
   draft: Draft,
   service: Service,
@@ -74,14 +77,15 @@ function allocateAttachments(
       ...driver,
     });
   }
-  // Reserve the addresses only after all were found, so that the task holds no address if any of its networks is full.
+  // Reserve the addresses only after a free address has been found on every network. If any network is full, the task
+  // must not hold any address.
   for (const free of found) advanceNextHost(draft, free);
   return { attachments };
 }
 
 /**
- * Allocates a new task's addresses, which makes the task ready for placement. `full` caches the networks that have no
- * free address. This function skips those networks, and adds any other network that turns out to be full.
+ * Allocates the addresses of a new task, so that the task can be scheduled. `full` caches the networks that have no
+ * free address. This function skips those networks, and adds any other full network to the cache.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, full: Set<NetworkId>): Task {
   const wait = findNetworkReuseWait(draft, service);
@@ -101,8 +105,8 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
   const before = service.endpoint.ports;
   const chosenPorts = new Set<string>();
   return (service.spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
-    // Host-mode ports are allocated per task, not per service. If no port number is specified, one is chosen when the
-    // task is assigned to a node.
+    // Host-mode ports are allocated per task, not per service. If the spec has no port number, a port is chosen when
+    // the task is assigned to a node.
     if (port.PublishMode === "host") return [port];
     const findExistingPort = () => before.find((old) => isSamePortEntry(old, port) && !chosenPorts.has(portKey(old)));
     const requested = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
@@ -144,13 +148,13 @@ function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[
 interface FreeAddress {
   readonly network: Network;
   readonly address: string;
-  /** Where the next search starts. */
+  /** The position at which the next search for a free address starts. */
   readonly nextHost: number;
 }
 
 /**
- * Returns the network's next free address, or the requested address if it is free. On a full network, it reclaims the
- * address of a stopped container.
+ * Returns the requested address if it is free, or else the network's next free address if no address was requested. If
+ * the network is full, reclaims the address of a stopped container.
  */
 function findFreeAddress(
   draft: Draft,
@@ -167,10 +171,12 @@ function findFreeAddress(
 }
 
 /**
- * For a full node-local network (such as macvlan), returns the address of an earlier task in the same replica slot if
- * that task's node is down. Users give a service a fixed address by configuring a range with a single address. Without
- * reuse, that address would be unavailable until the node returns. Only the same slot may reuse the address. When the
- * node returns, one of the slot's two tasks is stopped, which resolves the address conflict.
+ * Handles a full node-local network, such as a macvlan network. Returns the address of an earlier task in the same
+ * replica slot if the node of that task is down.
+ *
+ * Users give a service a fixed address by configuring a range with a single address. If that address could not be
+ * reused, it would be unavailable until the node returns. Only the same slot may reuse the address. When the node
+ * returns, one of the slot's two tasks is stopped, which resolves the address conflict.
  */
 function findDownNodeAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
   if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;
@@ -187,8 +193,8 @@ function withPrefix(network: Network, address: string): Pick<FreeAddress, "addre
 }
 
 /**
- * Advances the network's search position past this address. The address itself is recorded as taken in the task or
- * service that uses it.
+ * Advances the network's search position past this address. This does not mark the address as taken. An address is
+ * taken once it is stored in a task or service.
  */
 function advanceNextHost(draft: Draft, { network, nextHost }: FreeAddress): void {
   draft.put("network", { ...network, nextHost });

@@ -3,8 +3,8 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { BlockedReason, Task } from "../../../model/task/task.ts";
 
 /**
- * Returns a copy of the task whose status records why it is pending. If the task already has that reason, even in the
- * format of an older version, the task is returned unchanged.
+ * Returns a copy of the task with a status that explains why the task is pending. Returns the task unchanged if its
+ * status already has that reason, even if the reason is in the format of an older version.
  */
 export function withBlocked(task: Task, blocked: BlockedReason): Task {
   const { status } = task;
@@ -30,9 +30,9 @@ export function lacksAddressOn({ id, spec }: Network, { status }: Task): boolean
 }
 
 /*
- * Older versions did not write `status.blocked`, so the tasks they stored are recognized by these error strings, which
- * must never change. Older versions also match these strings after a downgrade, so the current messages must still
- * contain them.
+ * These error strings must never change. Older versions did not write `status.blocked`, so their pending tasks are
+ * recognized by these strings. Older versions also match these strings after a downgrade, so the current messages must
+ * still contain them.
  */
 const legacyErrors = {
   hostPort: "host-mode port already in use",

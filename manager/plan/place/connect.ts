@@ -6,8 +6,8 @@ import { getNetworks } from "../../store/index.ts";
 import { withAttachments } from "./allocate.ts";
 
 /**
- * Updates a running task's attachments to match its service's networks, keeping existing addresses. If a new network is
- * full, the service is reverted to the task's networks.
+ * Updates the attachments of a running task to match the networks of its service. Existing addresses are kept. If a new
+ * network is full, the service's networks are reset to the task's current networks.
  */
 export function connect(draft: Draft, service: Service, task: Task): void {
   const Networks = getNetworks(service);

@@ -15,7 +15,10 @@ import { getNetworks } from "../../store/index.ts";
  * - Two macvlan containers must not share an address.
  */
 
-/** The reason why the service's new tasks must wait for a removed network; undefined if they need not wait. */
+/**
+ * Returns the reason why the service's new tasks must wait for a removed network. Returns undefined if they do not have
+ * to wait.
+ */
 export function findNetworkReuseWait(draft: Draft, service: Service): string | undefined {
   if (getNetworks(service).length === 0) return undefined;
   for (const removed of draft.find("network", "removed", "yes")) {
@@ -42,8 +45,8 @@ function findSharedResource(network: Network, removed: Network, service: Service
 }
 
 /**
- * Whether the task is expected to stop. A task on a down node, or a task that its node failed to kill, may never stop,
- * so it is not waited for.
+ * Whether the task is expected to stop. False for a task on a down node, and for a task that its node failed to kill.
+ * Such tasks may never stop, so new tasks do not wait for them.
  */
 function isStopping(draft: Draft, task: Task): boolean {
   if (task.nodeId === undefined || !isAssigned(task) || isTerminal(task)) return false;

@@ -30,7 +30,9 @@ import { withBlocked } from "./blocked.ts";
 import { describeSupersededCopy, excludeCopies, findSupersededCopies } from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
-/** Assigns each pending task a node, or records why it has none. Returns false if the cycle's budget ran out. */
+/**
+ * Assigns a node to each pending task, or records why no node was found. Returns false if the cycle's budget ran out.
+ */
 export function placeWaiting(draft: Draft, cycle: PlanContext): boolean {
   const { clusterIndex } = cycle;
   allocateMissingAddresses(draft, cycle);
@@ -59,8 +61,8 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
     }
     if (isDone && placer.failure !== undefined) failures.set(group, placer.failure);
     group.isAwaitingVolumes = isDone && placer.isAwaitingVolumes;
-    // A task that is scheduled individually may run the filters on every host, so charge the budget once per host. The
-    // check comes after placement, so that every cycle places at least one such task.
+    // A task that is scheduled individually may run the filters on every host, so deduct the number of hosts from the
+    // budget. The budget is checked after the placement, so that every cycle places at least one such task.
     if (!placer.isAlone) continue;
     isDone &&= cycle.budget.canReconcileMore();
     cycle.budget.spendVisits(cycle.clusterIndex.fleet.size);
@@ -100,8 +102,8 @@ function allocateTaskAddresses(draft: Draft, cycle: PlanContext): boolean {
 }
 
 /**
- * Allocates missing virtual IPs before any task addresses, because a service without a virtual IP cannot be resolved by
- * name. Returns false if the budget ran out.
+ * Allocates missing virtual IPs. This runs before task addresses are allocated, because a service without a virtual IP
+ * cannot be resolved by name. Returns false if the budget ran out.
  */
 function allocateMissingVirtualIps(draft: Draft, cycle: PlanContext): boolean {
   const full = new Set<string>();
@@ -152,7 +154,7 @@ class Placer {
   readonly #group: WaitingGroup;
   readonly #meshPool: string;
   readonly #tasksAwaitingVolumes = new Set<TaskId>();
-  /** Why no node can run the group's remaining tasks. */
+  /** The reason why no node can run the group's remaining tasks. */
   failure: PlacementFailure | undefined;
   /**
    * True if the group consists of one individually scheduled task (see isPlacedAlone). Placing such a task may require
@@ -216,8 +218,8 @@ class Placer {
   }
 
   /**
-   * Returns the outdated volume copies (left behind by a move or restore) that any task in the group would mount if it
-   * were placed on their nodes.
+   * Returns the outdated volume copies that the group's tasks must avoid. A move or restore leaves such copies behind,
+   * and a task would mount a copy if the task were placed on the node that has it.
    */
   #findSupersededCopies(first: Task): readonly Volume[] {
     if (!hasNodeVolumes(first.spec) || !this.#draft.has("volume", "superseded", "yes")) return [];
@@ -233,8 +235,8 @@ class Placer {
   }
 
   /**
-   * Returns the task, pinned to the node that its volumes require or prefer. If that node cannot be determined yet, the
-   * returned task records why it is waiting.
+   * Pins the task to the node that its volumes require or prefer, and returns the updated task. If that node cannot be
+   * determined yet, the returned task contains the reason for the wait.
    */
   #pinToVolumeNode(
     task: Task,
@@ -258,8 +260,8 @@ class Placer {
   }
 
   /**
-   * For tasks that are already tied to a node (such as global tasks), assigns each task whose node passes the filters.
-   * Returns false if the budget ran out.
+   * Handles tasks that must run on a specific node, such as global tasks. Assigns each task whose node passes the
+   * filters. Returns false if the budget ran out.
    */
   confirmEach(): boolean {
     const first = this.#getOldestTask();
@@ -368,8 +370,8 @@ function withExplanation(task: Task, { text: error, filters }: Explanation): Tas
 }
 
 /**
- * Claims generic resources, such as GPUs, for a task. The resources of its predecessor are taken first, so that the two
- * tasks together hold no more than the larger of their reservations.
+ * Claims generic resources, such as GPUs, for a task. The resources of the task's predecessor are claimed first. The
+ * two tasks together then hold no more than the larger of their two reservations.
  */
 function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task): Task["genericResources"] {
   const demand = getDemand(spec, []);
@@ -404,8 +406,8 @@ function needsDynamicPort(port: PortConfig): boolean {
 }
 
 /**
- * For start-first updates, returns the old tasks that will stop once the new task in their slot is running. Old tasks
- * with a waiting successor are omitted, because the node's task count already excludes them.
+ * For start-first updates, returns the old tasks that will stop once the new task in their slot is running. An old task
+ * with a waiting successor is omitted, because the node's task count already excludes that task.
  */
 function findTasksBeingReplaced(next: Task, tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => isLive(task) && task.release === undefined);

@@ -7,12 +7,15 @@ import type { IndexedView } from "../../store/reads.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 
 /*
- * A superseded volume copy is left behind by a move or restore, and has outdated or incomplete data. Docker Engine
- * would still mount it like any other volume with that name. The scheduler therefore excludes the copy's node for every
- * task that mounts that volume name, regardless of the service's labels.
+ * A move or restore leaves a superseded volume copy behind. Such a copy has outdated or incomplete data, but Docker
+ * Engine would still mount it like any other volume with that name. The scheduler therefore excludes the copy's node
+ * for every task that mounts that volume name, regardless of the service's labels.
  */
 
-/** Returns the outdated volume copies that the task would mount if it were placed on their nodes. */
+/**
+ * Returns the outdated volume copies that the task must avoid. The task would mount such a copy if the task were placed
+ * on the node that has it.
+ */
 export function findSupersededCopies(view: IndexedView, task: Task, nodeId?: NodeId): readonly Volume[] {
   if (!hasNodeVolumes(task.spec)) return [];
   return view.find("volume", "superseded", "yes").filter((copy) => {
@@ -21,7 +24,7 @@ export function findSupersededCopies(view: IndexedView, task: Task, nodeId?: Nod
   });
 }
 
-/** Returns the group with constraints that exclude the nodes of these copies. */
+/** Returns the group with additional constraints that exclude the nodes on which these copies are stored. */
 export function excludeCopies(group: Group, copies: readonly Volume[]): Group {
   if (copies.length === 0) return group;
   const { Placement } = group.spec;

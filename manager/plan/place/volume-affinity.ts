@@ -26,9 +26,10 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { withBlocked } from "./blocked.ts";
 
 /*
- * The "home" of a replica slot is the node on which its task last ran. The home is derived from the slot's tasks, and
- * is saved in the service before the slot's last task is deleted. If a volume exists on several nodes, the copy on the
- * home node is used. If the home node does not report its volumes, the slot's volumes are assumed to be on that node.
+ * The "home" of a replica slot is the node on which the slot's task last ran. The home is derived from the slot's
+ * tasks. It is saved in the service before the slot's last task is deleted. If a volume exists on several nodes, the
+ * copy on the home node is used. If the home node does not report its volumes, the slot's volumes are assumed to be on
+ * that node.
  */
 
 /** Lazily locates the volume data of a service's slots. */
@@ -61,8 +62,8 @@ export class SlotVolumeLocator {
     const tasks = this.#tasksBySlot.in(slot);
     const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? this.#service.homes?.[slot]);
     if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
-    // Do not prefer nodes that this slot has already tried. A failed start leaves an empty volume there, which would
-    // otherwise draw the next attempt to the same node.
+    // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume on the
+    // node, and that volume would cause the next attempt to use the same node.
     const triedNodes = new Set(tasks.map(({ nodeId }) => nodeId));
     return { ...location, preferred: location.preferred.filter((nodeId) => !triedNodes.has(nodeId)) };
   }
@@ -82,8 +83,8 @@ export function withLocation(task: Task, location: VolumeLocation): Task {
 }
 
 /**
- * Relocates pending tasks that are pinned to a node which no longer has their data. Returns the number of changed
- * tasks, or undefined if the cycle's budget ran out.
+ * Relocates pending tasks that are pinned to a node that no longer has their data. Returns the number of changed tasks,
+ * or undefined if the cycle's budget ran out.
  */
 export function relocateWaitingTasks(
   draft: Draft,
@@ -107,9 +108,9 @@ export function relocateWaitingTasks(
 }
 
 /**
- * Returns the new value of `service.homes`, which stores the node on which each slot last ran. The value must be saved
- * when deleting tasks would lose that information. Returns undefined if there is nothing to save. `tasks` must contain
- * all tasks of each slot.
+ * Returns the new value of `service.homes`, or undefined if there is nothing to save. That field stores the node on
+ * which each slot last ran. The field must be saved before the tasks that contain this information are deleted. `tasks`
+ * must contain all tasks of each slot.
  */
 export function getVolumeNodesToSave(
   deletedTasks: readonly Task[],
@@ -131,8 +132,8 @@ export function getVolumeNodesToSave(
 }
 
 /**
- * Whether the task is waiting for the node that holds its volume, regardless of that node's state. The task stops
- * waiting only if the node leaves the swarm.
+ * Whether the task is waiting for the node that holds its volume. The state of that node does not matter. The task
+ * stops waiting only if the node leaves the swarm.
  */
 export function isWaitingForVolumeNode(task: Task, service: Service, view: View): boolean {
   if (task.homeId === undefined || isAssigned(task)) return false;
@@ -172,8 +173,8 @@ export function volumeWaitReasons(service: Service, view: View): readonly string
 }
 
 /**
- * Maps each node that holds volume data to the slots that are waiting for it. The result is empty if the service also
- * has a task that is pending for another reason.
+ * Maps each node that holds volume data to the slots that are waiting for that node. The result is empty if the service
+ * also has a task that is pending for another reason.
  */
 export function getSlotsAwaitingVolumeNode(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
   const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));

@@ -8,8 +8,8 @@ import { SlotIndex } from "../index/slot-index.ts";
 const emptyState = createState();
 
 /**
- * Returns the task, or a placeholder if the stored task is corrupt, so that the planner can still count it toward its
- * node's load. Returns undefined if the task is not assigned to a node.
+ * Returns the task, or a placeholder if the stored task is corrupt. The placeholder lets the planner count a corrupt
+ * task toward the load of its node. Returns undefined if the task is not assigned to a node.
  */
 export function toCountableTask(task: Task): Task | undefined {
   const { nodeId } = task;

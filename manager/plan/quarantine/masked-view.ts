@@ -4,8 +4,8 @@ import type { IndexName } from "../../store/index.ts";
 import { BaseView, type IndexedView, type IsHidden } from "../../store/reads.ts";
 
 /**
- * Hides stored objects from the planner, or replaces them with placeholders. For a given object, it must always return
- * the same instance.
+ * Hides stored objects from the planner, or replaces them with placeholders. For a given object, the mask must always
+ * return the same instance.
  */
 export interface RowMask {
   /** Returns undefined if the row is hidden. */
@@ -61,8 +61,8 @@ export class MaskedDraft extends MaskedView implements Draft {
   readonly #mask: RowMask;
 
   /**
-   * `base` is the masked view of the committed state under `draft`. The caller must pass the same object until that
-   * state or the mask changes.
+   * `base` is the masked view of the committed state that `draft` is based on. The caller must pass the same `base`
+   * object until that state or the mask changes.
    */
   constructor(draft: Draft, mask: RowMask, base: IndexedView) {
     super(draft, mask);

@@ -17,20 +17,20 @@ import { MaskedDraft, MaskedView, type RowMask } from "./masked-view.ts";
 interface Entry {
   readonly reason: string;
   /**
-   * The last retry delay. It doubles each time, because every retry replans the whole cluster, which is slow on a large
-   * cluster.
+   * The last retry delay. The delay doubles after each failure, because every retry replans the whole cluster, and that
+   * is slow on a large cluster.
    */
   readonly delayMs: number;
   /**
-   * While the object is quarantined, this is the time of the next retry. Afterwards, it is the time at which this entry
-   * expires.
+   * While the object is quarantined, this is the time of the next retry. After the object is released, this is the time
+   * at which the entry expires.
    */
   until: Instant;
   /** False while the planner is retrying the row. */
   isQuarantined: boolean;
   /**
-   * True if the object was quarantined in the current cycle. A change to the object in that same cycle does not trigger
-   * a retry, because planning has already failed with that change.
+   * True if the object was quarantined in the current cycle. A change to the object in the same cycle does not trigger
+   * a retry, because the failed plan already included that change.
    */
   isNew: boolean;
 }
@@ -43,8 +43,8 @@ const maxStatusUpdates = 100;
 
 /**
  * Tracks the nodes and services that the planner skips because of corrupt data or a bug. A quarantined node keeps its
- * tasks and gets no new tasks. For a quarantined service, the planner sees only the resources that its tasks hold, and
- * never modifies the service or its tasks.
+ * tasks and gets no new tasks. For a quarantined service, the planner sees only the resources that the service's tasks
+ * hold. The planner never modifies such a service or its tasks.
  */
 export class Quarantine implements RowMask {
   readonly #entries = { node: new Map<string, Entry>(), service: new Map<string, Entry>() };
@@ -52,8 +52,8 @@ export class Quarantine implements RowMask {
   #base: { readonly of: IndexedView; readonly view: IndexedView } | undefined;
 
   /**
-   * Releases the objects whose retry delay has elapsed or that were modified, so that the planner tries them again.
-   * Returns true if any were released.
+   * Releases objects from quarantine so that the planner tries them again. An object is released if its retry delay has
+   * elapsed or if it was modified. Returns true if any object was released.
    */
   retry(changes: readonly Change[], now: Instant): boolean {
     if (this.#size === 0) return false;
@@ -124,7 +124,7 @@ export class Quarantine implements RowMask {
     const tasks = [...draft.tasks()].filter((task) => {
       const { status, desiredState, serviceId } = task;
       if (status?.state === undefined || desiredState === undefined) return false;
-      // A pending task's previous error is replaced, because it no longer explains why the task is pending.
+      // Replace the previous error of a pending task, because that error no longer explains why the task is pending.
       return needsUpdate(
         getQuarantineReason(status.error) ?? "",
         isLive(task) ? this.#getReason("service", serviceId) : undefined,
@@ -176,7 +176,7 @@ export class Quarantine implements RowMask {
 
 /**
  * Returns the message if it is a quarantine reason. The text "is set aside: " must not change. Older versions store
- * that text, and after a downgrade they match on it to clear the message.
+ * that text. After a downgrade, they also search for that text in order to clear the message.
  */
 export function getQuarantineReason(text: string | undefined): string | undefined {
   return typeof text === "string" && /^(node|service) .* is set aside: /.test(text) ? text : undefined;

@@ -8,8 +8,8 @@ import type { UpdateStatus } from "../../../model/service/service.ts";
 import type { DesiredState, Task, TaskRestart } from "../../../model/task/task.ts";
 
 /**
- * An action that a reconciler requests. Reconcilers are pure functions of the cluster state and the time, so
- * `applyActions` generates the IDs and allocates the addresses.
+ * An action that a reconciler requests. Reconcilers are pure functions of the cluster state and the time. They
+ * therefore cannot generate IDs or allocate addresses, and `applyActions` does that instead.
  */
 export type Action =
   | StartAction
@@ -23,7 +23,7 @@ export type Action =
    */
   | { readonly kind: "canary"; readonly task: Task; readonly role: Task["canary"] }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
-  /** Updates the task that represents a standalone container, so that its networks match those of its service. */
+  /** Updates the task that represents a standalone container, so that the task has the same networks as its service. */
   | { readonly kind: "connect"; readonly task: Task }
   /** Removes the service, as if a user had removed it. */
   | { readonly kind: "end" }
@@ -37,8 +37,8 @@ export interface StartAction {
   readonly kind: "start";
   readonly slot: number;
   /**
-   * The node on which the task must run. Set for global services, which have one slot per node, and for a task that is
-   * being moved.
+   * The node on which the task must run. This is set for a task that is being moved. It is also set for global
+   * services, because they have one slot per node.
    */
   readonly nodeId?: NodeId;
   readonly desired: "ready" | "running" | "complete";
@@ -48,13 +48,14 @@ export interface StartAction {
   readonly replaces?: TaskId;
   readonly evacuates?: true;
   readonly restart?: TaskRestart;
-  /** If set, the task runs this release command, which must succeed before the service's update proceeds. */
+  /** The release command that the task runs, if any. The command must succeed before the service's update proceeds. */
   readonly release?: ReleaseCommand;
   readonly canary?: NonNullable<Task["canary"]>;
 }
 
 /**
- * The actions to apply in order, and when to reconcile again even if nothing changes (`never` if that is not needed).
+ * The actions to apply in order, and the time at which to reconcile again even if nothing changes. That time is `never`
+ * if no timer is needed.
  */
 export interface ReconcileResult {
   readonly actions: readonly Action[];

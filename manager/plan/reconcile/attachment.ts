@@ -6,9 +6,9 @@ import { isAssigned, isLive } from "../../../model/task/task.ts";
 import type { ReconcileResult } from "./action.ts";
 
 /**
- * Reconciles a service that represents a standalone container, and returns undefined for any other service. Its single
- * task stays on the container's node. The service is removed once the node reports that the container is gone, or
- * leaves the swarm.
+ * Reconciles a service that represents a standalone container. Returns undefined for any other service. The service's
+ * only task stays on the container's node. The service is removed when the node reports that the container is gone, or
+ * when the node leaves the swarm.
  */
 export function reconcileAttachment({ id, attachedTo, spec }: Service, view: View): ReconcileResult | undefined {
   if (attachedTo === undefined) return undefined;

@@ -18,7 +18,10 @@ export interface Rescale {
   readonly reason: string;
 }
 
-/** Usage may deviate from the target by this fraction before the service is scaled, because usage always fluctuates. */
+/**
+ * The fraction by which usage may deviate from the target before the service is scaled. This tolerance is needed
+ * because usage always fluctuates.
+ */
 const usageTolerance = 0.1;
 /**
  * One scaling step may double the replica count or add this many replicas, whichever is more. This lets small services
@@ -28,8 +31,8 @@ const minScaleUpStep = 4;
 
 /**
  * Computes the replica count at which each task reaches its target CPU usage, like the Kubernetes Horizontal Pod
- * Autoscaler. Scaling up is immediate. Scaling down happens only if fewer replicas were enough for the whole
- * stabilization window, which a service label sets. Each service has its own Autoscaler.
+ * Autoscaler. Scaling up is immediate. Scaling down happens only if fewer replicas would have been enough during the
+ * whole stabilization window. A service label sets the length of that window. Each service has its own Autoscaler.
  */
 export class Autoscaler {
   #recentRecommendations: { readonly at: Instant; readonly replicas: number }[] = [];
@@ -40,9 +43,9 @@ export class Autoscaler {
     const mode = getMode(spec.Mode);
     if (settings === undefined || mode.kind !== "replicated" || load.cores.length === 0) return undefined;
     const { replicas } = mode;
-    if (replicas === 0) return undefined; // The user scaled to zero. The measured load is from before the last tasks stopped.
-    // The demand before the first measurement is unknown, for example after a leader change, so assume that the current
-    // count was needed.
+    if (replicas === 0) return undefined; // The user scaled the service to zero. Ignore the load, because it was measured before the last tasks stopped.
+    // The load before the first measurement is unknown, for example after a leader change. Assume that the current
+    // replica count was needed until now.
     if (this.#recentRecommendations.length === 0) this.#recentRecommendations.push({ at: now, replicas });
     const cores = getCores(spec);
     const averageCores = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;

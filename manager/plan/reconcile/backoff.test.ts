@@ -4,7 +4,7 @@ import type { Task } from "../../../model/task/task.ts";
 import { apply } from "../../store/state.ts";
 import { ScenarioRunner } from "../scenario/runner.ts";
 
-/** Creates a service with no restart delay, whose second task has these fields. */
+/** Creates a service with no restart delay. The service's second task gets the given fields. */
 function restartedWith(fields: Partial<Task>): ScenarioRunner {
   const script = new ScenarioRunner();
   for (const line of ["create web restart=any:0", "work", "report web.1a=failed:1"]) script.run(line);

@@ -14,11 +14,11 @@ export interface NextRestart {
 
 /**
  * Returns the restart delay after a task exits. The delay starts at the restart policy's delay and doubles with each
- * consecutive failure, up to a limit. The failure count resets after a task that ran stably, exited successfully or had
- * a different spec. The count is stored in each task, so it survives history pruning and leader changes.
+ * consecutive failure, up to a limit. The failure count is reset if the previous task ran stably, exited successfully,
+ * or had a different spec. The count is stored in each task, so it survives history pruning and leader changes.
  *
- * No backoff applies if the policy limits the number of attempts within a time window. Longer delays would spread the
- * attempts so far apart that they would never reach that limit.
+ * There is no backoff if the policy limits the number of attempts within a time window. With longer delays, the
+ * attempts would be so far apart that their number would never reach that limit.
  */
 export function nextRestart(ended: Task, service: Service | undefined): NextRestart {
   const delayMs = restartDelayMs(ended);
@@ -41,8 +41,8 @@ function applyBackoff(delayMs: number, attempt: number, { maxDelayMs }: BackOff)
 }
 
 /**
- * This many doublings raise even a one-nanosecond delay above any maximum delay. The exponent must be capped, because 2
- * ** 1024 is Infinity, and a zero delay multiplied by Infinity is NaN.
+ * The maximum exponent. This many doublings raise even a delay of one nanosecond above any maximum delay. The cap is
+ * needed because 2 ** 1024 is Infinity, and a zero delay multiplied by Infinity is NaN.
  */
 const maxDoublings = 64;
 

@@ -37,7 +37,7 @@ export class DisruptionBudget {
     this.#remaining -= tasks.filter(isAvailable).length;
   }
 
-  /** The replica slots with a task that the budget did not allow to stop. */
+  /** The replica slots that have a task that could not be stopped because of the budget. */
   get blockedSlots(): Iterable<SlotKey> {
     return this.#blockedSlots;
   }

@@ -6,15 +6,15 @@ import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../mode
 import { getSlotKey } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 
-/** Returns when the tasks of a down node are replaced, or Infinity if never. */
+/** Returns the time at which the tasks of a down node are replaced, or Infinity if they are never replaced. */
 export function getReplacementTime(service: Service, node: Node): Instant {
   const { onLost } = getServiceSettings(service.spec);
   return onLost.kind === "replace" ? (node.status.downSince ?? 0) + onLost.afterMs : Number.POSITIVE_INFINITY;
 }
 
 /**
- * Whether the service keeps its tasks on this node, because the node is up or has not been down long enough for the
- * tasks to be replaced.
+ * Whether the service keeps its tasks on this node. This is true if the node is up, or if the node has not been down
+ * long enough for the tasks to be replaced.
  */
 export function isNodeRetained(service: Service, node: Node, now: Instant): boolean {
   return node.status.state !== "down" || getReplacementTime(service, node) > now;
@@ -34,9 +34,10 @@ export function markUnreachableTasks(
 }
 
 /**
- * Returns the surplus tasks in a slot whose original task was replaced while its node was down (marked `away`). The
- * oldest running task on a reachable node is kept, along with any task created to replace it. Older tasks that are
- * still `away` are also kept, because they take precedence if their node returns.
+ * Returns the surplus tasks in a slot after a node failure. Such tasks exist if the original task was marked `away` and
+ * replaced while its node was down. The oldest running task on a reachable node is kept. Any task that was created to
+ * replace that task is also kept. Older tasks that are still `away` are kept too, because they take precedence if their
+ * node returns.
  */
 export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));
@@ -66,8 +67,8 @@ export function isFenced({ spec }: Pick<Service, "spec">): boolean {
 }
 
 /**
- * Whether a task becomes orphaned after its node has been down for a day. False if its service is configured to wait
- * for the node to return.
+ * Whether a task becomes orphaned after its node has been down for a day. False if the task's service is configured to
+ * wait for the node to return.
  */
 export function isOrphanedAfterTimeout(task: Task, service: Service | undefined): boolean {
   if (service === undefined) return true;
@@ -75,7 +76,10 @@ export function isOrphanedAfterTimeout(task: Task, service: Service | undefined)
   return kind !== "fence" && !(kind === "keep" && isDesiredAlive(task));
 }
 
-/** Whether the task may be running: its node was instructed to start it and has not reported its termination. */
+/**
+ * Whether the task may be running. This is true if the node was instructed to start the task and has not reported that
+ * the task terminated.
+ */
 export function mayRun(task: Task): boolean {
   return isAssigned(task) && !isTerminal(task) && task.desiredState !== "ready" && task.neverStarted !== true;
 }

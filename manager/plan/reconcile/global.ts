@@ -37,7 +37,8 @@ export function reconcileGlobal(
     ...vacantNodes.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
   ];
   return mergeResults([
-    // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
+    // Start the waiting tasks before the update step runs, because the update may stop one of these tasks in the same
+    // cycle.
     promote(steadySlots, tasks, input, "running"),
     updateSlots({
       service,
@@ -68,8 +69,8 @@ export function acceptsNewTasks(node: Node | undefined): boolean {
 }
 
 /**
- * Returns the nodes that are not drained and that match the service's constraints and platform, by ID. Includes down
- * nodes.
+ * Returns the eligible nodes, keyed by ID. A node is eligible if it is not drained and matches the service's
+ * constraints and platform. Nodes that are down are included.
  */
 export function getEligibleNodes(service: Service, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
   const spec = service.spec.TaskTemplate;
@@ -81,15 +82,15 @@ export function getEligibleNodes(service: Service, nodes: Iterable<Node>): Reado
   return new Map(eligibleNodes.map((node) => [node.id, node]));
 }
 
-/** Stops the tasks on a node that is no longer eligible. Their history is kept until the node is removed. */
+/** Stops the tasks on a node that is no longer eligible. The task history is kept until the node is removed. */
 function stopSlot(slot: Slot, view: View): readonly Action[] {
   const member = slot.nodeId !== undefined && view.node(slot.nodeId) !== undefined;
   return setDesiredStates(slot.tasks, member ? "shutdown" : "remove");
 }
 
 /**
- * Whether the slot's last task exited on its own and the restart policy forbids a restart. A task that the managers
- * stopped, or whose node failed, is always replaced.
+ * Whether the slot's last task exited on its own and the restart policy forbids a restart. In contrast, a task is
+ * always replaced if the managers stopped it or its node failed.
  */
 function hasExitedPermanently(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);

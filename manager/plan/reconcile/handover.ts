@@ -6,12 +6,13 @@ import { isRejectedBy, lacksAddressOn } from "../place/blocked.ts";
 import { isUnkillable } from "./stopping.ts";
 
 /*
- * An update pulls the new image before it stops the old task. The slot's new task is prepared (placement, image pull,
- * container creation) while the old task is still running, and references the old task in `startAfterTask`.
+ * An update pulls the new image before it stops the old task. While the old task is still running, the slot's new task
+ * is prepared: it is scheduled, its image is pulled, and its container is created. The new task refers to the old task
+ * in `startAfterTask`.
  */
 
 /**
- * Whether the old task may be stopped now. That is the case if its successor is ready, or if the successor cannot make
+ * Whether the old task may be stopped now. This is true if its successor is ready, or if the successor cannot make
  * progress while the old task runs.
  */
 export function canStopPredecessor(successor: Task, old: Task, view: View): boolean {
@@ -33,8 +34,8 @@ function needsPredecessorAddress(successor: Task, old: Task, view: View): boolea
 }
 
 /**
- * Whether the old task blocks the scheduling of the new task in a start-first update, because of a host-mode port
- * conflict or the per-node replica limit. Insufficient resources do not count, because resources may become free
+ * Whether the old task prevents the new task from being scheduled in a start-first update. The cause can be a host-mode
+ * port conflict or the per-node replica limit. Insufficient resources are ignored, because resources may become free
  * without stopping the old task.
  */
 export function blocksSchedulingOf(old: Task, next: Task): boolean {
@@ -56,8 +57,8 @@ export function inheritsResourcesFrom(successor: Task, old: Task): boolean {
 }
 
 /**
- * Whether the successor is waiting for the resources of a task that its node failed to kill. The successor then needs a
- * different node, if there is one.
+ * Whether the successor is waiting for the resources of an old task that the node failed to kill. In that case, the
+ * successor should move to another node if possible.
  */
 export function isBlockedByUnkillableTask(successor: Task, view: View): boolean {
   const { startAfterTask, homeId } = successor;

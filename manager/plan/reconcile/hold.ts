@@ -9,7 +9,8 @@ import { markAsUpdateStep } from "./restart.ts";
 import { isStopping } from "./stopping.ts";
 
 /**
- * Removes expired slot holds, which keep a replica stopped during a backup or volume move. Returns the updated service.
+ * Removes expired holds from the service's slots, and returns the updated service. A hold keeps a replica stopped
+ * during a backup or volume move.
  */
 export function expireHolds(draft: Draft, service: Service, now: Instant): Service {
   if (service.holds === undefined) return service;
@@ -32,8 +33,8 @@ export function isSuspended(slot: Slot): boolean {
 }
 
 /**
- * Stops a slot's tasks while a backup or volume move holds the slot, and restarts the slot once the hold is released.
- * Returns undefined for other slots.
+ * Stops a slot's tasks while a backup or volume move needs them stopped, and restarts the slot afterwards. Returns
+ * undefined for other slots.
  */
 export function reconcileHold(slot: Slot, service: Service): ReconcileResult | undefined {
   const newest = slot.tasks.at(-1);
@@ -42,7 +43,8 @@ export function reconcileHold(slot: Slot, service: Service): ReconcileResult | u
     return { actions: [{ kind: "held", task: newest }, ...setDesiredStates(slot.wanted, "shutdown")], wakeAt: never };
   }
   if (newest === undefined || !isSuspended(slot)) return undefined;
-  // Wait for a task that is still stopping even if the service updates start-first, because both use the same volumes.
+  // Wait for a task that is still stopping, even if the service uses start-first updates. The old task and the new task
+  // use the same volumes.
   const stopping = slot.tasks.findLast(isStopping);
   const start: StartAction =
     stopping === undefined

@@ -62,7 +62,7 @@ export function reconcileGlobalJob(input: JobInput): JobResult {
   const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
   const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...startActions];
   const result = mergeResults([reconcileJobSlots(input, keptSlots), { actions, wakeAt: never }]);
-  // A job run can finish without the failed nodes. If such a node returns with its task still running, the task
+  // A job run does not wait for nodes that have failed. If such a node returns and its task is still running, the task
   // continues.
   const requiredSlots = keptSlots.filter(({ nodeId }) => isNodeExpected(eligibleNodes.get(nodeId ?? ""), input));
   return requiredSlots.length === 0 || startActions.length > 0
@@ -112,8 +112,8 @@ function splitByIteration({ service, tasks }: JobInput): { readonly current: Tas
 }
 
 /**
- * Stops the tasks of earlier job runs. A task and its logs are kept as history if its slot still exists in the job, and
- * are removed otherwise.
+ * Stops the tasks of earlier job runs. If a task's slot still exists in the job, the task and its logs are kept as
+ * history. Otherwise they are removed.
  */
 function retireTasks(tasks: readonly Task[], hasSlot: (task: Task) => boolean): readonly Action[] {
   return tasks.flatMap((task) => setDesiredStates([task], hasSlot(task) ? "shutdown" : "remove"));

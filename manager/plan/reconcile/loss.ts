@@ -22,22 +22,22 @@ export interface ReconcileContext {
 }
 
 /**
- * The reason why a task that should be running must be replaced: the task terminated, or its node cannot or should not
- * run it any longer.
+ * The reason why a task must be replaced although it should be running. Either the task has terminated, or its node
+ * cannot or should not run the task any longer.
  */
 export type Loss = "ended" | "gone" | "down" | "away" | "evicted" | Displacement;
 
-/** The task's node is up and still running it, but the task must move. */
+/** The reason why a task must move although its node is up and is still running the task. */
 type Displacement = "drained" | "unfit" | "crowded";
 
 export interface TaskEvaluation {
   readonly task: Task;
-  /** The task's node, if it has a node that is still in the swarm. */
+  /** The task's node. Undefined if the task has no node, or if the node has left the swarm. */
   readonly node: Node | undefined;
   readonly loss: Loss | undefined;
 }
 
-/** Returns the tasks in the slot that should be running, each with the reason why it must be replaced, if any. */
+/** Returns the slot's tasks that should be running. If a task must be replaced, its entry includes the reason. */
 export function evaluateSlot(slot: Slot, context: ReconcileContext): readonly TaskEvaluation[] {
   return slot.wanted.map((task) => {
     const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
@@ -57,15 +57,15 @@ function getLossReason(
   if (task.homeId !== undefined && !isAssigned(task)) return "gone";
   if (node === undefined) return "gone";
   if (node.status.state === "down") {
-    // A global service's task cannot move. It resumes when the node returns.
+    // A task of a global service cannot move to another node. The task resumes when its node returns.
     if (slot.nodeId !== undefined) return undefined;
     // A task that has not started yet can be moved to another node immediately.
     if (task.desiredState === "ready") return "down";
-    // A user who drains a down node does not expect it to return.
+    // A user who drains a down node does not expect that node to return.
     if (node.spec.Availability === "drain" && getReplacementTime(service, node) < never) return "down";
     return isNodeRetained(service, node, now) ? undefined : "away";
   }
-  // With the restart condition `none`, nothing would replace this task, so it is left running.
+  // Leave the task running if the restart condition is `none`, because no task would replace it.
   if (task.spec.RestartPolicy?.Condition !== "none" && isBlockedByUnkillableTask(task, view)) return "down";
   if (node.spec.Availability === "drain" && !staysDuringDrain(service, task, node))
     return isImmediateDrain(node) ? "evicted" : "drained";
@@ -90,7 +90,10 @@ export function isDisplaced(loss: Loss | undefined): loss is Displacement {
   return loss === "drained" || loss === "unfit" || loss === "crowded";
 }
 
-/** Whether the task is lost regardless of the planner's decision, rather than being stopped voluntarily. */
+/**
+ * Whether the task is lost no matter what the planner decides. False if the planner would be stopping the task
+ * voluntarily.
+ */
 export function isUnavoidableLoss({ node, loss }: TaskEvaluation): boolean {
   return node?.status.state === "down" || (loss !== undefined && !isDisplaced(loss));
 }

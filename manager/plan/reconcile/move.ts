@@ -23,8 +23,8 @@ export function move(
   evaluations: readonly TaskEvaluation[],
   context: ReconcileContext,
 ): MoveResult | undefined {
-  // Include tasks marked `away`, because they may still be running. Their node was down, and has not reported on them
-  // since.
+  // Include tasks marked `away`, because they may still be running. Their node was down and has not reported their
+  // status since it returned.
   const displacedTasks = evaluations
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
     .map(({ task }) => task);
@@ -57,8 +57,8 @@ function ensureSuccessor(
   const last = otherTasks.at(-1);
   const successor = { replaces: leaving.id, evacuates: true } as const;
   if (last !== undefined && exitedOnItsOwn(last) && !otherTasks.some(isLive) && !shouldRestart(last, slot.tasks)) {
-    // The restart policy allows no more attempts, so the last failed successor is kept to show the error. The exception
-    // is an update in progress, which must still reach every slot.
+    // The restart policy allows no more attempts, so keep the last failed successor in order to show its error. An
+    // update in progress is an exception, because the update must still reach every slot.
     if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...noActions, isMoving: false };
     const retryAction = { ...buildReplacement(slot, last, "ended", context), ...successor };
     return createMovingResult([
@@ -85,8 +85,8 @@ function ensureSuccessor(
 }
 
 /**
- * Used while the task being moved is not yet allowed to stop. Stops the other tasks in its slot that failed or lost
- * their node, without starting replacements.
+ * Stops the other tasks in the slot if they have failed or lost their node, and starts no replacements. This is used
+ * while the task that is being moved may not stop yet.
  */
 function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], context: ReconcileContext): MoveResult {
   const { actions, wakeAt } = repairSlot({ ...slot, wanted: otherTasks.map(({ task }) => task) }, context, otherTasks);
@@ -97,8 +97,8 @@ function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], c
 }
 
 /**
- * Cancels a move that is no longer needed: if the original task can stay on its node after all, stops the replacement
- * unless it is already running.
+ * Cancels a move that is no longer needed because the original task can stay on its node. Stops the replacement task,
+ * unless that task is already running.
  */
 function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
   const successors = evaluations.filter(({ task }) => task.evacuates === true && isLive(task));
@@ -115,8 +115,8 @@ function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult 
 }
 
 /**
- * Whether the restart policy allows replacing the task being moved. Successors that were already attempted do not count
- * against the policy.
+ * Whether the restart policy allows replacing the task that is being moved. Earlier successors of this task are not
+ * counted as restart attempts.
  */
 function allowsReplacement(leaving: Task, { tasks }: Slot): boolean {
   return shouldRestart(leaving, tasks.slice(0, tasks.indexOf(leaving) + 1));

@@ -9,8 +9,9 @@ import { matchesPlatform } from "../../../scheduler/filter.ts";
 import { getNetworks } from "../../store/index.ts";
 
 /**
- * Whether a task must be replaced because the service spec changed. Two kinds of change need no replacement: new
- * placement rules that the task's node already satisfies, and the rollback of a forced restart.
+ * Whether a task must be replaced because the service spec changed. Two kinds of change need no replacement. The first
+ * is a change to placement rules that the task's node already satisfies. The second is the rollback of a forced
+ * restart.
  */
 export function isOutdated(task: Task, service: Service, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;
@@ -53,8 +54,8 @@ function toComparableSpec(spec: TaskSpec, desired: TaskSpec): unknown {
 }
 
 /**
- * Returns the spec of the service's next task: the template, including networks defined at the top level of the service
- * spec.
+ * Returns the spec of the service's next task. This is the task template, plus any networks defined at the top level of
+ * the service spec.
  */
 export function getTaskSpec(service: Service): TaskSpec {
   const networks = getNetworks(service);
@@ -62,7 +63,10 @@ export function getTaskSpec(service: Service): TaskSpec {
   return networks.length === 0 || networks === template.Networks ? template : { ...template, Networks: networks };
 }
 
-/** Whether the task is a replica that matches its service's current spec. Clients count such tasks as progress. */
+/**
+ * Whether the task is a replica that matches the current spec of its service. Clients use the number of such tasks to
+ * show the progress of an update.
+ */
 export function isUpToDate(view: View, task: Task): boolean {
   const service = view.service(task.serviceId);
   return service !== undefined && isReplica(task) && !isOutdated(task, service, view);

@@ -27,9 +27,9 @@ interface RebalanceContext {
 }
 
 /**
- * Rebalances a service that is otherwise converged. Tasks are moved start-first, with the service's update parallelism.
- * The service stores only the fact that a rebalance is running. The remaining moves are recomputed every time, so a
- * rebalance survives a leader change.
+ * Rebalances a service that has otherwise converged. Tasks are moved in start-first order, with the service's update
+ * parallelism. The service stores only the fact that a rebalance is running. The remaining moves are recomputed every
+ * time, so a rebalance survives a leader change.
  */
 export function reconcileRebalance(service: Service, context: RebalanceContext): ReconcileResult {
   const { rebalance: status, spec } = service;
@@ -42,8 +42,8 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   const tasks = [...context.view.tasksOfService(service.id)].filter((task) => isLive(task) && isReplica(task));
   const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
   if (!isStable) return noActions;
-  // The service is unbalanced, but tasks of other services prevent any move. Nothing triggers a rebalance when those
-  // tasks are removed, so check again later.
+  // The service is unbalanced, but tasks of other services prevent any move. Check again later, because the removal of
+  // those tasks does not trigger a rebalance.
   if (computeMoves(service, tasks, context).length === 0)
     return { actions: [], wakeAt: context.now + times.rebalanceCooldownMs };
   const runningStatus: RebalanceStatus = {
@@ -86,7 +86,8 @@ function continueRebalance(service: Service, status: RebalanceStatus, context: R
     return finishRebalance({ ...status, state: "completed", endedAt: now, message });
   }
   const freeSlots = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
-  // New tasks are placed later in this cycle, so check shortly afterwards whether they got a node.
+  // New tasks are scheduled later in this cycle. Check again shortly afterwards to see whether they were assigned to a
+  // node.
   const recheckAt = created.some(isUnplaced) ? now + times.rebalanceCheckMs : never;
   return { actions: moves.slice(0, freeSlots).map(toStartAction), wakeAt: getMinimum([recheckAt, ...busy]) };
 }
@@ -121,7 +122,7 @@ function isUnplaced(task: Task): boolean {
 
 /**
  * Returns the time until which a move counts toward `Parallelism`. A move counts while the old task is live and the new
- * task is still starting, and then for `Delay` after the new task starts running.
+ * task is still starting. After the new task starts running, the move counts for another `Delay`.
  */
 function getBusyUntil(task: Task, delayMs: number, view: View): readonly Instant[] {
   if (!isLive(task)) return [];
@@ -148,8 +149,8 @@ function computeMoves(service: Service, tasks: readonly Task[], context: Rebalan
 }
 
 /**
- * Whether some node has at least two more tasks of the service than another node that could run them. A smaller
- * imbalance does not justify restarting tasks automatically.
+ * Whether the service's task counts differ by at least two between one node and another node that could run these
+ * tasks. A smaller imbalance does not justify restarting tasks automatically.
  */
 function isUneven(service: Service, context: RebalanceContext): boolean {
   const { view, clusterIndex } = context;

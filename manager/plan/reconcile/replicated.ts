@@ -60,7 +60,8 @@ export function reconcileReplicated(
       .map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
   return mergeResults([
-    // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
+    // Start the waiting tasks before the update step runs, because the update may stop one of these tasks in the same
+    // cycle.
     promote(steadySlots, tasks, input, "running"),
     updateSlots({
       service,
@@ -97,8 +98,8 @@ interface EvaluatedSlot {
 
 function repairOrMove({ slot, evaluations }: EvaluatedSlot, context: ReconcileContext) {
   const hold = reconcileHold(slot, context.service);
-  // Set `isMoving`, so that rolling updates skip a slot that is stopped for a backup or volume move. Its next task gets
-  // the current spec anyway.
+  // Set `isMoving`, so that rolling updates skip a slot that is stopped for a backup or volume move. The slot's next
+  // task gets the current spec anyway.
   if (hold !== undefined) return { slot, isMoving: true, ...hold };
   if (isHealthy(evaluations)) return { slot, isMoving: false, ...noActions };
   return { slot, isMoving: false, ...(move(slot, evaluations, context) ?? repairSlot(slot, context, evaluations)) };
@@ -123,9 +124,9 @@ function hasExitedPermanently(slot: Slot, service: Service): boolean {
 }
 
 /**
- * Sorts slots for scaling down, starting with the slots to keep. Each node's first task comes before any node's second
- * task, and so on. The nodes with the most tasks therefore lose tasks first. On a tie, running tasks come first, and
- * then lower slot numbers.
+ * Sorts slots for scaling down. The slots to keep come first. The first task of every node comes before the second task
+ * of any node, and so on. The nodes with the most tasks therefore lose tasks first. Ties are broken in favor of running
+ * tasks, and then in favor of lower slot numbers.
  */
 function sortByKeepPriority(slots: readonly Slot[]): readonly Slot[] {
   const copies = new Map<NodeId, number>();

@@ -19,8 +19,8 @@ import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskE
 import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./stopping.ts";
 
 /**
- * Stops the tasks in a replica slot that have terminated or must leave their node, and starts a replacement if the
- * restart policy allows it.
+ * Repairs a replica slot. Stops the tasks that have terminated or must leave their node, and starts a replacement if
+ * the restart policy allows it.
  */
 export function repairSlot(
   slot: Slot,
@@ -45,8 +45,8 @@ export function repairSlot(
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
   const hasLiveTask = lost.length < slot.wanted.length;
-  // If a node returns and its global task is gone, do not restart the task here. `reconcileGlobal` treats the slot as
-  // vacant and fills it.
+  // If a node returns and its global task no longer exists, do not restart the task here. `reconcileGlobal` treats the
+  // slot as vacant and creates a new task.
   const isVacant = slot.nodeId !== undefined && newest?.loss === "gone";
   if (newest === undefined || hasLiveTask || isVacant || !shouldRestart(newest.task, slot.tasks))
     return { actions, wakeAt };
@@ -60,9 +60,9 @@ export function repairSlot(
 }
 
 /**
- * Returns when to retry a slot whose task failed during preparation, for example because the image does not exist. The
- * retry waits until the failed task's start time. Without this delay, new tasks would be prepared immediately and would
- * pull from the registry in a tight loop.
+ * Returns the retry time for a slot whose task failed during preparation, for example because the image does not exist.
+ * The retry waits until the time at which the failed task would have started. Without this delay, new tasks would be
+ * prepared immediately and would pull from the registry in a tight loop.
  */
 export function getRetryTime({ task, loss }: TaskEvaluation): Instant {
   return loss === "ended" && task.desiredState === "ready" ? (getStartAfter(task) ?? 0) : 0;
@@ -73,8 +73,8 @@ function mustStop({ loss }: TaskEvaluation): boolean {
 }
 
 /**
- * During an update or rollback, marks the replacement of a task with an older spec as a step of that update, so that it
- * is monitored for failures.
+ * Marks a replacement task as a step of the running update or rollback if the replaced task had an older spec. The
+ * update then monitors the replacement for failures.
  */
 export function markAsUpdateStep(start: StartAction, previous: Task, service: Service): StartAction {
   return isUpdating(service) && previous.specVersion !== service.specVersion ? { ...start, byUpdate: true } : start;
@@ -84,7 +84,7 @@ export function isUpdating({ updateStatus }: Service): boolean {
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }
 
-/** Returns when to re-evaluate a task whose node is down. */
+/** Returns the time at which to re-evaluate a task whose node is down. */
 function getRecheckTime({ task, node }: TaskEvaluation, { service, now }: ReconcileContext): Instant {
   const isUnassigned = !isAssigned(task);
   if ((task.away === undefined && !isUnassigned) || isTerminal(task) || node?.status.state !== "down") return never;
@@ -101,8 +101,8 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   if (Condition === "none") return false;
   if (Condition === "on-failure" && task.status.state === "complete") return false;
   if (MaxAttempts === 0) return true;
-  // A rollback can restore an earlier spec version, so count only the attempts made after the most recent task with a
-  // different spec.
+  // Count only the attempts that were made after the most recent task with a different spec. A rollback can restore an
+  // earlier spec version, so older tasks may have the same version.
   const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);
   const left = remaining.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
   const since = getMaximum([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
@@ -117,8 +117,8 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
 }
 
 /**
- * Starts the replacement tasks whose delay has elapsed and whose predecessor has stopped. If `tasks` contains any task
- * of a slot, it must contain all of that slot's tasks. `steady` lists the slots that need no other action.
+ * Starts each replacement task whose delay has elapsed and whose predecessor has stopped. If `tasks` contains any task
+ * of a slot, it must contain all tasks of that slot. `steady` lists the slots that need no other action.
  */
 export function promote(
   steady: readonly Slot[],
@@ -147,8 +147,8 @@ export function promote(
 }
 
 /**
- * Returns when a waiting task may start. `stopping` lists the other tasks in the same slot that must stop first, in
- * addition to `startAfterTask`.
+ * Returns the time at which a waiting task may start. The task waits for `startAfterTask`, and also for the tasks in
+ * `stopping`, which are in the same slot.
  */
 function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileContext): Instant {
   const { service, view, now } = context;
@@ -169,7 +169,7 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
 
 /**
  * Whether the new task must wait for an old task that is still live. The new task never waits if the old task's node
- * has left the swarm. Otherwise it waits in three cases: that node is up, that node is expected to return, or both
+ * has left the swarm. Otherwise the new task waits if that node is up, if that node is expected to return, or if both
  * tasks are on the same node.
  */
 function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: ReconcileContext): boolean {
@@ -179,8 +179,8 @@ function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Reconcil
 
 /**
  * Builds the replacement for a task that terminated or must leave its node. The restart delay applies only if the task
- * itself terminated. A moved task needs no delay because it is healthy. A node failure needs no delay because the grace
- * period has already passed. The failure count carries over to the replacement.
+ * itself terminated. There is no delay for a moved task, because that task is healthy. There is no delay after a node
+ * failure, because the grace period has already passed. The replacement inherits the failure count.
  */
 export function buildReplacement(
   slot: Slot,

@@ -13,7 +13,7 @@ import { ScenarioRunner } from "../scenario/runner.ts";
 
 const step = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 150_000 }).map((ms) => `wait ${ms}`) },
-  // Simulates a period without a leader. It lasts less than a minute, so no run is missed.
+  // Simulates a period without a leader. The period lasts less than a minute, so no run is missed.
   { weight: 2, arbitrary: fc.integer({ min: 1, max: 59_000 }).map((ms) => `away ${ms}`) },
   { weight: 3, arbitrary: fc.constant("leader") },
   { weight: 4, arbitrary: fc.constant("work") },

@@ -15,8 +15,9 @@ interface ScheduleInput {
 }
 
 /**
- * Performs one step of a scheduled job: closes a finished run, and starts or skips a due run. `job` reconciles the
- * current run and is not called between runs. For a job without a schedule, only `job` is called.
+ * Performs one step of a scheduled job. Records the end of a finished run, and starts or skips a run that is due. The
+ * `job` callback reconciles the current run, and is not called between runs. For a job without a schedule, this
+ * function only calls `job`.
  */
 export function reconcileSchedule({ service, view, now }: ScheduleInput, job: () => JobResult): ReconcileResult {
   const { runs } = service;

@@ -6,8 +6,8 @@ import { type ReconcileResult, setDesiredStates } from "./action.ts";
 
 /**
  * Reconciles a service that a user has stopped or started again. A stopped service runs no tasks, but keeps its history
- * and logs. On start, the earlier tasks are removed, so that their failed attempts and the restart policy cannot block
- * the new tasks. Returns undefined if there is nothing to do.
+ * and logs. When the service is started again, its earlier tasks are removed. Otherwise the restart policy could count
+ * their failed attempts and block the new tasks. Returns undefined if there is nothing to do.
  */
 export function reconcileStoppedService(service: Service, tasks: readonly Task[]): ReconcileResult | undefined {
   if (getServiceSettings(service.spec).isStopped)

@@ -8,9 +8,9 @@ import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.
 import { getReplacementTime, mayRun } from "./down-node.ts";
 
 /*
- * Unless a service updates start-first, two tasks in a slot never run concurrently. A new task waits for the old task
- * to stop, however long the stop grace period is. This file defines when that wait ends if the old task's termination
- * is never reported.
+ * Two tasks in a slot never run concurrently, unless the service uses start-first updates. A new task waits for the old
+ * task to stop, no matter how long the stop grace period is. This file defines when that wait ends if the node never
+ * reports that the old task has terminated.
  */
 
 interface ServiceContext {
@@ -30,8 +30,8 @@ export function isStopping(task: Task): boolean {
 }
 
 /**
- * Returns when a successor may start even though this task's termination has not been reported, or `never` if the
- * successor must wait for the report. A successor that is pinned to the node with the volume data (`homeId`) always
+ * Returns the time at which a successor may start without a report that this task has terminated. Returns `never` if
+ * the successor must wait for the report. A successor that is pinned to the node with the volume data (`homeId`) always
  * waits.
  */
 export function getPresumedStopTime(task: Task, { service, view }: ServiceContext, homeId?: NodeId): Instant {
@@ -39,15 +39,15 @@ export function getPresumedStopTime(task: Task, { service, view }: ServiceContex
   if (isTerminal(task) || node === undefined) return 0;
   if (node.id === homeId) return never;
   if (node.status.state !== "down") return homeId === undefined ? getUnkillableTime(task) : never;
-  // Do not wait if the down node is drained, because the user does not expect it to return. Do not wait indefinitely
-  // either: `skein.on-lost=keep` applies only to tasks that should still be running.
+  // Do not wait if the down node is drained, because the user does not expect that node to return. Also never wait
+  // indefinitely, because `skein.on-lost=keep` applies only to tasks that should still be running.
   const dueAt = getReplacementTime(service, node);
   return node.spec.Availability === "drain" || dueAt === never ? 0 : dueAt;
 }
 
 /**
- * Returns when a stopping task is considered impossible to kill. Current workers report a failed kill, but older
- * workers do not. Without a report, the kill is assumed to have failed one day after the stop grace period.
+ * Returns the time at which a stopping task is assumed to be unkillable. Current workers report a failed kill, but
+ * older workers do not. Without a report, the kill is assumed to have failed one day after the stop grace period ends.
  */
 function getUnkillableTime(task: Task): Instant {
   const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = task.spec.ContainerSpec;

@@ -46,13 +46,13 @@ export interface UpdateInput {
 }
 
 /**
- * Performs one step of a rolling update. The update's progress is not kept in memory, so it survives a leader change.
- * Each call derives the progress from the cluster state: which slots still have outdated tasks, and the state of the
- * tasks that the update created.
+ * Performs one step of a rolling update. The update survives a leader change, because its progress is not kept in
+ * memory. Each call derives the progress from the cluster state. It checks which slots still have outdated tasks, and
+ * the state of the tasks that the update created.
  */
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
-  // Only a slot with several tasks can have an old task to stop in favour of a new task.
+  // An old task can be stopped in favor of a new task only in a slot that has several tasks.
   const slotsWithMultipleTasks = steady.filter(({ wanted }) => wanted.length > 1);
   const handovers = new Map(slotsWithMultipleTasks.map((slot) => [slot, stopReplacedTasks(slot, input)]));
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
@@ -66,8 +66,8 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
 }
 
 /**
- * `dirty` lists the slots that still need updating. `free` lists the dirty slots in which no old task is being stopped
- * in this pass.
+ * `dirty` lists the slots that still have to be updated. `free` is the subset of `dirty` in which no old task is being
+ * stopped in this pass.
  */
 function advanceUpdate(
   input: UpdateInput,
@@ -112,9 +112,9 @@ function selectSteps(
 }
 
 /**
- * Stops a slot's old tasks when its new task is prepared. With start-first, the new task must be running instead.
- * Rolling back a forced restart or a placement change can leave several tasks that match the current spec. In that case
- * the oldest running task is kept.
+ * Stops the old tasks of a slot once the new task is prepared. With start-first, the old tasks are stopped only once
+ * the new task is running. Rolling back a forced restart or a placement change can leave several tasks that match the
+ * current spec. In that case the oldest running task is kept.
  */
 function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
@@ -137,8 +137,8 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const config = getUpdateConfig(service, service.updateStatus);
   const mayStop = (task: Task): boolean => {
     if (survivor.status.state === "running") return true;
-    // Decide by the successor's desired state, not by the update order, which may have changed since the successor was
-    // created. Otherwise a successor that waits for the old task to stop would wait forever.
+    // Check the successor's desired state rather than the update order, because the order may have changed since the
+    // successor was created. Otherwise a successor that waits for the old task to stop would wait forever.
     if (survivor.desiredState === "ready") return canStopPredecessor(survivor, task, view);
     return config.Order !== "start-first";
   };
@@ -157,7 +157,7 @@ function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
 /**
  * Returns the tasks to stop when a slot has several up-to-date tasks. A task that is being moved stops when its
  * successor is running. If no task is being moved, all tasks except `survivor` stop. While any task is on a down node
- * (`away`), it is not yet known which task will be kept, so only a task that is being moved may stop.
+ * (`away`), the task to keep cannot be determined yet. Only a task that is being moved may stop during that time.
  */
 function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): readonly Task[] {
   const reachable = upToDateTasks.filter((task) => task.away === undefined);
@@ -189,8 +189,8 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   }
   const { retryAt, restart } = getRetry(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
-  // Stop an old task that has no node. It serves no traffic, and it could otherwise take the node that its successor
-  // needs.
+  // Stop an old task that has no node. Such a task serves no traffic, and could be scheduled onto the node that its
+  // successor needs.
   const obsoleteTasks = live.filter((task) => task !== keep || !isAssigned(task));
   const count = restart === undefined ? {} : { restart };
   // Stop-first: the successor is prepared while the old task runs, and only then is the old task stopped.
@@ -200,15 +200,15 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   return { actions: [...setDesiredStates(obsoleteTasks, "shutdown"), next], wakeAt: never };
 }
 
-/** Builds a task with the new spec, which is prepared while its predecessor runs. */
+/** Builds a task with the new spec. The task is prepared while its predecessor is still running. */
 function buildSuccessor({ number, nodeId }: Slot): StartAction {
   const place = nodeId === undefined ? {} : { nodeId };
   return { kind: "start", slot: number, ...place, byUpdate: true, desired: "ready" };
 }
 
 /**
- * Returns when to create the next successor. If the previous successor failed before it replaced the running task, the
- * restart delay applies.
+ * Returns the time at which to create the next successor. The restart delay applies if the previous successor failed
+ * before it replaced the running task.
  */
 function getRetry(
   slot: Slot,
@@ -227,8 +227,8 @@ function getRetry(
 const immediateRetry = { retryAt: 0 };
 
 /**
- * Returns the task that represents this slot in the update: the newest task that the update created, or its replacement
- * if it was moved to another node.
+ * Returns the task that represents this slot in the update. This is the newest task that the update created. If that
+ * task was moved to another node, its replacement is returned instead.
  */
 function getNewestUpdateTask(slot: Slot, { service }: UpdateInput, since: Instant): readonly Task[] {
   const current = slot.tasks.filter((task) => task.specVersion === service.specVersion && task.meta.createdAt >= since);
@@ -247,8 +247,8 @@ function getActiveTasks(slot: Slot): readonly Task[] {
 }
 
 /**
- * Returns the time until which an updated slot counts towards `Parallelism`. That is `Delay` after its task has started
- * running or has terminated.
+ * Returns the time until which an updated slot counts toward `Parallelism`. This time is `Delay` after the slot's task
+ * has started running or has terminated.
  */
 function getBusyUntil(task: Task, config: UpdateConfig): Instant {
   if (compareStates(task.status.state, "running") < 0) return isLive(task) ? never : 0;
@@ -260,8 +260,8 @@ function getSettledTime({ status }: Task): Instant {
 }
 
 /**
- * If `MaxFailureRatio` is exceeded, returns the task whose failure is reported as the cause. The ratio is the number of
- * failed slots divided by the number of slots that are updated or still to be updated.
+ * If `MaxFailureRatio` is exceeded, returns the failed task to report as the cause. The ratio is the number of failed
+ * slots divided by the total number of slots that the update has changed or will change.
  */
 function findFailure(
   config: UpdateConfig,
@@ -271,11 +271,11 @@ function findFailure(
   if (config.FailureAction === "continue") return undefined;
   const slotAttempts = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
   // Tools such as swarm-cronjob rerun a one-shot service by updating it. In such a rerun, a task that completes must
-  // not count as a failure. A failure would pause the update before the other slots have run, and the pause would be
-  // pointless because no running tasks need protecting.
+  // not be treated as a failure. A failure would pause the update before the other slots have run. That pause would be
+  // pointless, because there are no running tasks to protect.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = slotAttempts.flatMap(({ made: created }) => {
-    // A slot counts as failed until a later task in that slot has reached the running state.
+    // A slot is treated as failed until a later task in that slot has reached the running state.
     const newest = created.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
     if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
@@ -340,9 +340,9 @@ function completeUpdate(
 }
 
 /**
- * Returns the reason for the rollback, so that the "rollback completed" message can repeat it. Clients may never see
- * the original message, because a rollback can finish instantly, for example if a new task could not be prepared. The
- * prefix `rolledBack` must not change, because older versions store it and match on it.
+ * Returns the reason for the rollback, so that the "rollback completed" message can repeat the reason. Clients may
+ * never see the original message, because a rollback can finish instantly. This happens, for example, if a new task
+ * could not be prepared. The prefix `rolledBack` must not change, because older versions store and match that text.
  */
 function getRollbackReason({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";

@@ -4,14 +4,16 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import type { Canary } from "../../../model/release/canary.ts";
 import type { Task } from "../../../model/task/task.ts";
 
-/** The number of requests to the canary tasks and of error responses, as counted by the leader. */
+/**
+ * The number of requests that the canary tasks received, and the number of error responses, as counted by the leader.
+ */
 interface ResponseCounts {
   readonly requests: number;
   readonly errors: number;
 }
 
 export interface CanaryObservation {
-  /** The canary tasks, if all of them are running. Otherwise empty. */
+  /** The canary tasks. The list is empty unless all canary tasks are running. */
   readonly running: readonly Task[];
   /**
    * The response counts, or undefined if no HTTP route sends traffic to the canary tasks. `since` is the time at which
@@ -23,12 +25,12 @@ export interface CanaryObservation {
 export type CanaryDecision = { readonly kind: "wait" } | { readonly kind: "promote" | "fail"; readonly reason: string };
 
 /**
- * The minimum number of errors that fails a canary before its observation period ends. Fewer errors among the first
- * requests could be due to chance.
+ * The minimum number of errors needed to fail a canary before its observation period ends. A smaller number of errors
+ * among the first requests could be a coincidence.
  */
 const earlyFailureErrorsMin = 10;
 
-/** Decides whether to promote a canary update or to fail it. The planner handles canary tasks that exit. */
+/** Decides whether a canary update is promoted or fails. Canary tasks that exit are handled by the planner instead. */
 export function evaluateCanary(
   canary: Canary,
   { running, responses }: CanaryObservation,

@@ -18,15 +18,15 @@ import { setPhase, setStatus } from "./status.ts";
  */
 
 /**
- * Handles canary tasks whose canary phase is over: promotes them to replicas if the update was promoted, and stops them
- * otherwise.
+ * Handles canary tasks after the canary phase has ended. If the update was promoted, the tasks become replicas.
+ * Otherwise they are stopped.
  */
 export function promoteOrStopCanaries(tasks: readonly Task[], service: Service): readonly Action[] {
   const { state = "", hold } = service.updateStatus ?? {};
   const { isStopped } = getServiceSettings(service.spec);
   return tasks.flatMap((task): readonly Action[] => {
-    // After a rollback, keep the canary tasks in the history until the next update, so that their logs can help explain
-    // the failure.
+    // After a rollback, keep the canary tasks in the history until the next update, so that users can read their logs
+    // to investigate the failure.
     if (task.specVersion !== service.specVersion)
       return setDesiredStates([task], state.startsWith("rollback") ? "shutdown" : "remove");
     if (!isStopped && hold !== undefined && hold.phase !== "canary_failed") return [];
@@ -96,8 +96,8 @@ function selectSlots(replicas: readonly Task[], canaries: readonly Task[], count
 }
 
 /**
- * Starts a canary task in each selected slot that needs one. If a canary task's node is lost or drained, the task is
- * replaced immediately, and this is not counted as a restart.
+ * Starts a canary task in each selected slot that needs one. If the node of a canary task fails or is drained, the task
+ * is replaced immediately. This replacement is not counted as a restart.
  */
 function fillSlots(
   activeCanaries: readonly Task[],

@@ -19,8 +19,8 @@ export function findUnreadyDependency(service: Service, names: readonly string[]
 }
 
 /**
- * Looks up a dependency by name. A service in a stack can depend only on services in the same stack, because its status
- * message would otherwise reveal the state of other stacks.
+ * Looks up a dependency by name. A service in a stack can depend only on services in the same stack. Otherwise the
+ * status message of the service would reveal the state of other stacks.
  */
 function findDependency({ spec }: Service, name: string, view: View): Service | undefined {
   const stack = spec.Labels[stackLabel];
@@ -46,8 +46,8 @@ function getAwaitedEvent(service: Service, view: View): string | undefined {
   if (mode.kind === "replicated" && mode.replicas === 0) return undefined;
   if (!tasks.some(isAvailable)) return "start";
   if (updateStatus === undefined) return undefined;
-  // Wait while the dependency is running its own release command, such as a migration. Also wait during its rolling
-  // update, which may stop its only task.
+  // Wait while the dependency is running its own release command, such as a migration. Also wait during a rolling
+  // update of the dependency, because that update may stop the dependency's only task.
   const isMigrating = updateStatus.hold !== undefined && !isCanaryPhase(updateStatus.hold);
   const state = getReportedUpdateState(updateStatus);
   return isMigrating || state === "updating" || state === "rollback_started" ? "finish its update" : undefined;

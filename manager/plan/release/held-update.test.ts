@@ -139,7 +139,7 @@ test("runs a new image only after its release command has succeeded, and never r
       };
       for (const [step, action] of steps.entries()) {
         if (action === "deploy" || action === "retry web") requested += 1;
-        // If a slot has several stopping tasks, the two modes may name different predecessors.
+        // If a slot has several stopping tasks, incremental and full reconciliation may choose different predecessors.
         const [actual, expected] = [act(incremental, action, step), act(script, action, step, migrated)].map((text) =>
           text.replace(/ after=\S+/g, ""),
         );

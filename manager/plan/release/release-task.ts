@@ -17,9 +17,10 @@ import { findUnreadyDependency } from "./dependencies.ts";
 import { setPhase, setStatus } from "./status.ts";
 
 /*
- * A release task runs the service's release command. It is created with the desired state `ready`, so its node only
- * pulls the image and creates the container. In that state, the task can safely be replaced. Once its desired state is
- * `complete`, the command may have started, so it is retried only if a user requests that.
+ * A release task runs the service's release command. The task is created with the desired state `ready`, so its node
+ * only pulls the image and creates the container. In that state, the task can safely be replaced. Once the desired
+ * state is `complete`, the command may have started. From then on, the command is retried only if a user requests a
+ * retry.
  */
 
 type HeldContext = ReconcileContext & { readonly service: HeldService };
@@ -31,8 +32,8 @@ type HeldContext = ReconcileContext & { readonly service: HeldService };
 const dependencyCheckMs = 1_000;
 
 /**
- * Stops the release tasks that have exited, timed out or are no longer needed. Once a command has started, a rollback
- * or another update does not interrupt it, because a half-applied migration is worse than a completed one.
+ * Stops the release tasks that have exited, timed out or are no longer needed. A rollback or another update never
+ * interrupts a command that has started, because a half-applied migration is worse than a completed migration.
  */
 export function superviseReleaseTasks(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   return mergeResults(

@@ -13,16 +13,16 @@ export function getHoldTaskFields(service: Service, spec: TaskSpec, { release, c
   return {
     release: { timeoutMs: release.timeoutMs },
     spec: buildReleaseTaskSpec(spec, release),
-    // Use a version that no service has. The scheduler then never groups this task with the replicas, and a leader with
-    // an older version never mistakes it for the replacement of an old task.
+    // Use a spec version that no service has. This prevents the scheduler from grouping this task with the replicas. It
+    // also prevents a leader with an older version from mistaking this task for the replacement of an old task.
     specVersion: 0,
     ports: [],
   };
 }
 
 /**
- * Returns the ports of a canary task, based on the new spec. The service's endpoint cannot be used directly, because it
- * still has the ports of the previous spec.
+ * Returns the ports of a canary task, based on the new spec. The service's endpoint cannot be used directly, because
+ * the endpoint still has the ports of the previous spec.
  */
 function getCanaryPorts({ spec, endpoint }: Service): readonly PortConfig[] {
   return (spec.EndpointSpec?.Ports ?? []).flatMap((port) => {

@@ -79,7 +79,7 @@ export class TestLeader {
     return { changes: this.#commit(draft.changes()), results };
   }
 
-  /** Plans a cycle and undoes it, as a leader does when the entry is too large. */
+  /** Plans a cycle and then undoes the plan. A real leader does the same when the Raft entry is too large. */
   #planAndUndo(commands: readonly Command[], observations: readonly Observation[]): void {
     const [mintedIdCount, wakeAt] = [this.#mintedIdCount, this.wakeAt];
     this.#decide(commands, observations);

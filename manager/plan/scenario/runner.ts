@@ -20,7 +20,10 @@ import { Printer } from "./print.ts";
 import { networkSpec, serviceSpec } from "./spec.ts";
 import { moveCommand, storeStatus, volumeReport } from "./volumes.ts";
 
-/** Interprets the scenario language. Each line runs one planning cycle and prints the changes in its entry. */
+/**
+ * Interprets the scenario language. Each line runs one planning cycle, and prints the changes in the resulting Raft
+ * entry.
+ */
 export class ScenarioRunner {
   readonly world: TestLeader;
   readonly print = new Printer(() => this.world.state);
@@ -208,8 +211,8 @@ export class ScenarioRunner {
   }
 
   /**
-   * Simulates the workers: every ready node reports the tasks that were marked `away` while it was down, and moves all
-   * other tasks to their desired state. Repeats until nothing changes.
+   * Simulates the workers. Every ready node reports the tasks that were marked `away` while the node was down. The node
+   * also moves all other tasks to their desired state. This repeats until nothing changes.
    */
   #work(names: readonly string[]): readonly string[] {
     const lines: string[] = [];

@@ -29,7 +29,10 @@ interface Program {
   readonly listeners: readonly (readonly [host: string, port: number])[];
 }
 
-/** Runs a command in a temporary directory. "$DIR" in a file stands for that directory. */
+/**
+ * Runs a command in a temporary directory. "$DIR" in the contents of a file is replaced with the path of that
+ * directory.
+ */
 async function startProgram([command = "", ...args]: readonly string[], program: Program): Promise<Server> {
   const cwd = mkdtempSync(join(tmpdir(), "skein-acme-"));
   for (const [name, content] of Object.entries(program.files ?? {}))

@@ -81,8 +81,8 @@ async function runAction(
   try {
     if (target !== undefined) return await action(change, target);
   } catch (error) {
-    // The swarm has no such network, so pass the request to the engine. It either matches the key as an ID prefix or
-    // reports the error.
+    // The swarm has no such network, so pass the request to the engine. The engine either matches the key as an ID
+    // prefix or reports the error.
     if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
   }
   const response = await relay(context, call);
@@ -119,8 +119,8 @@ async function connect(change: NetworkChange, target: string): Promise<ApiRespon
     await change.context.node.reportContainer({ id: container.id, taskId: attachment.taskId });
     return response;
   } finally {
-    // Rollback errors are ignored so that the original failure is reported. The container's next change repairs any
-    // leftovers.
+    // Ignore rollback errors, so that the original failure is reported. The next network change for this container
+    // cleans up anything that is left over.
     if (response?.status !== 200) await rollBackConnect(change, attachment, before).catch(() => {});
   }
 }
@@ -152,7 +152,8 @@ async function disconnect(change: NetworkChange, target: string): Promise<ApiRes
     return await relay(context, call);
   }
   const response = await reconcileConnections(change, networking);
-  // A container created on swarm networks keeps its attachment, which provides its DNS server and published ports.
+  // A container that was created on swarm networks keeps its attachment, because the attachment provides the
+  // container's DNS server and published ports.
   if (rest.length === 0 && !(attachmentLabel in container.labels))
     await context.node.detach(attachedTask.task.serviceId);
   return response;
@@ -164,8 +165,8 @@ function isTask({ labels }: Container): boolean {
 
 function findConnection({ connections }: Container, target: string): Container["connections"][number] | undefined {
   const swarmConnections = connections.filter(({ swarmId }) => swarmId !== "");
-  // An ID prefix must have at least five characters. A shorter target could be another network's name that matches an
-  // ID prefix by chance.
+  // An ID prefix must have at least five characters. A shorter string could be the name of another network, and match
+  // an ID prefix only by chance.
   return (
     swarmConnections.find(({ network }) => network === target) ??
     swarmConnections.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
@@ -242,8 +243,8 @@ export async function reconcileConnections(
 }
 
 /**
- * Adds the user's endpoint settings that only the engine uses. They come from the request, or from the existing
- * connection if it is being recreated.
+ * Adds the endpoint settings that the user specified and that only the engine uses. The settings come from the request,
+ * or from the existing connection if that connection is being recreated.
  */
 function buildEndpointSettings({ container, body }: NetworkChange, { network, endpoint }: Endpoint): Document {
   if (network.startsWith("skein_gateway_")) return endpoint;

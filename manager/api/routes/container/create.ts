@@ -41,8 +41,8 @@ async function createExec({ engines }: LocalContext, original: Call): Promise<Ap
 }
 
 /**
- * Re-serializes the body, so that the engine gets exactly what was checked. Throws FORBIDDEN for a privileged session,
- * which has root access to the node.
+ * Throws FORBIDDEN for a privileged exec session, because such a session has root access to the node. Otherwise
+ * re-serializes the body, so that the engine receives exactly the data that was checked.
  */
 function withoutPrivileges(call: Call): Call {
   const body = asObject(readJson(call));
@@ -72,7 +72,7 @@ async function createContainer(context: LocalContext, call: Call): Promise<ApiRe
   return await createAndConnect(context, call, { body, endpoints: requestedEndpoints });
 }
 
-/** Maps each requested network that is not an engine network to the ID or name to look up in the swarm. */
+/** The requested networks that are not engine networks. Each value is the ID or name to look up in the swarm. */
 type SwarmTargets = ReadonlyMap<string, string>;
 
 /** The predefined engine networks. Clients send "default" if the user specified no network. */
@@ -224,7 +224,7 @@ async function createAndConnect(
   const response = await bufferResponse(
     context.engine.relay(withBody(call, first === undefined ? body : withPrimaryEndpoint(body, first))),
   );
-  // The error is returned unchanged, because a client that gets "no such image" pulls the image and retries.
+  // Return the error unchanged, because a client that receives "no such image" pulls the image and retries.
   if (response.status !== 201) return response;
   const Container = asString(getField(JSON.parse(response.body.toString("utf8")), "Id"));
   for (const { network, endpoint } of rest) {
@@ -234,7 +234,7 @@ async function createAndConnect(
     if (connectResponse.status === 200) continue;
     const removeRequest = { method: "DELETE", body: new Uint8Array(), signal: AbortSignal.timeout(times.requestMs) };
     await context.engine.relay({ ...call, ...removeRequest }, `/containers/${Container}?force=1`);
-    // Never returns 404, even for a missing network, because clients would mistake it for a missing image.
+    // Never return 404 here, even for a missing network, because clients would interpret a 404 as a missing image.
     throw new SkeinError("UNKNOWN", {
       reason: asString(getField(JSON.parse(connectResponse.body.toString("utf8")), "message")),
     });

@@ -34,7 +34,7 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
   const filterList = (list: unknown): unknown =>
     asArray(list)
       .map((container) => withListedPorts(withListedImage(asObject(container)), hostPorts))
-      // The engine cannot apply is-task, because its own swarm mode is inactive.
+      // Apply the `is-task` filter here. The engine cannot apply it, because the engine's own swarm mode is inactive.
       .filter((container) => isTask !== false || !(taskLabel in asObject(container["Labels"])))
       .filter((container) => hasPort?.(container) ?? true)
       .slice(0, limit > 0 ? limit : undefined);
@@ -99,7 +99,7 @@ function buildEngineUrl(
   };
   const params = new URLSearchParams(query);
   params.set("filters", JSON.stringify(translatedFilters));
-  // The limit is applied later, because containers that Skein filters out must not count toward it.
+  // Apply the limit later, because containers that Skein filters out must not count toward the limit.
   if ((isTask === false || filtersPorts) && Number(params.get("limit") ?? 0) > 0) {
     params.delete("limit");
     params.set("all", "1"); // As in the engine, a limit implies `all`.

@@ -23,8 +23,8 @@ const optionalReservationTimeoutMs = 5_000;
 
 /**
  * Routes that change a container's state. For a standalone container on a swarm network, the response is delayed until
- * the managers have stored the new state. The container's ports and network are then already free when the user runs
- * the next command, such as `docker network rm`.
+ * the managers have stored the new state. This ensures that a stopped container has released its ports and network
+ * before the user runs the next command, such as `docker network rm`.
  */
 export function lifecycleRoutes(): readonly LocalRoute[] {
   const startRoutes = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
@@ -73,9 +73,9 @@ async function reserve(context: LocalContext, call: Call, container: Container):
   );
   const requestAttachment = (request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment> =>
     withTimeout(timeoutMs, call.signal, async (signal) => {
-      // First report the container's current state and wait for it to be committed. A "stopped" report releases the
-      // container's ports, and reports are sent separately from this request. If such a report arrived after the
-      // reservation, it would cancel the reservation, and the node would never receive the ports.
+      // First report the container's current state, and wait until the report is committed. State reports are sent
+      // separately from this request, and a "stopped" report releases the container's ports. If such a report arrived
+      // after the reservation, it would cancel the reservation, and the node would never receive the ports.
       if (request.Id !== undefined) await context.node.reportContainer(toContainerKey(container));
       return await context.node.attach(
         { ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) },
@@ -104,8 +104,8 @@ async function reserve(context: LocalContext, call: Call, container: Container):
 const leaderErrorCodes: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
 
 /**
- * Whether the container is still waiting for its requested static address. This happens if the address was in use by
- * another container when this container was created.
+ * Whether the container is still waiting for its requested static address. This happens if another container was using
+ * the address when this container was created.
  */
 function lacksStaticAddress({ task }: AttachedTask): boolean {
   return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {

@@ -10,13 +10,13 @@ import { asArray } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 
 /**
- * The maximum time allowed between the event subscription of `docker stats` and its container list request. In practice
- * the list request follows immediately.
+ * The maximum delay between the two requests of `docker stats`: the event subscription and the container list. In
+ * practice the list request follows immediately.
  */
 const listWindowMs = 2_000;
 /**
- * The maximum number of containers on other nodes. The CLI opens one connection per container, and all of these
- * connections pass through the leader.
+ * The maximum number of containers on other nodes that `docker stats` shows. The CLI opens one connection per
+ * container, and all of these connections pass through the leader.
  */
 const maxRemoteContainers = 200;
 
@@ -29,11 +29,12 @@ interface EventSubscription {
 
 /**
  * Makes `docker stats` on a manager include tasks on other nodes. `docker stats` requests the same container list as
- * `docker ps`, but the list for `ps` must stay local, because scripts remove the containers in it.
+ * `docker ps`. The list for `ps` must contain only local containers, because scripts remove the containers that `ps`
+ * lists.
  *
- * The two commands are distinguished by how they use connections. Every docker command pings first and sends its next
- * request on the same connection. For `stats`, that request is the endless event stream, so its list request must open
- * a new connection. The list request of `ps` never does.
+ * The two commands can be distinguished by how they use connections. Every docker command pings first and sends its
+ * next request on the same connection. For `stats`, that request is the endless event stream, so `stats` must open a
+ * new connection for its list request. `ps` never opens a new connection for its list request.
  */
 export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
   const subscriptions = new Set<EventSubscription>();

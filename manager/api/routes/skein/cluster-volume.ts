@@ -63,8 +63,8 @@ async function forgetVolume(manager: ManagerBackend, { params, query, signal }: 
   const name = params["id"] ?? "";
   const node = requireNode(query);
   const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
-  // Prefer the unavailable copy. A new host may have the same hostname as a removed host, so the hostname can match two
-  // copies.
+  // A new host may have the same hostname as a removed host, so the hostname can match two copies of the volume. Prefer
+  // the copy that is unavailable.
   const lostCopies = found.filter((copy) => holdsData(copy) && getAvailability(manager.view(), copy) !== "available");
   const [copy, other] = lostCopies.length > 0 ? lostCopies : found;
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
@@ -100,8 +100,8 @@ function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: 
 }
 
 /**
- * Returns the copies on the given node. Matches the node ID and hostname stored in each copy first, because the node
- * may have been removed.
+ * Returns the volume copies on the given node. The node may have been removed, so `node` is first compared with the
+ * node ID and hostname that are stored in each copy.
  */
 function filterCopiesOnNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
   const found = copies.filter(({ nodeId, hostname }) => nodeId === node || hostname === node);

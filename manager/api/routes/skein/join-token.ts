@@ -10,15 +10,17 @@ import { readJson } from "../../http/body.ts";
 import { asObject } from "../../json.ts";
 
 /**
- * Routes that create join tokens. The request is safe to retry: a retry creates a second token, but no client has
- * received the first token.
+ * Routes that create join tokens. The request is safe to retry. A retry creates a second token, but that is harmless,
+ * because no client has received the first token.
  */
 export function joinTokenRoutes(): readonly ClusterRoute[] {
   return [{ method: "POST", path: "/skein/v1/join-tokens", isRepeatable: true, handle: createJoinToken }];
 }
 
 const maxLifetimeSeconds = 10 * 365 * 86_400;
-/** The size limit for a token's labels. They are stored in the cluster object, which must stay small. */
+/**
+ * The size limit for a token's labels. The labels are stored in the cluster object, and that object must stay small.
+ */
 const maxLabelBytes = 4096;
 
 async function createJoinToken(manager: ManagerBackend, call: Call): Promise<ApiResponse> {

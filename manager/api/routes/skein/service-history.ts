@@ -29,8 +29,8 @@ async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiRespons
 }
 
 /**
- * Returns the revisions, newest first. The oldest stored revision has no predecessor to compare with, so its changes
- * are unknown unless it is revision 1.
+ * Returns the revisions, newest first. The changes of the oldest stored revision are unknown, because there is no
+ * earlier revision to compare it with. Revision 1 is the exception.
  */
 function convertHistory(service: Service): readonly answer.Revision[] {
   const { number: running } = getCurrentRevision(service);

@@ -81,7 +81,7 @@ async function requestProgress(
   signal: AbortSignal,
 ): Promise<ServiceMove["Progress"]> {
   const timeout = AbortSignal.any([signal, AbortSignal.timeout(progressTimeoutMs)]);
-  // The status is still useful without the progress, so a node that does not respond causes no error.
+  // Ignore errors from a node that does not respond. The status is still useful without the progress.
   const progress = await manager
     .queryClientOf(move.from)
     ?.sendQuery(moveProgressTopic, move.id, timeout)

@@ -83,7 +83,10 @@ function signCertificate(issuer: Issuer, { certificate_request, hosts, subject, 
   return issuer.sign({ nodeId: asId(subject.CN), clusterId: asId(unit.O), role, publicKey, validity }, realRandom);
 }
 
-/** Builds a new root certificate from the request, as cfssl does. Only the key and name match the original root. */
+/**
+ * Builds a new root certificate from the request, as cfssl does. The new certificate shares only its key and name with
+ * the original root.
+ */
 function rebuildRoot(name: string, publicKey: Buffer): string {
   const subject = encodeName([[oids.commonName, name]], printable);
   const extensions = rootExtensions(publicKey);

@@ -26,9 +26,9 @@ export class SimulatedTarget {
 }
 
 /**
- * A simulated node whose volumes each hold a transaction counter. A job processes one volume per step, so that faults
- * and writes can occur partway through. The node does not check that a task is stopped, because the tests must verify
- * that the leader ensures this.
+ * A simulated node. Each of its volumes holds a transaction counter. A job processes one volume per step, so that
+ * faults and writes can occur in the middle of a job. The node does not check whether a task is stopped, because the
+ * tests must verify that the leader stops the task.
  */
 export class SimulatedNode {
   readonly volumes = new Map<string, number>();

@@ -125,7 +125,7 @@ export class Simulation {
     }
   }
 
-  /** Advances the clock by `ms`, running the planner and the backup loop at each wake-up time that they request. */
+  /** Advances the clock by `ms`. The planner and the backup loop run at each of their requested wake-up times. */
   wait(ms: number): this {
     const end = this.leader.now + ms;
     do {
