@@ -143,7 +143,7 @@ describe("desired state", () => {
     expect([app, back].map((id) => buildDesired(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
   });
 
-  test("keeps assignments that have no address out of the nftables rules", () => {
+  test("generates no nftables rules for assignments that have no address", () => {
     const blank = items.map((item): AssignmentItem => {
       if (item.kind === "peer") return { ...item, dataPathAddress: "" };
       if (item.kind === "task") return { ...item, gatewayAddress: "" };
@@ -219,7 +219,7 @@ describe("host rules", () => {
 });
 
 describe("rules inside a container", () => {
-  test("includes only services on the container's networks", () => {
+  test("includes only the services on the container's networks in its rules", () => {
     const rules = buildVipRules(getVirtualServices(desired.networks, [app]));
     expect(rules).toContain("dnat to numgen random mod 2 map { 0 : 10.0.1.10, 1 : 10.0.1.11 };");
     expect(rules).toContain("add element ip skein services { 10.0.1.100 : goto to-10-0-1-100 }");
@@ -227,7 +227,7 @@ describe("rules inside a container", () => {
     expect(buildVipRules(getVirtualServices(desired.networks, [back]))).not.toContain("10.0.1.");
   });
 
-  test("omits random selection for a single backend", () => {
+  test("uses no random backend selection for a service with a single backend", () => {
     const single = items.map(
       (item): AssignmentItem => (item.kind === "service" ? { ...item, backends: item.backends.slice(0, 1) } : item),
     );
@@ -277,7 +277,7 @@ describe("mesh", () => {
     { do: "replaceRoute", to: "10.200.254.0/24", via: "10.200.254.1", link: "mesh0" },
   ];
 
-  test("sets up the mesh from scratch and then makes no further changes", () => {
+  test("sets up the mesh from scratch, and plans no further changes once it exists", () => {
     expect(planMeshSetup(desired, 1_450, emptyMesh)).toEqual([
       { do: "addVxlan", link: "mesh0", mac: "02:ee:00:00:00:01", mtu: 1_450, ...vxlan },
       { do: "addAddress", link: "mesh0", address: "10.200.1.1/32" },
@@ -338,17 +338,17 @@ describe("DNS names", () => {
     ["rr", ["10.0.2.30"]],
     ["example.org", undefined],
     ["web.back", undefined],
-  ])("resolves %s", (name, addresses) => {
+  ])("resolves the DNS name %s", (name, addresses) => {
     expect(lookUp(name)).toEqual(addresses);
   });
 
-  test("resolves names according to the client's networks", () => {
+  test("resolves only the names on the client's networks", () => {
     expect(lookUp("web", "10.200.1.11")).toBeUndefined();
     expect(lookUp("rr", "10.200.1.11")).toEqual(["10.0.2.30"]);
     expect(lookUp("rr", "10.200.1.99")).toBeUndefined();
   });
 
-  test("resolves reverse lookups", () => {
+  test("resolves virtual IPs and task addresses back to names", () => {
     expect(lookUpPointer(zone, "10.200.1.10", "100.1.0.10.in-addr.arpa")).toBe("web.app");
     expect(lookUpPointer(zone, "10.200.1.10", "11.1.0.10.in-addr.arpa.")).toBe("web.2.t-web2.app");
     expect(lookUpPointer(zone, "10.200.1.11", "100.1.0.10.in-addr.arpa")).toBeUndefined();

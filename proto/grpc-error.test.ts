@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { SkeinError } from "../base/error.ts";
 import { fromServiceError, getRedirect, NotLeaderError, toServiceError } from "./grpc-error.ts";
 
-test("converts an error correctly when several calls fail with the same error object", () => {
+test("returns the correct error to each call when several calls share one error object", () => {
   // When leadership is lost, all pending calls fail with the same error object.
   const failure = new SkeinError("OUTCOME_UNKNOWN", {});
   for (let caller = 0; caller < 3; caller += 1) {

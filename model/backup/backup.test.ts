@@ -38,7 +38,7 @@ describe("labels", () => {
     ["label=com.docker.stack.namespace=../cluster", "the stack name"],
     ["label=skein.backup.to", undefined],
     ["global", "only replicated services"],
-  ])("handles %s", (option, message) => {
+  ])("rejects an invalid or incomplete backup setting: %s", (option, message) => {
     if (message === undefined) expect(() => parse(option, "skein.backup.keep=1d")).toThrow("requires the label");
     else expect(() => parse(option)).toThrow(message);
   });
@@ -61,13 +61,13 @@ describe("targets", () => {
     [{ Key: "hunter2" }, "invalid Key"],
     [{ ClusterKeep: "7d" }, "requires ClusterSchedule"],
     [{ ClusterSchedule: "never" }, "ClusterSchedule"],
-  ])("rejects %j without including a secret in the error", (change, message) => {
+  ])("rejects the invalid target settings %j without revealing credentials in the error", (change, message) => {
     const apply = () => applyTargetRequest({ ...s3, ...change }, undefined);
     expect(apply).toThrow(message);
     expect(apply).not.toThrow("hunter2");
   });
 
-  test("changes only the fields that an update contains", () => {
+  test("updates only the target fields that the request contains", () => {
     const before = applyTargetRequest({ ...s3, ClusterSchedule: "@daily", ClusterKeep: "7d" }, undefined);
     expect(applyTargetRequest({ Credentials: { SecretAccessKey: "new" }, ClusterSchedule: "" }, before)).toEqual({
       url: "s3:https://s3.example.com/bucket",
@@ -78,12 +78,12 @@ describe("targets", () => {
   });
 });
 
-test("rejects a node's snapshot ID if restic could mistake it for an option", () => {
+test("rejects a snapshot ID from a node if restic could mistake the ID for an option", () => {
   expect(() => parseJobReport({ state: "complete", snapshotIds: ["--help"] })).toThrow("not a snapshot ID");
   expect(() => parseSnapshotList({ snapshots: [{ id: "latest" }] })).toThrow("not a snapshot ID");
 });
 
-test("retains the newest backup of each period that has a backup", () => {
+test("retains the newest backup of each period, and skips periods without a backup", () => {
   const days = ["2025-12-31", "2026-01-15", "2026-01-31", "2026-03-01", "2026-03-02T01:00Z", "2026-03-02T02:00Z"];
   const backups = days.map((day) => ({ day, time: Date.parse(day) }));
   const retain = (policy: string) => [...selectRetained(backups, parseRetention(policy, ""))].map(({ day }) => day);
@@ -112,7 +112,7 @@ describe("snapshots", () => {
     { id: "manual", tags: [] },
   ];
 
-  test("lists only backups whose snapshots are all committed", () => {
+  test("lists a backup only if all of its snapshots are committed", () => {
     const backups = findBackups(snapshots, "db");
     expect(backups.map(({ id }) => id)).toEqual(["future", "new", "old", "foreign"]);
     expect(findNewestBackup(backups, 1, now)?.id).toBe("new");

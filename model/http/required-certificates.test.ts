@@ -11,12 +11,15 @@ test.each([
   ["the wildcard cannot be ordered", undefined, [], [wildcard, covered, deeper]],
   ["only the host's own certificate is issued", "cloudflare", [covered], [wildcard, covered, deeper]],
   ["both certificates are issued", "cloudflare", [covered, wildcard], [wildcard, deeper]],
-])("selects the certificates for a wildcard and its hosts when %s", (_title, dnsProvider, issued: string[], hosts) => {
-  const view = {
-    ingress: () => ({ settings: { dnsProvider } }) as Ingress,
-    certificate: (id: string) =>
-      issued.includes(id.replace("acme/", "")) ? ({ issued: {} } as SiteCertificate) : undefined,
-  };
-  const routes = parseRoutes({ "skein.http.host": [wildcard, covered, deeper].join(), "skein.http.port": "80" });
-  expect(listRequiredCertificates(view, routes).map(({ host }) => host)).toEqual(hosts);
-});
+])(
+  "chooses between a wildcard certificate and per-host certificates when %s",
+  (_title, dnsProvider, issued: string[], hosts) => {
+    const view = {
+      ingress: () => ({ settings: { dnsProvider } }) as Ingress,
+      certificate: (id: string) =>
+        issued.includes(id.replace("acme/", "")) ? ({ issued: {} } as SiteCertificate) : undefined,
+    };
+    const routes = parseRoutes({ "skein.http.host": [wildcard, covered, deeper].join(), "skein.http.port": "80" });
+    expect(listRequiredCertificates(view, routes).map(({ host }) => host)).toEqual(hosts);
+  },
+);

@@ -85,7 +85,7 @@ const invalidValues = {
 };
 
 test.each(Object.entries(invalidValues).flatMap(([key, values]) => values.map((value) => [key, value] as const)))(
-  "rejects %s=%j and names the label",
+  "rejects the invalid route label %s=%j and names it in the error",
   (key, value) => {
     const labels = toLabels({ ...minimal, [key]: value });
     expect(() => validateServiceLabels(labels)).toThrow(`label skein.http.${key}:`);
@@ -103,14 +103,14 @@ test.each([
   ],
   [{ ...minimal, "b.host": "shop.test", "b.port": "1", "b.path": "/b", "b.tls": "off" }, "tls=off here, but tls=auto"],
   [Object.fromEntries(Array.from({ length: 33 }, (_, index) => [`r${index}.port`, "1"])), "at most 32 routes"],
-])("rejects the labels %j", (keys, message) => {
+])("rejects the invalid set of route labels %j", (keys, message) => {
   expect(() => validateServiceLabels(toLabels(keys))).toThrow(message);
 });
 
 const check = (use: "auth" | "tls" | "maintenance", content: string) =>
   findContentProblem(use, { Name: "a", Labels: {}, Data: btoa(content) });
 
-test("accepts a password file with comments, CRLF and the hashes of crypt(3)", () => {
+test("accepts a password file that contains comments, CRLF line endings and crypt(3) hashes", () => {
   const lines = [
     "# staff",
     `ann:$2y$05$${"a".repeat(53)}`,
@@ -129,7 +129,10 @@ test.each([
   ["auth", `ann:$2y$13$${"a".repeat(53)}`, "too expensive"],
   ["tls", "-----BEGIN CERTIFICATE-----hunter2", "private key"],
   ["maintenance", "hunter2".repeat(2_001), "larger than 14000 bytes"],
-] as const)("rejects invalid %s content without including it in the error (%#)", (use, content, message) => {
-  expect(check(use, content)).toContain(message);
-  expect(check(use, content)).not.toContain("hunter2");
-});
+] as const)(
+  "rejects invalid %s content without quoting the content in the error (case %#)",
+  (use, content, message) => {
+    expect(check(use, content)).toContain(message);
+    expect(check(use, content)).not.toContain("hunter2");
+  },
+);

@@ -21,12 +21,12 @@ function makeSpec({ label, onLost, ...part }: Part): ServiceSpec {
   };
 }
 
-test.each(["0", "2", "100", "0%", "50%", "100%"])("accepts %s as a task count", (text) => {
+test.each(["0", "2", "100", "0%", "50%", "100%"])("accepts the valid minimum task count %s", (text) => {
   expect(isValidMinAvailable(text)).toBe(true);
 });
 
 test.each(["", "half", "-1", "+1", "1.5", "50 %", "%", "101%", "1e3", "0x2", "9999999999"])(
-  "rejects %s as a task count",
+  "rejects the invalid minimum task count %s",
   (text) => {
     expect(isValidMinAvailable(text)).toBe(false);
   },

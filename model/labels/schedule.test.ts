@@ -18,20 +18,23 @@ describe("cron steps with a start value", () => {
     ["0 0 1 feb/5 *", ["2026-02-01T00:00", "2026-07-01T00:00", "2026-12-01T00:00"]],
     ["0 0 * * MON/2", ["2026-01-02T00:00", "2026-01-05T00:00", "2026-01-07T00:00"]],
     ["0 0 * * 7/2", ["2026-01-04T00:00", "2026-01-11T00:00", "2026-01-18T00:00"]],
-  ])("treats a cron step with a start value as running to the end of the field's range: %s", (expression, expected) => {
+  ])("repeats a cron step from its start value up to the field's maximum: %s", (expression, expected) => {
     validateSchedule({ "skein.schedule": expression }, true);
     expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 3)).toEqual(expected);
   });
 
-  test.each(["60/5 * * * *", "0/0 * * * *", "0 0 0/2 * *", "0 0 * * 8/2"])("rejects %s", (expression) => {
-    expect(() => validateSchedule({ "skein.schedule": expression }, true)).toThrow(
-      `'${expression}' is not a valid cron`,
-    );
-  });
+  test.each(["60/5 * * * *", "0/0 * * * *", "0 0 0/2 * *", "0 0 * * 8/2"])(
+    "rejects the invalid cron expression %s",
+    (expression) => {
+      expect(() => validateSchedule({ "skein.schedule": expression }, true)).toThrow(
+        `'${expression}' is not a valid cron`,
+      );
+    },
+  );
 });
 
 describe("daylight saving", () => {
-  test("runs once when daylight saving skips the scheduled time", () => {
+  test("runs a job once when a daylight saving change skips its scheduled time", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-03-27T12:00:00Z", 3)).toEqual([
       "2026-03-28T01:30",
       "2026-03-29T01:00",
@@ -39,7 +42,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("runs once when daylight saving repeats the scheduled time", () => {
+  test("runs a job only once when a daylight saving change repeats its scheduled time", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-10-23T12:00:00Z", 3)).toEqual([
       "2026-10-24T00:30",
       "2026-10-25T00:30",
@@ -47,7 +50,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("keeps a half-hourly schedule running through both clock changes", () => {
+  test("keeps a half-hourly schedule running through both daylight saving changes", () => {
     expect(nextRuns("*/30 * * * *", "Europe/Berlin", "2026-03-29T00:10:00Z", 3)).toEqual([
       "2026-03-29T00:30",
       "2026-03-29T01:00",
@@ -75,7 +78,7 @@ test.each([
   ["@yearly", "2027-01-01T00:00"],
   ["0 9 * * MON-FRI", "2026-01-01T09:00"],
   ["0 0 L * *", "2026-01-31T00:00"],
-])("computes a schedule's next run times from the start of 2026: %s", (expression, next) => {
+])("computes the first run times in 2026 for the schedule %s", (expression, next) => {
   expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 1)).toEqual([next]);
 });
 

@@ -109,7 +109,7 @@ test.each(invalidCases)("rejects $what", ({ labels, text }) => {
   expect(() => validateServiceLabels(labels)).toThrow(text);
 });
 
-test("accepts labels outside the skein namespace unchanged", () => {
+test("accepts labels that do not have the `skein.` prefix", () => {
   expect(() => validateServiceLabels({ "com.example.tier": "web", "skein.on-lost": "keep", skein: "" })).not.toThrow();
   expect(() => validateServiceLabels({ constructor: "acme" })).not.toThrow();
 });

@@ -33,7 +33,7 @@ test("parses each label lazily and only once per spec", () => {
   expect(read).toEqual(["skein.on-lost", "skein.lost-after"]);
 });
 
-test("throws only for the setting whose label is invalid", () => {
+test("throws when an invalid setting is read, but still returns the other settings", () => {
   const settings = getServiceSettings(makeSpec({ "skein.affinity": "near db" }));
   for (let time = 0; time < 2; time += 1) expect(() => settings.affinity).toThrow("label skein.affinity");
   expect(settings.isStopped).toBe(false);

@@ -14,7 +14,7 @@ test.each([
   `busybox@${digest}`,
   "[::1]:5000/app",
   "Registry/app",
-])("accepts %s", (reference) => {
+])("accepts the valid image reference %s", (reference) => {
   expect(isImageReference(reference)).toBe(true);
 });
 
@@ -33,6 +33,6 @@ test.each([
   "a".repeat(256),
   "f".repeat(64),
   `${"a".repeat(60_000)}!`,
-])("rejects %s", (reference) => {
+])("rejects the invalid image reference %s", (reference) => {
   expect(isImageReference(reference)).toBe(false);
 });

@@ -27,7 +27,7 @@ const validDescription: NodeDescription = {
 };
 
 describe("node description", () => {
-  test("accepts valid input unchanged", () => {
+  test("returns a valid node description unchanged", () => {
     expect(parseDescription(bytes(validDescription))).toEqual(validDescription);
   });
 
@@ -90,7 +90,7 @@ describe("task report", () => {
     hostPorts: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" }],
   };
 
-  test("accepts valid input unchanged", () => {
+  test("returns a valid task report unchanged", () => {
     expect(parseReport(bytes(report))).toEqual(report);
   });
 

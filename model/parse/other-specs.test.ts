@@ -70,7 +70,7 @@ describe("networks", () => {
     [{ IPAM: { Config: [{ Gateway: "10.0.0.1" }] } }, 400, "Subnet must be provided"],
     [{ IPAM: { Driver: "weave" } }, 501, "IPAM.Driver"],
     [{ ConfigFrom: { Network: "x" } }, 400, "ConfigFrom"],
-  ])("rejects %j", (overrides, http, text) => {
+  ])("rejects the invalid network settings %j", (overrides, http, text) => {
     const found = validate({ Name: "net", ...overrides });
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
@@ -98,7 +98,7 @@ describe("nodes", () => {
       { Role: "worker", Availability: "drain", Labels: { "skein.drain": "soon" } },
       'rpc error: code = InvalidArgument desc = label skein.drain: invalid value "soon"; the only valid value is "now"',
     ],
-  ])("rejects %j", (json, text) => {
+  ])("rejects the invalid node spec %j", (json, text) => {
     expect(captureError(() => parseNodeSpec(json))).toEqual({ http: 400, text });
   });
 });
@@ -120,7 +120,7 @@ describe("secrets and configs", () => {
     expect(validate({ Name, Data: "eA==" })?.text).toContain("invalid name, only 64 [a-zA-Z0-9-_.] characters allowed");
   });
 
-  test("enforces the exact size limit", () => {
+  test("enforces the size limit to the exact byte", () => {
     expect(validate({ Name: "a", Data: bytes(511_999) })).toBeUndefined();
     const text = "secret data must be larger than 0 and less than 512000 bytes";
     expect(validate({ Name: "a", Data: bytes(512_000) })?.text).toContain(text);
@@ -190,7 +190,7 @@ describe("swarm spec", () => {
     [{ CAConfig: { SigningCAKey: "x" } }, 400, "SigningCAKey: the matching certificate is missing"],
     [{ Raft: { ElectionTick: 3 } }, 501, "Raft.ElectionTick: the election timing cannot be changed"],
     [{ Raft: { HeartbeatTick: 2 } }, 501, "Raft.HeartbeatTick"],
-  ])("rejects %j", (json, http, text) => {
+  ])("rejects the invalid swarm settings %j", (json, http, text) => {
     const found = captureError(() => validateSwarmSpec(parseSwarmSpec(json), defaultSwarmSpec));
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);

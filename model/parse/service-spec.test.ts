@@ -285,7 +285,7 @@ test.each(unsupportedSpecs)("responds with 501 for %s", (_, spec) => {
   expect(getRejection(spec)?.http).toBe(501);
 });
 
-test("adds swarmkit's prefix only to validation errors", () => {
+test('adds swarmkit\'s "rpc error" prefix to validation errors but not to JSON type errors', () => {
   expect(getRejection(service({ Name: "" }))?.text).toBe(
     "rpc error: code = InvalidArgument desc = meta: name must be provided",
   );
@@ -350,7 +350,7 @@ describe("specs sent by real clients", () => {
     expect(parseServiceSpec(sent)).toMatchObject({ Name: "web", EndpointSpec: { Mode: "vip" } });
   });
 
-  test("returns the same spec when a client sends a parsed spec back", () => {
+  test("leaves an already parsed spec unchanged when it is parsed again", () => {
     const sent = container({
       Init: false,
       StopGracePeriod: 0,

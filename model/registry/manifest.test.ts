@@ -21,7 +21,7 @@ test.each([
   [{ layers: [{ ...blob, size: -1 }] }, "lacks a SHA-256 digest"],
   [{ layers: [{ ...blob, mediaType: "a/b\r\nc: d" }] }, "lacks a SHA-256 digest"],
   [{ layers: [{ ...blob, urls: ["https://example.com"] }] }, "foreign layers"],
-])("rejects a manifest with %j", (fields, message) => {
+])("rejects a manifest with the invalid fields %j", (fields, message) => {
   const document = toDocument({ config: blob, layers: [], ...fields });
   expect(() => describeImage(digestOf(1), [document], platform)).toThrow(message);
 });

@@ -12,7 +12,7 @@ test.each([
   expect(parseRegistryReference(image)).toEqual(parts);
 });
 
-test("adds the default tag and removes the digest", () => {
+test("adds the default tag to an image name and removes its digest", () => {
   expect(["host:5000/app", "app:1@sha256:ab"].map(getTaggedName)).toEqual(["host:5000/app:latest", "app:1"]);
 });
 
@@ -31,7 +31,7 @@ test.each([
   expect(listRegistryOrigins(registry, toRegistrySettings({ RegistryConfig }), false)).toEqual(origins);
 });
 
-test("does not bypass the engine's mirror or proxy", () => {
+test("does not contact a registry directly if the engine uses a mirror or proxy", () => {
   const mirrored = toRegistrySettings({ RegistryConfig: { Mirrors: ["https://mirror.example"] } });
   expect(listRegistryOrigins("docker.io", mirrored, false)).toEqual([]);
   const proxied = toRegistrySettings({ RegistryConfig, HttpsProxy: "http://proxy.example" });

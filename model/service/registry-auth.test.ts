@@ -17,7 +17,7 @@ test.each([
 
 const encoded = (text: string) => Buffer.from(text).toString("base64url");
 
-test("binds credentials stored by an older version to their registry", () => {
+test("adds the registry name to credentials that an older version stored", () => {
   const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
   expect(getAuthForImage(stored, "registry.corp/web")).toBe(stored);
   const { registryAuth = "" } = withRegistryBoundAuth({
@@ -28,7 +28,7 @@ test("binds credentials stored by an older version to their registry", () => {
   expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
 });
 
-test("encodes bound credentials as padded base64url", () => {
+test("encodes credentials as padded base64url after adding the registry name", () => {
   const bound = bindAuthToRegistry(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
   expect(bound).toMatch(/^[\w-]+={0,2}$/);
   expect(bound.length % 4).toBe(0);

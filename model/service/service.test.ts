@@ -13,7 +13,7 @@ test.each([
   expect(getMode(mode)).toEqual(expected);
 });
 
-test("uses the node id in the name of a global service's task", () => {
+test("includes the node ID in the task name for a global service", () => {
   expect(formatTaskName("web", 3, "node1", "task1")).toBe("web.3.task1");
   expect(formatTaskName("agent", 0, "node1", "task1")).toBe("agent.node1.task1");
 });

@@ -52,7 +52,7 @@ test.each([
   expect(expandText("Env A", text, createTemplateContext(task, node))).toBe(expanded);
 });
 
-test("uses the node id as the slot of a global service's task", () => {
+test("expands the slot to the node ID for a task of a global service", () => {
   expect(
     expandText("", "{{.Task.Slot}} {{.Task.Name}}", createTemplateContext(sampleTask("t2", { slot: 0 }), node)),
   ).toBe("node1 web.node1.t2");
@@ -103,7 +103,7 @@ test.each([
   );
 });
 
-test("shares one evaluation budget across a task's templates", () => {
+test("applies a single evaluation limit to all of a task's templates together", () => {
   const nested = `${"{{range $.Service.Labels}}".repeat(14)}${"{{end}}".repeat(14)}`;
   const expand = (count: number) => () =>
     expandTemplates(
@@ -135,7 +135,7 @@ test("does not expand environment variable names", () => {
   expect(ContainerSpec.Env).toEqual(["{{x}}=1", "{{y", "A=1"]);
 });
 
-test("exposes generic resources as environment variables with Swarm's names", () => {
+test("exposes generic resources in the same environment variables as Docker Swarm", () => {
   const genericResources = [
     { NamedResourceSpec: { Kind: "gpu", Value: "u1" } },
     { NamedResourceSpec: { Kind: "gpu", Value: "u2" } },

@@ -43,7 +43,7 @@ describe("over a real socket", () => {
     });
   }
 
-  test("identifies the Unix user only once per connection", async () => {
+  test("looks up the Unix user only once per connection", async () => {
     const name: unknown = expect.stringMatching(new RegExp(`^${userInfo().username}( \\(.*\\))?$`));
     const caller = { name, role: "admin", from: expect.stringMatching(/^socket on ./) as unknown };
     expect(await fetchCaller()).toEqual(caller);

@@ -65,7 +65,7 @@ test("signs a user in with a token", async () => {
   expect((await sendRequest("/api/services", { ...fromPage, ...signedIn })).status).toBe(401);
 });
 
-test("accepts a browser's client certificate only from the dashboard's origin", async () => {
+test("accepts a browser's client certificate only for requests from the dashboard's origin", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
   const clientTls = { cert: readFileSync(bob.cert), key: readFileSync(bob.key) };

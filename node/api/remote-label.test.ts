@@ -14,7 +14,7 @@ test("lists the addresses at which other hosts can reach a manager's API", () =>
   expect(getLabel(hosts, manager)).toEqual({ "skein.api": "tcp://192.0.2.7:2376,tcp://[2001:db8::7]:99" });
 });
 
-test("returns no label when the node has no remotely reachable manager API", () => {
+test("returns no label unless the node is a manager whose API is reachable from other hosts", () => {
   expect(getLabel(["tcp://127.0.0.1"], manager)).toEqual({});
   expect(getLabel(["tcp://0.0.0.0"], { ...manager, role: "worker" })).toEqual({});
   expect(getLabel(["tcp://0.0.0.0"], undefined)).toEqual({});

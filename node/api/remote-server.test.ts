@@ -56,7 +56,7 @@ function bearer(token: string): { readonly headers: Record<string, string> } {
 const hint = "`skein access grant`";
 
 describe("over TLS", () => {
-  test("gives a client certificate the permissions of its access grant", async () => {
+  test("gives a client with a certificate the permissions of the matching access grant", async () => {
     const port = await endpoint.listen({});
     const alice = endpoint.client("alice");
     endpoint.grant("alice", { kind: "key", digest: alice.digest }, { role: "view" });
@@ -68,7 +68,7 @@ describe("over TLS", () => {
     expect(rejected).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
   });
 
-  test("gives a bearer token the permissions of its access grant", async () => {
+  test("gives a client with a bearer token the permissions of the matching access grant", async () => {
     const port = await endpoint.listen({});
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
     const reply = await requestOverTls(port, "/images/json", bearer("skein_1"));
@@ -100,7 +100,7 @@ describe("over TLS", () => {
     expect(endpoint.base.engine.requests).toEqual([]);
   });
 
-  test("gives the admin role to a certificate signed by the `--tlscacert` CA", async () => {
+  test("gives the admin role to a client whose certificate is signed by the `--tlscacert` CA", async () => {
     const companyCa = endpoint.client("company");
     const port = await endpoint.listen({ clientCa: companyCa.cert });
     const [bob, other] = [endpoint.client("bob", companyCa), endpoint.client("other")];
@@ -132,12 +132,12 @@ describe("over TLS", () => {
     expect(reply).toMatchObject({ status: 503, text: expect.stringContaining(reason) });
   });
 
-  test("responds to plain HTTP with an error that TLS is required", async () => {
+  test("responds to a plain HTTP request with an error that says TLS is required", async () => {
     const reply = await requestWithoutTls(await endpoint.listen({}), "/_ping");
     expect(reply).toMatchObject({ status: 400, text: expect.stringContaining("requires TLS at this address") });
   });
 
-  test("checks access grants against up-to-date state on a follower", async () => {
+  test("uses up-to-date cluster state when a follower checks an access grant", async () => {
     const port = await endpoint.listen({});
     const { manager } = endpoint.base;
     endpoint.node.route = () => ({
@@ -196,7 +196,7 @@ describe("on loopback without TLS", () => {
     ["that loads the API as an image", { "sec-fetch-site": "cross-site" }],
     ["whose hostname resolves to this host", { host: "example.com:2375" }],
     ["whose hostname looks like an IP address", { host: "127.0.0.1.example.com" }],
-  ])("requires a token for requests by a web page %s", async (_, headers) => {
+  ])("requires a token for a request from a web page %s", async (_, headers) => {
     const port = await endpoint.listen();
     endpoint.grant("page", { kind: "token", digest: sha256("skein_1") });
     expect(await requestWithoutTls(port, "/images/json", headers)).toMatchObject({ status: 403 });
@@ -244,7 +244,7 @@ describe("when a grant becomes invalid", () => {
     },
   );
 
-  test("closes a shared connection when the first caller's grant is revoked", async () => {
+  test("closes a connection that several callers share when the first caller's grant is revoked", async () => {
     const port = await endpoint.listen();
     const [first] = ["skein_1", "skein_2"].map((token) =>
       endpoint.grant(token, { kind: "token", digest: sha256(token) }),
@@ -261,7 +261,7 @@ describe("when a grant becomes invalid", () => {
     await cut;
   });
 
-  test("keeps other callers' connections open", async () => {
+  test("keeps the connections of other callers open when a grant is revoked", async () => {
     const { port, grant, cut } = await openConnection();
     endpoint.grant("other", { kind: "token", digest: sha256("skein_2") });
     const options = { ca: endpoint.root.certificate, port, path: "/slow", ...bearer("skein_2") };

@@ -24,13 +24,13 @@ describe("--host accepts dockerd's formats", () => {
     ["[::1]:99", "tcp://[::1]:99", "tcp://[::1]:99"],
     ["unix:///run/x.sock", '{"kind":"unix","path":"/run/x.sock"}', '{"kind":"unix","path":"/run/x.sock"}'],
     ["fd://", '{"kind":"fd"}', '{"kind":"fd"}'],
-  ])("accepts %s", (host, plain, secure) => {
+  ])("accepts the API address %s", (host, plain, secure) => {
     expect(parseHosts(["-H", host])).toEqual([plain]);
     expect(parseHosts([`--host=${host}`, "--tlsverify"])).toEqual([secure]);
   });
 
   test.each(["0.0.0.0", "192.0.2.1:5", "[::]", "[2001:db8::1]:2376", "manager-1.example.com"])(
-    "accepts %s only with TLS",
+    "accepts the API address %s only if TLS is enabled",
     (host) => {
       expect(() => parseHosts(["--host", `tcp://${host}`])).toThrow(
         /^--host: .* would give root access .* add --tlsverify/,
@@ -57,7 +57,7 @@ describe("--host accepts dockerd's formats", () => {
     );
   });
 
-  test("rejects the engine's own socket", () => {
+  test("rejects the Docker Engine's socket as an API address", () => {
     const more = (path: string) => getExtraSocketPaths(parseSettings(["--host", `unix://${path}`]));
     expect(more("/run/skein/skein.sock")).toEqual([]);
     expect(more("/run/x.sock")).toEqual(["/run/x.sock"]);
@@ -96,7 +96,7 @@ describe("TLS", () => {
     [["--tlsverify=false"], '--tlsverify: "false" is not supported, because TLS clients are always verified'],
     [["--tlsverify", "--tlscert=/c"], "--tlscert and --tlskey must be used together"],
     [["--tlsverify", "--tlscacert=ca.pem"], '--tlscacert: "ca.pem" must be an absolute path'],
-  ])("rejects %j", (argv, reason) => {
+  ])("rejects the invalid TLS flags %j", (argv, reason) => {
     expect(() => parseSettings([...host, ...argv])).toThrow(reason);
   });
 

@@ -39,7 +39,7 @@ test("issues a certificate for all of the host's names and addresses", async () 
   expect(certificate.checkHost("example.com")).toBeUndefined();
 });
 
-test("serves an untrusted certificate until the node joins a swarm, and logs why", async () => {
+test("serves an untrusted certificate before the node has joined a swarm, and logs the reason", async () => {
   const { credentials } = endpoint.node;
   endpoint.node.credentials = undefined;
   const port = await endpoint.listen({});
@@ -65,7 +65,7 @@ test("reissues the certificate for new addresses without closing open connection
   expect(String((await once(before.socket, "data"))[0])).toContain("200 OK");
 });
 
-test("reuses the certificate, and renews it well before it expires", async () => {
+test("reuses the certificate until it is due for renewal, well before it expires", async () => {
   const port = await endpoint.listen({});
   const serial = async (days: number): Promise<string> => {
     endpoint.clock.now = () => realClock.now() + days * dayMs;
@@ -79,7 +79,7 @@ test("reuses the certificate, and renews it well before it expires", async () =>
   expect(await serial(80)).toBe(second);
 });
 
-test("remains trusted by existing clients after a CA rotation", async () => {
+test("serves a certificate that existing clients still trust after a CA rotation", async () => {
   const port = await endpoint.listen({});
   const first = await openConnection(port);
   const next = createRoot(realClock.now(), realRandom);

@@ -72,7 +72,7 @@ test("renews again when the root CAs change during a request", async () => {
   expect(identity.root).toBe("third");
 });
 
-test("uses the root CAs from the leader instead of outdated root CAs from a lagging manager", async () => {
+test("prefers the leader's root CAs to outdated root CAs from a lagging manager", async () => {
   respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "outdated", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);

@@ -7,7 +7,7 @@ const choose = (request: Partial<AddressRequest>) =>
   chooseAddresses({ advertise: "", dataPath: "", listen: "0.0.0.0:2377", defaults, ...request });
 
 describe("chooseAddresses", () => {
-  test("prefers the addresses in the request", async () => {
+  test("prefers the addresses in the request to the daemon's flags", async () => {
     const own = { ...defaults, advertise: "10.0.0.9" };
     expect(await choose({ advertise: "10.0.0.1:4000", dataPath: "10.1.0.1", defaults: own })).toEqual({
       advertise: "10.0.0.1:4000",
@@ -25,7 +25,7 @@ describe("chooseAddresses", () => {
     });
   });
 
-  test("defaults to the local address that routes to the manager", async () => {
+  test("defaults to the local address that is used to reach the manager", async () => {
     expect((await choose({ peer: "127.0.0.1:2377" })).advertise).toBe("127.0.0.1:2377");
   });
 
@@ -44,11 +44,11 @@ describe("chooseAddresses", () => {
     [{ listen: "somewhere:1" }, "listen address"],
     [{ advertise: "10.0.0.1", dataPath: "x" }, "data path address"],
     [{ advertise: "10.0.0.1", dataPath: "0.0.0.0" }, "it is not reachable from other nodes"],
-  ])("rejects %j", async (request, reason) => {
+  ])("rejects the invalid address request %j", async (request, reason) => {
     await expect(choose(request)).rejects.toThrow(reason);
   });
 
-  test("accepts a manager address without a port", () => {
+  test("adds the default port to a manager address that has no port", () => {
     expect([withDefaultPort("10.0.0.1"), withDefaultPort("10.0.0.1:4000")]).toEqual(["10.0.0.1:2377", "10.0.0.1:4000"]);
     expect(["fd00::1", "[fd00::1]", "[fd00::1]:2377"].map(withDefaultPort)).toEqual(Array(3).fill("[fd00::1]:2377"));
   });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { freePort } from "../../raft/test/free-port.ts";
 import { listListeningPorts } from "./listening-ports.ts";
 
-test.each(["0.0.0.0", "::"])("finds a port on which a process listens on the wildcard address %s", async (address) => {
+test.each(["0.0.0.0", "::"])("lists a port that a process has bound to the wildcard address %s", async (address) => {
   const server = createServer();
   const port = await listen(server, address);
   try {

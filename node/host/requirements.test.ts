@@ -56,7 +56,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
     rmSync(directory, { recursive: true });
   });
 
-  test("passes when all commands are installed", async () => {
+  test("logs no problems when all required commands are installed", async () => {
     installCommands("ip", "nft", "iptables");
     vi.stubEnv("PATH", directory);
     await checkHost(log, false);

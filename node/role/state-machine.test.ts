@@ -25,18 +25,18 @@ function replay(role: Role, ...events: readonly RoleEvent[]): RoleState {
 }
 
 describe("at startup", () => {
-  test("does nothing on a worker node", () => {
+  test("takes no action when a worker node starts", () => {
     expect(nextRoleAction(replay("worker"), worker)).toBe("none");
   });
 
-  test("keeps requesting Raft membership on a manager node until the leader confirms it", () => {
+  test("keeps requesting Raft membership for a manager until the leader confirms the membership", () => {
     expect(nextRoleAction(replay("manager"), manager)).toBe("joinRaft");
     expect(nextRoleAction(replay("manager", joined), manager)).toBe("none");
   });
 });
 
 describe("promotion", () => {
-  test("requests a certificate, starts the manager, and then joins Raft", () => {
+  test("promotes a worker by requesting a certificate, starting the manager and joining Raft", () => {
     expect(nextRoleAction(replay("worker", assigned("manager")), worker)).toBe("requestCertificate");
     const state = replay("worker", assigned("manager"), requested, issued("manager"));
     expect(chooseTransition(state, worker, "manager")).toBe("promote");
@@ -63,7 +63,7 @@ describe("promotion", () => {
 });
 
 describe("demotion", () => {
-  test("requests a certificate, and then stops the manager", () => {
+  test("demotes a manager by requesting a certificate and then stopping the manager component", () => {
     expect(nextRoleAction(replay("manager", joined, assigned("worker")), manager)).toBe("requestCertificate");
     const state = replay("manager", joined, assigned("worker"), requested, issued("worker"));
     expect(chooseTransition(state, manager, "worker")).toBe("demote");
@@ -78,7 +78,7 @@ describe("demotion", () => {
 });
 
 describe("after a removal from Raft", () => {
-  test("requests a certificate even though the desired role is unchanged", () => {
+  test("requests a certificate after removal from Raft, even though the desired role is unchanged", () => {
     expect(nextRoleAction(replay("manager", joined, removed), manager)).toBe("requestCertificate");
   });
 

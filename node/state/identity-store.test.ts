@@ -18,7 +18,7 @@ function addManager(address: string): Promise<void> {
   return store.update((identity): Identity => ({ ...identity, managers: [...identity.managers, address] }));
 }
 
-test("makes each update visible only after it is on disk", async () => {
+test("exposes an identity update only after it has been written to disk", async () => {
   const updates = Promise.all([addManager("m1"), addManager("m2")]);
   expect(store.current.managers).toEqual([]);
   await store.idle();

@@ -39,7 +39,7 @@ const place = (storage: WorkerStorage): Promise<void> => moveWorkerDirectory(sta
 const config = (): string => readFileSync(join(worker, "configs", "tasks", "motd"), "utf8");
 const isInMemory = (): boolean => lstatSync(worker).isSymbolicLink();
 
-test("moves the directory to memory and back, keeping its path and file modes", async () => {
+test("moves the directory to memory and back to disk without changing its path or file modes", async () => {
   for (const storage of ["memory", "memory", "disk", "disk", "memory"] as const) {
     await place(storage);
     expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
@@ -47,30 +47,27 @@ test("moves the directory to memory and back, keeping its path and file modes", 
   }
 });
 
-test.each(["disk", "memory"] as const)(
-  "finishes an interrupted move to %s, whichever step was interrupted",
-  async (storage) => {
-    const other = storage === "disk" ? "memory" : "disk";
-    const [previous, next] = [`${worker}.former`, `${worker}.former.next`];
-    // Simulates an interruption at three points: during the copy, after the old directory was renamed, and when both the
-    // new and the old directory exist.
-    await place(other);
-    mkdirSync(next);
-    await place(storage);
-    expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-    await place(other);
-    renameSync(worker, previous);
-    symlinkSync(memory, next);
-    await place(storage);
-    expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-    cpSync(worker, previous, { recursive: true });
-    await place(storage);
-    expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-    expect(() => lstatSync(previous)).toThrow("ENOENT");
-  },
-);
+test.each(["disk", "memory"] as const)("completes a move to %s after an interruption at any step", async (storage) => {
+  const other = storage === "disk" ? "memory" : "disk";
+  const [previous, next] = [`${worker}.former`, `${worker}.former.next`];
+  // Simulates an interruption at three points: during the copy, after the old directory was renamed, and when both the
+  // new and the old directory exist.
+  await place(other);
+  mkdirSync(next);
+  await place(storage);
+  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
+  await place(other);
+  renameSync(worker, previous);
+  symlinkSync(memory, next);
+  await place(storage);
+  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
+  cpSync(worker, previous, { recursive: true });
+  await place(storage);
+  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
+  expect(() => lstatSync(previous)).toThrow("ENOENT");
+});
 
-test("recreates an empty directory after a reboot", async () => {
+test("recreates the in-memory directory after a reboot", async () => {
   await place("memory");
   rmSync(memory, { recursive: true });
   await place("memory");

@@ -44,7 +44,7 @@ describe("DNS responses", () => {
     expect(respond(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
   });
 
-  test("returns an empty response that includes the question for other record types", () => {
+  test("returns the question and no records for other record types", () => {
     expect(respond("100.1.0.10.in-addr.arpa", "PTR").answers).toMatchObject([{ type: "PTR", data: "web.app", ttl: 5 }]);
     const empty = respond("Web", "AAAA");
     expect(empty).toMatchObject({ id: 7, type: "response", answers: [], questions: [{ name: "Web", type: "AAAA" }] });
@@ -68,7 +68,7 @@ describe("DNS responses", () => {
     expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
   });
 
-  test.each([1, 2])("rotates truncated responses through all addresses (rotation step: %d)", (stride) => {
+  test.each([1, 2])("rotates through all addresses across truncated responses (rotation step: %d)", (stride) => {
     const answers = Array.from({ length: 50 }, (_, at) =>
       respond("many", "A", { protocol: "udp", rotation: at * stride }),
     );
@@ -98,7 +98,7 @@ describe("external names", () => {
     expect(getForwardingDenial(zone, client, () => false)?.code).toBe(code);
   });
 
-  test("forwards queries from a container on an internal network that is also on the default bridge", () => {
+  test("forwards queries from a container that is on both an internal network and the default bridge", () => {
     expect(getForwardingDenial(zone, "10.200.1.11", (client) => client === "10.200.1.11")).toBeUndefined();
   });
 

@@ -82,7 +82,7 @@ describe("nameserver selection", () => {
     expect(simulateQuery(servers)).toEqual(expected);
   });
 
-  test("returns an answer if any nameserver that responds quickly can resolve the name", () => {
+  test("returns an answer as long as one fast nameserver can resolve the name", () => {
     const reply = fc.option(
       fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.constantFrom<DnsOutcome>("answer", "denial", "failure")),
     );
@@ -111,7 +111,7 @@ describe("nameserver health", () => {
     expect(took).toEqual([1_005, 1_005, 1_005, 5, 5, 1_005]);
   });
 
-  test("does not penalize a nameserver for a single slow query", () => {
+  test("does not mark a nameserver as slow after a single slow query", () => {
     const health = new NameserverHealth();
     for (let round = 0; round < 5; round += 1) {
       expect(simulateQuery({ a: [2_000, "answer"], b: [5, "answer"] }, health).tookMs).toBe(1_005);
@@ -119,13 +119,13 @@ describe("nameserver health", () => {
     }
   });
 
-  test("waits for an unresponsive nameserver only on the first query", () => {
+  test("waits for an unresponsive nameserver during the first query, but not during later queries", () => {
     const health = new NameserverHealth();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
     expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, health, start).tookMs)).toEqual([timeoutMs, 5, 5]);
   });
 
-  test("penalizes no nameserver when none responds", () => {
+  test("does not mark any nameserver as slow when all of them fail to respond", () => {
     const health = new NameserverHealth();
     for (let count = 0; count < 5; count += 1) simulateQuery({ a: undefined, b: undefined }, health);
     expect(["a", "b"].some((server) => health.isSlow(server, timeoutMs))).toBe(false);

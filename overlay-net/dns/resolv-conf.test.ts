@@ -16,7 +16,7 @@ describe("resolv.conf parsing", () => {
       [],
     ],
     ["", []],
-  ])("parses %j", (text, nameservers) => {
+  ])("reads the nameservers from %j", (text, nameservers) => {
     expect(parseResolvConf(text).nameservers).toEqual(nameservers);
   });
 
@@ -29,7 +29,7 @@ describe("resolv.conf parsing", () => {
     ["options timeout:0 attempts:0", { rotate: false, attempts: 1, timeoutMs: 1_000 }],
     ["options timeout:999 attempts:999", { rotate: false, attempts: 5, timeoutMs: 30_000 }],
     ["options timeout: attempts:-1 timeout:x", { rotate: false, attempts: 2, timeoutMs: 1_500 }],
-  ])("parses %j", (text, options) => {
+  ])("reads the resolver options from %j", (text, options) => {
     expect(parseResolvConf(text)).toMatchObject(options);
   });
 });

@@ -45,7 +45,7 @@ describe("truncating an oversized upstream response", () => {
     });
   });
 
-  test("never exceeds 512 bytes, whatever the upstream response contains", () => {
+  test("truncates any upstream response to at most 512 bytes", () => {
     const head = reply({}).subarray(0, query.head.length);
     fc.assert(
       fc.property(

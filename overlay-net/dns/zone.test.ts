@@ -25,12 +25,12 @@ test("prefers the client's first network when a name exists on both networks", (
   expect(lookUpAddresses(buildTestZone(["10.0.1.2"], ["10.0.2.2"]), "client", "db")).toEqual(["10.0.1.2"]);
 });
 
-test("falls back to the second network when the first has no running tasks", () => {
+test("uses the second network when the service on the first network has no running tasks", () => {
   const zone = buildTestZone([], ["10.0.2.2"]);
   expect(lookUpAddresses(zone, "client", "db")).toEqual(["10.0.2.2"]);
   expect(lookUpAddresses(zone, "client", "db.net0")).toEqual([]);
 });
 
-test("returns an empty answer when a name has no running tasks on any network", () => {
+test("returns an empty answer when the service has no running tasks on any network", () => {
   expect(lookUpAddresses(buildTestZone([], []), "client", "db")).toEqual([]);
 });

@@ -90,14 +90,14 @@ test("balances a service name across all ready tasks and preserves the client ad
   expect(responses).toHaveLength(30);
 });
 
-test("lets a task reach itself through its own service and published port", async () => {
+test("lets a task reach itself through its service's virtual IP and published port", async () => {
   const viaVip = splitLines(await cluster.inTask("web1", requestCommand("web", 80, 20)));
   expect(tally(viaVip)).toEqual(["web1 10.0.1.10", "web2 10.0.1.10"]);
   const published = splitLines(await cluster.inTask("web1", requestCommand(hostAddresses.w1, web, 20)));
   expect(tally(published.map(getServer))).toEqual(["web1", "web2"]);
 });
 
-test.each(hosts)("serves the published port with the client address preserved (%s)", async (host) => {
+test.each(hosts)("preserves the client address on a published port (%s)", async (host) => {
   const responses = splitLines(await cluster.onHost("client", requestCommand(hostAddresses[host], web, 30)));
   expect(tally(responses)).toEqual([`web1 ${client}`, `web2 ${client}`]);
   expect(responses).toHaveLength(30);
@@ -374,7 +374,7 @@ test("resolves external names when the only working nameserver is slow", async (
   expect(parseAddresses(await cluster.inTask("rr1", "nslookup -type=a slow.example || :"))).toEqual(["192.0.2.7"]);
 });
 
-test("fails external DNS queries from internal networks immediately without forwarding them", async () => {
+test("rejects external DNS queries from internal networks immediately instead of forwarding them", async () => {
   // The upstream nameserver resolves every name, so a forwarded query would succeed.
   await cluster.onHost("w1", `echo nameserver ${client} >/etc/resolv.conf`);
   const lookup = (task: string, name: string) => cluster.inTask(task, `nslookup -type=a ${name} 2>&1 || :`);

@@ -75,38 +75,41 @@ test.runIf(isRoot)("responds to DNS queries immediately after a restart", async 
   }
 });
 
-test.runIf(isRoot)("forwards external queries from a container on both an internal and an engine network", async () => {
-  const stateDir = join(directory, "aside");
-  const store = new AttachmentStore(stateDir);
-  await store.setSelf(self);
-  writeFileSync(join(stateDir, "netns"), "");
-  writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
-  const upstream = createSocket("udp4").bind(53, "127.0.0.75");
-  upstream.on("message", (packet, { port, address }) => {
-    // Responds with REFUSED.
-    upstream.send(encode({ ...decode(packet), type: "response", flags: 5, additionals: [] }), port, address);
-  });
-  const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
-  const query = async (): Promise<unknown> => {
-    const options = { stateDir, pluginDir: join(stateDir, "plugins"), resolvConf: join(stateDir, "resolv.conf") };
-    const dataPlane = createDataPlane({ ...options, log: () => {} });
-    await dataPlane.start();
-    try {
-      await expect(dataPlane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
-        "ENOTDIR",
-      );
-      const resolver = new Resolver({ timeout: 10_000, tries: 1 });
-      resolver.setServers(["127.200.1.1:61053"]);
-      return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
-    } finally {
-      await dataPlane.stop();
-    }
-  };
-  expect(await query()).toBe("ENOTFOUND");
-  store.setEndpoint("e1", { network: "gateway", address: "127.0.0.1", isAside: true });
-  expect(await query()).toBe("EREFUSED");
-  upstream.close();
-});
+test.runIf(isRoot)(
+  "forwards external queries from a container that is on both an internal network and a Docker Engine network",
+  async () => {
+    const stateDir = join(directory, "aside");
+    const store = new AttachmentStore(stateDir);
+    await store.setSelf(self);
+    writeFileSync(join(stateDir, "netns"), "");
+    writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
+    const upstream = createSocket("udp4").bind(53, "127.0.0.75");
+    upstream.on("message", (packet, { port, address }) => {
+      // Responds with REFUSED.
+      upstream.send(encode({ ...decode(packet), type: "response", flags: 5, additionals: [] }), port, address);
+    });
+    const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
+    const query = async (): Promise<unknown> => {
+      const options = { stateDir, pluginDir: join(stateDir, "plugins"), resolvConf: join(stateDir, "resolv.conf") };
+      const dataPlane = createDataPlane({ ...options, log: () => {} });
+      await dataPlane.start();
+      try {
+        await expect(dataPlane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
+          "ENOTDIR",
+        );
+        const resolver = new Resolver({ timeout: 10_000, tries: 1 });
+        resolver.setServers(["127.200.1.1:61053"]);
+        return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
+      } finally {
+        await dataPlane.stop();
+      }
+    };
+    expect(await query()).toBe("ENOTFOUND");
+    store.setEndpoint("e1", { network: "gateway", address: "127.0.0.1", isAside: true });
+    expect(await query()).toBe("EREFUSED");
+    upstream.close();
+  },
+);
 
 test("logs an invalid assignment only once, even when other assignments change", async () => {
   const logged: string[] = [];

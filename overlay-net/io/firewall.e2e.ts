@@ -94,7 +94,7 @@ test.each(["DOCKER-USER", "an nftables chain"] as const)(
   },
 );
 
-test("keeps default bridge containers working while Docker's rules are flushed", async () => {
+test("keeps containers on the default bridge working after Docker's rules are flushed", async () => {
   const ping = (): Promise<string> =>
     cluster.docker("w1", "run", "--rm", "busybox", "sh", "-c", `ping -c 1 -W 2 ${allowedClient} || :`);
   await cluster.docker("w1", "run", "-d", "--name", "plain", "-p", "8082:80", "busybox", "httpd", "-f", "-p", "80");
@@ -167,7 +167,7 @@ describe.each(["iptables", "nftables"] as const)("with only the documented ports
 });
 
 test.each(["nft", "legacy"])(
-  "does not stop the engine from setting the FORWARD policy when Skein starts first (iptables-%s)",
+  "lets the engine set the FORWARD policy even if Skein starts first (iptables-%s)",
   async (kind) => {
     await cluster.onHost("w3", "kill $(pidof dockerd); while pidof dockerd; do sleep 0.1; done");
     await cluster.agent("w3").kill();

@@ -70,7 +70,7 @@ async function expectAllFlows(): Promise<void> {
 
 const untilAllFlows = () => vi.waitFor(expectAllFlows, soon);
 
-test("keeps traffic flowing after firewalld starts, with the host's other ports closed", async () => {
+test("keeps traffic flowing after firewalld starts and blocks the host's other ports", async () => {
   const metrics = "busybox nc -w 2 w1 9324 -e true";
   await on("client", metrics);
   await Promise.all(hosts.map(startFirewalld));
@@ -92,7 +92,7 @@ test("keeps an interface in the zone that the administrator chose", async () => 
   expect(await on("client", requests("m1:8080"))).toContain("none");
 });
 
-test("keeps traffic flowing when firewalld starts before the engine and skeind, as at boot", async () => {
+test("keeps traffic flowing when firewalld starts before the engine and skeind", async () => {
   await on("w1", stop("/run/docker.pid"));
   await lab.killAgent("w1");
   await on("w1", stop("/run/firewalld.pid"));

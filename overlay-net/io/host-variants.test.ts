@@ -82,12 +82,12 @@ describe.runIf(isRoot).each([
     await cluster.at.node1.sh("nft delete table ip firewall");
   });
 
-  test("passes the `doctor` probes, and removes their nftables tables afterwards", async () => {
+  test("passes the `doctor` probes and leaves none of their nftables tables behind", async () => {
     expect(await cluster.diagnose()).toEqual([]);
     expect(await cluster.at.node1.sh("nft list tables")).not.toContain("doctor");
   });
 
-  test("restores its sysctls after another process has hardened every interface", async () => {
+  test("restores Skein's sysctls after another process has hardened every interface", async () => {
     const harden = `cd /proc/sys/net/ipv4; echo 0 | tee fwmark_reflect conf/*/route_localnet
       echo 1 | tee conf/*/arp_ignore conf/all/src_valid_mark conf/*/rp_filter`;
     await cluster.at.node1.sh(harden);

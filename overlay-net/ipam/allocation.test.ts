@@ -21,7 +21,7 @@ describe("node indexes", () => {
   const upTo = (last: number) => new Set(Array.from({ length: last }, (_, index) => index + 1));
   const allocate = (taken: ReadonlySet<number>) => allocateNodeIndex((slice) => taken.has(slice));
 
-  test("allocates consecutive indexes with few lookups", () => {
+  test("allocates consecutive node indexes with few lookups", () => {
     expect([0, 1, 2, 3, 7, 254, 255, 300, 8_000].map((last) => allocate(upTo(last)))).toEqual([
       1, 2, 3, 4, 8, 255, 256, 301, 8_001,
     ]);
@@ -33,7 +33,7 @@ describe("node indexes", () => {
     expect(lookups).toBeLessThan(30);
   });
 
-  test("finds a freed index even when all other indexes are taken", () => {
+  test("reuses a freed node index when all other indexes are taken", () => {
     expect(allocate(new Set([1, 2, 4]))).toBe(3);
     const nearlyAll = upTo(8_191);
     nearlyAll.delete(77);
@@ -41,7 +41,7 @@ describe("node indexes", () => {
     expect(() => allocate(upTo(8_191))).toThrow("the routing mesh is full: it supports at most 8191 nodes");
   });
 
-  test("gives each index its own /24 subnet", () => {
+  test("gives each node index its own /24 subnet", () => {
     expect(getNodeSubnet(meshPool, 254)).toBe("10.200.254.0/24");
     expect(getNodeGateway(meshPool, 3)).toBe("10.200.3.1");
     expect(getNodeSubnet(meshPool, 8_191)).toBe("10.231.255.0/24");
@@ -55,7 +55,7 @@ describe("node indexes", () => {
     ]);
   });
 
-  test("gives each index a unique packet mark for replies", () => {
+  test("gives each node index a unique packet mark for replies", () => {
     const marks = [...upTo(8_191)].map((slice) => Number(formatReplyMark(slice)));
     expect(new Set(marks).size).toBe(8_191);
     expect(marks.every((mark) => mark >>> 29 === 2 && (mark & 0xffff) === 0)).toBe(true);

@@ -23,7 +23,7 @@ describe("allocateSubnet", () => {
     expect(() => allocateSubnet({ pools: two, size: 24, taken: two })).toThrow("could not find an available");
   });
 
-  test("accepts a requested subnet unless it overlaps, is too small or is too large", () => {
+  test("accepts a requested subnet unless it overlaps another subnet or has an invalid size", () => {
     const request = (requested: string) => allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/24"], requested });
     expect(request("192.168.7.0/28")).toBe("192.168.7.0/28");
     expect(() => request("10.0.0.0/23")).toThrow("Pool overlaps with other one on this address space: 10.0.0.0/23");
@@ -31,7 +31,7 @@ describe("allocateSubnet", () => {
     expect(() => request("128.0.0.0/1")).toThrow("too large");
   });
 
-  test("avoids the hosts' own subnets as long as other subnets are free", () => {
+  test("avoids the hosts' subnets while other subnets are still free", () => {
     const pick = (pool: string, ...avoided: string[]) =>
       allocateSubnet({ pools: [pool], size: 24, taken: [], avoided });
     expect(pick("10.0.0.0/8", "10.0.5.0/24", "10.1.0.9/32", "192.168.0.0/24")).toBe("10.2.0.0/24");
@@ -85,7 +85,7 @@ describe("allocateAddress", () => {
     expect([...used]).toEqual(["10.0.1.2", "10.0.1.3", "10.0.1.4", "10.0.1.5", "10.0.1.6"]);
   });
 
-  test("reuses a freed address only after all other addresses", () => {
+  test("reuses a freed address only after all other addresses have been used", () => {
     const first = allocateAddress({ ...network, taken: () => false, nextHost: 2 });
     const second = allocateAddress({ ...network, taken: () => false, nextHost: first?.nextHost ?? 0 });
     expect([first?.address, second?.address]).toEqual(["10.0.1.2/29", "10.0.1.3/29"]);
@@ -93,7 +93,7 @@ describe("allocateAddress", () => {
     expect(wrapped).toEqual({ address: "10.0.1.2/29", nextHost: 3 });
   });
 
-  test("checks only addresses in the IP range, regardless of the subnet size", () => {
+  test("searches only the configured IP range, even in a very large subnet", () => {
     const checked: string[] = [];
     const request = { subnet: "10.0.0.0/8", gateway: "10.0.0.1", range: "10.9.2.0/30", nextHost: 2 };
     const search = (isTaken: boolean) =>

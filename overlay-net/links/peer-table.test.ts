@@ -34,7 +34,7 @@ test("adds only the missing kernel entries when a peer is partially configured",
   ]);
 });
 
-test("converges in one step from any initial state", () => {
+test("reaches the desired tables in one step from any initial state", () => {
   const remotes = fc.uniqueArray(
     fc.record({
       address: fc.integer({ min: 2, max: 9 }).map((host) => `10.0.1.${host}`),

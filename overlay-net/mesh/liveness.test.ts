@@ -84,7 +84,7 @@ describe("failure detection", () => {
   });
 });
 
-test("keeps the probe rate low while all nodes respond, regardless of cluster size", () => {
+test("keeps the probe rate low in a healthy cluster of any size", () => {
   const all = (count: number) => startTracker(...Array.from({ length: count }, (_, index) => index + 1));
   expect(run(all(4), [0, 60_000], () => true).questions).toBeLessThanOrEqual(4 * 7);
   expect(run(all(1_000), [0, 60_000], () => true).questions).toBeLessThanOrEqual(2_000);
@@ -149,10 +149,10 @@ describe("backend filtering", () => {
       .join(),
   ];
 
-  test("uses all tasks while all nodes respond", () => {
+  test("keeps all tasks as backends while all nodes respond", () => {
     expect(withoutUnresponsiveBackends(desired, new Set())).toBe(desired);
   });
-  test("skips tasks on unresponsive nodes unless no other task is left", () => {
+  test("skips tasks on unresponsive nodes unless the service has no other tasks", () => {
     expect(listBackends(withoutUnresponsiveBackends(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
     expect(listBackends(withoutUnresponsiveBackends(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
   });
@@ -170,7 +170,7 @@ describe("backend filtering", () => {
     const { networks } = withoutUnresponsiveBackends(desired, new Set([2]));
     expect(networks.get(network)?.remotes).toEqual(desired.networks.get(network)?.remotes);
   });
-  test("probes only nodes that have tasks", () => {
+  test("probes only the nodes that run backend tasks", () => {
     expect([...getBackendNodeIndexes(desired)]).toEqual([2, 3]);
     expect([getProbeAddress("10.200.0.0/16", 3), getProbeAddress("10.200.0.0/16", 259)]).toEqual([
       "10.200.3.255",

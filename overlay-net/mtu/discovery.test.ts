@@ -44,11 +44,8 @@ test("uses the cluster's smallest path MTU on every node", () => {
 test.each([
   [17, 16],
   [300, 16],
-])(
-  "probes every node while limiting the probes that each node sends (%i nodes, %i peers per node)",
-  (length, count) => {
-    const nodes = Array.from({ length }, (_, at) => ({ slice: at + 1 }));
-    const probed = nodes.flatMap(({ slice }) => selectProbePeers(slice, nodes));
-    expect([probed.length, new Set(probed).size]).toEqual([length * count, length]);
-  },
-);
+])("probes every node, although each node probes only some peers (%i nodes, %i peers per node)", (length, count) => {
+  const nodes = Array.from({ length }, (_, at) => ({ slice: at + 1 }));
+  const probed = nodes.flatMap(({ slice }) => selectProbePeers(slice, nodes));
+  expect([probed.length, new Set(probed).size]).toEqual([length * count, length]);
+});

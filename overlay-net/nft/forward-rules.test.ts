@@ -23,7 +23,7 @@ function forwardAfter(rules: readonly string[]): readonly string[] {
   return forward;
 }
 
-test("puts the rules that accept Skein's packets directly after the administrator's rules", () => {
+test("puts Skein's accept rules directly after the administrator's rules", () => {
   const rules = [...docker, dockerJump, "-A FORWARD -j REJECT"];
   expect(forwardAfter(rules)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD", "-j DOCKER-FORWARD", "-j REJECT"]);
   expect(planForwardRules(rules)).toContain([":SKEIN-FORWARD - [0:0]", ...accepts].join("\n"));

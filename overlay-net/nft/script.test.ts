@@ -12,7 +12,7 @@ test.each([
   [token.path("/var/lib/skein/données/netns/1a"), "/var/lib/skein/données/netns/1a"],
   [token.port(65_535), "65535"],
   [token.mark(0x40000000), "0x40000000"],
-])("accepts %s as a token", (made, text) => {
+])("accepts the valid script token %s", (made, text) => {
   expect(script`a ${made}`).toBe(`a ${text}`);
 });
 
@@ -53,7 +53,7 @@ test.each(["10.0.0.0/33", "10.0.0.0/", "10.0.0.0/08", "10.0.0.0/8/8", "/8"])("re
   expect(() => token.subnet(text)).toThrow("is not an IPv4 address or subnet");
 });
 
-test.each([Number.NaN, -1, 1.5, 2 ** 32, 1e21, Number.POSITIVE_INFINITY])("rejects %s as a number", (value) => {
+test.each([Number.NaN, -1, 1.5, 2 ** 32, 1e21, Number.POSITIVE_INFINITY])("rejects the invalid number %s", (value) => {
   for (const kind of [token.port, token.vni, token.mtu, token.number, token.mark])
     expect(() => kind(value)).toThrow(" is not a");
 });

@@ -34,12 +34,12 @@ test.each([
   expect(isStale({ address: "192.0.2.1", port, backend: address, backendPort: Number(backendPort) })).toBe(expected);
 });
 
-test("ignores outbound flows that only pass through the host, regardless of port", () => {
+test("ignores outbound flows that are only routed through the host, on any port", () => {
   const isStale = createStaleHostFlowFilter({ self, peers: [], ports: [syslog] }, new Set(["192.0.2.1"]));
   expect(isStale({ address: "192.0.2.9", port: 514, backend: "192.0.2.9", backendPort: 514 })).toBe(false);
 });
 
-test("checks only flows to virtual IPs inside a container", () => {
+test("treats only flows to virtual IPs as potentially stale inside a container", () => {
   const isStale = createStaleContainerFlowFilter([
     makeService("10.0.1.100", ["10.0.1.10"]),
     makeService("10.0.1.101", []),
@@ -50,7 +50,7 @@ test("checks only flows to virtual IPs inside a container", () => {
   expect(isStale({ address: "127.0.0.11", backend: "127.0.0.11" })).toBe(false);
 });
 
-test("reports that a container may have stale flows only when a backend is removed", () => {
+test("reports possible stale flows in a container only after a backend is removed", () => {
   const [one, two] = [makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
   expect(removesBackend([one], [two, makeService("10.0.1.101", ["10.0.1.12"])])).toBe(false);
   expect(removesBackend([two], [one])).toBe(true);

@@ -37,7 +37,7 @@ test("resets a peer's learned WireGuard endpoint only when its address changes",
   expect(diffConfig(learned, buildConfig(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
 });
 
-test("does not let a node take over an address by claiming another node's key", () => {
+test("does not let a node take over a tunnel address by reporting another node's key", () => {
   expect(buildConfig(node(2), node(300, { publicKey: "key2" })).peers).toMatchObject([
     { publicKey: "key2", allowedIps: "240.0.0.2/32,240.0.1.44/32" },
   ]);

@@ -98,7 +98,7 @@ describe.runIf(isRoot)("name resolution", () => {
 });
 
 describe.runIf(isRoot)("with an unresponsive nameserver", () => {
-  test("limits queries per task", async () => {
+  test("limits the number of concurrent queries per task", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
     const forwarded: string[] = [];
@@ -124,7 +124,7 @@ describe.runIf(isRoot)("with an unresponsive nameserver", () => {
     expect(await queryResponseCode(otherClient, "web")).toBe("NOERROR");
   });
 
-  test("aborts in-flight queries on close", async () => {
+  test("aborts in-flight queries when the resolver is closed", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
     client.send(encodeQuery("x.example"), 53, resolverAddress);
@@ -172,7 +172,7 @@ describe.runIf(isRoot)("over TCP", () => {
     );
   });
 
-  test("limits connections per task", async () => {
+  test("limits the number of TCP connections per task", async () => {
     assigned.resolve(zone);
     for (let count = 0; count < limits.dnsConnectionsPerTaskMax; count += 1) await tcp(task);
     const next = await tcp(task);
@@ -204,7 +204,7 @@ describe.runIf(isRoot)("malformed input", () => {
     );
   });
 
-  test("survives a query from source port 0, which cannot receive a response", async () => {
+  test("keeps running after a query from source port 0, to which it cannot respond", async () => {
     assigned.resolve(zone);
     // Use Perl, because it can send raw packets and is installed on every Debian system. The packet is a UDP header
     // from port 0 to port 53, without a checksum.

@@ -83,7 +83,7 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
     for (const socket of [first, second]) socket.close();
   });
 
-  test("queries a nameserver last after it has been found unresponsive", async () => {
+  test("moves an unresponsive nameserver to the end of the query order", async () => {
     const queried: string[] = [];
     const noted = (address: string, reply?: Buffer) =>
       nameserver(address, () => {
@@ -138,7 +138,7 @@ test.runIf(isRoot)("ignores responses that do not match the query or come from a
   for (const socket of [server, other]) socket.close();
 });
 
-test.runIf(isRoot)("ignores mismatched TCP responses regardless of chunking", async () => {
+test.runIf(isRoot)("ignores TCP responses that do not match the query, however the stream is split", async () => {
   const server = createServer({ noDelay: true }, (stream) => {
     stream.on("close", () => server.close());
     stream.once("data", () => {

@@ -36,14 +36,14 @@ async function repairedRoutes(
   return changes.flatMap((change) => (change.do === "replaceRoute" ? [change.link] : []));
 }
 
-test("keeps a task's route when a stale endpoint has the same address", async () => {
+test("does not replace a task's route when a stale endpoint has the same address", async () => {
   expect(await repairedRoutes(current)).toEqual([]);
 });
 
-test("keeps a task's overlay route when a stale endpoint has the same mesh address", async () => {
+test("does not replace a task's overlay route when a stale endpoint has the same mesh address", async () => {
   expect(await repairedRoutes(current, { network: "app", address: "10.0.1.5", mesh: address })).toEqual([]);
 });
 
-test("restores a task's route when it points to a stale endpoint", async () => {
+test("repairs a route that points to a stale endpoint instead of the task's endpoint", async () => {
   expect(await repairedRoutes(stale)).toEqual([linkNames.gateway(current)]);
 });

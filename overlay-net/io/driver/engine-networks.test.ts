@@ -60,7 +60,7 @@ test.each([
   ]);
 });
 
-test("removes swarm networks with built-in drivers, but not the user's networks", async () => {
+test("removes swarm networks that use built-in drivers, but keeps the user's own networks", async () => {
   networks = [
     { Id: "lan", Driver: "macvlan", labels: ["skein.managed", "skein.network"] },
     { Id: "near", Driver: "bridge", labels: ["skein.managed", "skein.network"] },

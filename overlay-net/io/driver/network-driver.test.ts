@@ -116,7 +116,7 @@ test("adds no default route for a container's additional networks", async () => 
   });
 });
 
-test("routes egress through the mesh for a default bridge container with a published port", async () => {
+test("routes egress through the mesh for a container that is on the default bridge and publishes a port", async () => {
   const call = { NetworkID: "engine-gateway", EndpointID: "later", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.default-route": "override" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.200.3.21/32" }, Options });
@@ -146,7 +146,7 @@ test("sets up egress for every container when several join concurrently", async 
   expect(recorded.at(-1)).toEqual(expect.arrayContaining(sandboxes));
 });
 
-test("does not let a user's driver options turn an overlay into an unencrypted gateway network", () => {
+test("keeps treating a network as an overlay when the user's driver options imitate a gateway network", () => {
   const options = { "skein.slice": "1", encrypted: "", "skein.network": "app", "skein.vni": "4097" };
   const record = buildNetworkRecord({ options, subnet: "10.0.1.0/24", gateway: "10.0.1.1" });
   expect(record).toMatchObject({ kind: "overlay", isEncrypted: true });

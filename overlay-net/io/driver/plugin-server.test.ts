@@ -26,7 +26,7 @@ function callPlugin(name: string): Promise<string> {
   });
 }
 
-test("does not take over the socket of a running plugin when started twice", async () => {
+test("refuses to start when another plugin process is listening on the socket", async () => {
   const start = (who: string) =>
     listenAsPlugin({
       directory,
@@ -52,7 +52,7 @@ async function serve(name: string, method: PluginMethod) {
   return { server, engine: new EngineClient(join(directory, `${name}.sock`)) };
 }
 
-test("waits for the engine to close each connection instead of closing it first", async () => {
+test("lets the engine close each connection first", async () => {
   const { server, engine } = await serve("open", (call) => call);
   const sockets: Socket[] = [];
   server.on("connection", (socket: Socket) => sockets.push(socket));
@@ -89,7 +89,7 @@ test("serves connections that are still in the accept queue when it closes", asy
   await closed;
 });
 
-test("delivers a call made during a restart to the new process", async () => {
+test("delivers a call to the new process if the call is made during a restart", async () => {
   const first = await serve("restart", () => "first");
   await first.engine.call(joinCall, { EndpointID: "e0" });
   await once(first.server.close(), "close");

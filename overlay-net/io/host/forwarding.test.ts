@@ -18,7 +18,7 @@ test("runs iptables only after firewall rules have changed", async () => {
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("defers iptables to the next full check after Skein's own firewall changes", async () => {
+test("waits for the next full check to run iptables after Skein itself has changed the firewall", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   forwarding.recordChanges({ rules: false, anyRules: true });

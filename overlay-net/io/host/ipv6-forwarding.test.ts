@@ -36,7 +36,7 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", {
     rmSync(marker, { force: true });
   });
 
-  test("keeps the default route learned from router advertisements, and continues to accept them", async () => {
+  test("keeps the default route from router advertisements, and keeps accepting new advertisements", async () => {
     sh(host, `ip link add eth0 up type veth peer eth0 netns ${router}`);
     sh(router, "ip link set eth0 addrgenmode none; ip link set eth0 up; ip addr add fe80::1/64 dev eth0 nodad");
     await expect.poll(() => advertise(600), { timeout: 20_000 }).toContain("via fe80::1");

@@ -131,7 +131,7 @@ test.runIf(isRoot)("updates nftables rules in place without leaving the process'
   expect(readlinkSync("/proc/self/ns/net")).toBe(before);
 });
 
-test.runIf(isRoot)("silently drops only DNS queries to a closed port", async () => {
+test.runIf(isRoot)("drops DNS queries to a closed port silently, but still rejects other packets", async () => {
   await host.change([
     { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: overlayPath } },
   ]);

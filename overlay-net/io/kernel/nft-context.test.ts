@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { createNft, freeNft } from "./ffi.ts";
 
-test("does not pass the socket of a libnftables context on to child processes", async () => {
+test("does not let child processes inherit the libnftables socket", async () => {
   const context = createNft();
   const inherited = execFileSync("ls", ["/proc/self/fd"], { encoding: "utf8" });
   await freeNft(context);

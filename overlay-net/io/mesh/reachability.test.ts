@@ -36,7 +36,7 @@ test("reports a data plane outage only after five failed probe rounds", async ()
   expect(world.reported).toEqual(["managers", "none", "managers"]);
 });
 
-test("finds a responding worker when no manager responds", async () => {
+test("reports that workers are reachable when only a worker responds", async () => {
   const { world, runSeconds } = start([manager, ...Array.from({ length: 40 }, (_, at) => worker(3 + at))]);
   world.responding.add(42);
   await runSeconds(10);

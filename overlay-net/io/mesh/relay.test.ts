@@ -85,7 +85,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     expect(await countResponders()).toBe(1);
   });
 
-  test("reports that one port is in use, and still opens the other ports", async () => {
+  test("opens the remaining ports and reports an error when one port is in use", async () => {
     const { dial, relay, port } = await startRelay([await startTcpTask((socket) => socket.end("hello"))]);
     const taken = await startTcpTask(() => {}, "::1");
     await relay.set([]);

@@ -68,7 +68,7 @@ describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () 
     expect([await leavesViaUplink("networks", to), await leavesViaUplink("mesh", to)]).toEqual([true, false]);
   });
 
-  test("still routes traffic to an unassigned mesh pool address", async () => {
+  test("still routes traffic to a mesh pool address that belongs to no node", async () => {
     expect(await leavesViaUplink("mesh", "10.200.250.1/53")).toBe(true);
   });
 });

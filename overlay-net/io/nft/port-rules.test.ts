@@ -29,7 +29,7 @@ function listRuleset(): readonly string[] {
 
 const restricted = { on: ["10.99.0.0/24"] };
 
-test("generates no change when the ports are unchanged", () => {
+test("generates no rule changes for unchanged ports", () => {
   expect(diffPortRules([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
 });
 

@@ -58,7 +58,7 @@ function apply(...next: readonly VirtualService[]): Promise<void> {
   return sandboxes.apply([sandbox]);
 }
 
-test("balances traffic across exactly the current backends after each incremental update", async () => {
+test("sends traffic to all current backends, and no others, after each incremental update", async () => {
   await apply(
     service("10.0.0.1", "10.1.0.1", "10.1.0.2"),
     service("10.0.0.2"),
