@@ -88,8 +88,8 @@ test("reports the failure of an action whose dialog disappeared while the reques
   await planned.skein("service", "stop", "--detach", "shop_web");
   await dialog().waitFor({ state: "detached" });
   result.reject(new SkeinError("BAD_REQUEST", { reason: "the service is stopped" }));
-  await user.waitForText('"Restart" failed');
-  expect(await page.getByText('"Restart" failed').textContent()).toContain("the service is stopped");
+  await user.waitForText('"Restart shop_web" failed');
+  expect(await page.getByText('"Restart shop_web" failed').textContent()).toContain("the service is stopped");
 });
 
 test("warns when a rotation starts from the content of an older version", async () => {
