@@ -121,6 +121,7 @@ describe("the summary", () => {
   test("scrolls the current tab into view on a phone", async () => {
     await page.setViewportSize({ width: 390, height: 800 });
     await open("/services/shop_web/settings");
+    await link("Spec").waitFor();
     await expect.poll(() => link("Spec").evaluate((tab) => tab.getBoundingClientRect().right)).toBeLessThan(390);
   });
 
