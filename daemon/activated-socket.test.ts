@@ -62,7 +62,7 @@ test.each([
   ["a component fails to start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
 ])("reports the startup error to clients when %s", expectStartupError);
 
-test.runIf(process.getuid?.() === 0)("reports a missing host command to clients", async () => {
+test.runIf(process.getuid?.() === 0)("reports to clients that a required command is missing on the host", async () => {
   const programs = mkdtempSync(join(directory, "programs-"));
   for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
     symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "vitest";
 import { parseProgress } from "./demo.ts";
 
-test("converts Docker's service list to sorted progress entries", () => {
+test("converts Docker's service list to task counts, sorted by service name", () => {
   const services = [
     { Spec: { Name: "counter_web" }, ServiceStatus: { RunningTasks: 2, DesiredTasks: 3, CompletedTasks: 0 } },
     { Spec: { Name: "counter_agent" } },

@@ -11,7 +11,7 @@ test.each([
   { environment: {}, arenas: "2" },
   { environment: { MALLOC_ARENA_MAX: "7" }, arenas: "7" },
 ])(
-  "bin/skeind limits malloc arenas and makes malloc release free memory (environment $environment, $arenas arenas)",
+  "bin/skeind configures malloc to use fewer arenas and to release free memory (environment $environment, $arenas arenas)",
   (given) => {
     const directory = mkdtempSync(join(tmpdir(), "skein-malloc-"));
     try {

@@ -74,7 +74,7 @@ function readFiles(...globs: readonly string[]): readonly (readonly [string, str
     .map((file) => [file, readFileSync(root + file, "utf8")]);
 }
 
-test("detects nonstandard terms only in strings and JSX", () => {
+test("searches for nonstandard terms only in string literals and JSX text", () => {
   const source = `log("no sign of life"); // patience\nconst news = \`the \${shelf} goes on\`; <p>It is away</p>`;
   expect(findPhrases(extractMessages(source))).toEqual([
     "no sign of life (use: liveness probe, keepalive)",

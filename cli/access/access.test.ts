@@ -153,7 +153,7 @@ describe("docker context", () => {
   });
 });
 
-test("--token prints only a usable token on stdout", async () => {
+test("`access grant --token` prints a working token, and nothing else, on stdout", async () => {
   const { stdout, stderr } = await runOnManager("access", "grant", "ci", "--role", "view", "--token");
   expect(stdout).toMatch(/^skein_[0-9a-f]{64}\n$/);
   expect(stderr).toContain("skein swarm ca > ca.pem");

@@ -77,7 +77,7 @@ describe("context selection without --context", () => {
     expect(selectEndpoint("ssh", {}, false)).toBe(hosts.ssh);
   });
 
-  test("ignores a context that is invalid or meant for a Docker Engine", () => {
+  test("ignores a Docker context that is invalid or that points to a Docker Engine", () => {
     for (const name of ["desktop", "ssh"]) expect(selectEndpoint("", { DOCKER_CONTEXT: name }, true)).toBe(own);
     for (const name of ["desktop", "gone", ""]) expect(selectEndpoint(name, {}, false)).toBe(own);
     writeFileSync(join(directory, "config.json"), "{");

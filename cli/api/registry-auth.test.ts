@@ -50,9 +50,12 @@ test.each([
   expect(decode(await getHeader(config))).toMatchObject(expected);
 });
 
-test.each(["", "null", { auths: { "registry.example": joe } }])("finds no credentials in %j", async (config) => {
-  expect(await getHeader(config)).toBe("e30=");
-});
+test.each(["", "null", { auths: { "registry.example": joe } }])(
+  "finds no registry credentials in the Docker config %j",
+  async (config) => {
+    expect(await getHeader(config)).toBe("e30=");
+  },
+);
 
 test("finds Docker Hub's credentials under its index URL", async () => {
   const config = { auths: { "https://index.docker.io/v1/": joe } };
@@ -72,7 +75,7 @@ test("falls back to the platform's default credential store", async () => {
   expect(await getHeader({ auths: { other: joe } })).toBe("e30=");
 });
 
-test("reports where invalid credentials came from", async () => {
+test("names the source of invalid registry credentials in the error", async () => {
   await expect(getHeader({}, { DOCKER_AUTH_CONFIG: "{" })).rejects.toThrow("DOCKER_AUTH_CONFIG is not valid JSON");
   await expect(getHeader({ auths: { [host]: { auth: btoa("joe") } } })).rejects.toThrow(`invalid auth for ${host} in`);
   await expect(getHeader({ credsStore: "absent" })).rejects.toThrow("from docker-credential-absent");

@@ -70,7 +70,7 @@ test.each([
   ["backup ls --cluster", "either a service"],
   ["backup password --key-file backup.key shop", "stacks/STACK"],
   ["service recover db", "--from-backup is required"],
-])("`%s` fails without sending a request", async (line, message) => {
+])("the invalid command `%s` fails without sending a request", async (line, message) => {
   expect(await run(line)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) });
   expect(stub.requests).toEqual([]);
 });
@@ -89,7 +89,7 @@ test("`backup run` waits for every replica, and exits with code 1 if any run fai
   });
 });
 
-test("`service recover` shows the backup's age, and then requests exactly the backup and node that it showed", async () => {
+test("`service recover` shows the backup's age, and then requests the same backup and node that it displayed", async () => {
   respond({ recover: { Runs: ["r1"], Plan, Warnings: ["the image differs"] } });
   const dryRun = await run("service recover db --from-backup --dry-run");
   expect(dryRun.stdout).toMatch(/its data is 3 hours old.*The data on w1 will be abandoned/s);

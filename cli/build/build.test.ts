@@ -43,7 +43,7 @@ describe("stack deploy", () => {
     expect(store.uploads.toSorted()).toEqual(["base", "v1", "v2"]);
   });
 
-  test("exports an unchanged image only if the cluster has too few copies", async () => {
+  test("exports an unchanged image again only if too few nodes have a copy of it", async () => {
     const { deploy, docker, store } = await setUp({ web: { build: "." } });
     await deploy();
     docker.takeCalls();
@@ -96,7 +96,7 @@ describe("stack deploy", () => {
     expect(getTask("db")).toBeUndefined();
   });
 
-  test("predicts a restart with --dry-run only when the image changes, and uploads nothing", async () => {
+  test("`--dry-run` uploads nothing, and predicts a restart only if the image has changed", async () => {
     const { deploy, docker, store } = await setUp({ web: { build: "." } });
     await deploy();
     expect((await deploy("--dry-run")).stdout).toMatch(/^keep +image shop_web:latest\nkeep +service shop_web$/m);
@@ -105,27 +105,30 @@ describe("stack deploy", () => {
     expect(store.uploads).not.toContain("v2");
   });
 
-  test.each(["--no-build", "no Dockerfile", "an older cluster"])("does not build with %s", async (obstacle) => {
-    // A build would reject the `sbom` setting, so a successful deploy shows that no build was attempted.
-    const { deploy, directory, docker, store, getImage } = await setUp({
-      web: { build: { sbom: true }, image: "app:1" },
-    });
-    if (obstacle === "no Dockerfile") rmSync(join(directory, "Dockerfile"));
-    store.isSupported = obstacle !== "an older cluster";
-    const flags = obstacle === "--no-build" ? [obstacle] : [];
-    const stderr =
-      flags.length > 0
-        ? ""
-        : expect.stringMatching(/^warning: compose.yml:1:\d+ app:1 will be deployed without being rebuilt/);
-    expect(await deploy(...flags)).toMatchObject({ exitCode: 0, stderr });
-    expect({ image: getImage("web"), calls: docker.takeCalls() }).toEqual({ image: "app:1", calls: [] });
+  test.each(["--no-build", "no Dockerfile", "an older cluster"])(
+    "skips the build when run with %s",
+    async (obstacle) => {
+      // A build would reject the `sbom` setting, so a successful deploy shows that no build was attempted.
+      const { deploy, directory, docker, store, getImage } = await setUp({
+        web: { build: { sbom: true }, image: "app:1" },
+      });
+      if (obstacle === "no Dockerfile") rmSync(join(directory, "Dockerfile"));
+      store.isSupported = obstacle !== "an older cluster";
+      const flags = obstacle === "--no-build" ? [obstacle] : [];
+      const stderr =
+        flags.length > 0
+          ? ""
+          : expect.stringMatching(/^warning: compose.yml:1:\d+ app:1 will be deployed without being rebuilt/);
+      expect(await deploy(...flags)).toMatchObject({ exitCode: 0, stderr });
+      expect({ image: getImage("web"), calls: docker.takeCalls() }).toEqual({ image: "app:1", calls: [] });
 
-    writeFileSync(join(directory, "compose.yml"), "services: { api: { build: . } }");
-    expect(await deploy(...flags)).toMatchObject({
-      exitCode: 1,
-      stderr: expect.stringContaining("services.api.build: "),
-    });
-  });
+      writeFileSync(join(directory, "compose.yml"), "services: { api: { build: . } }");
+      expect(await deploy(...flags)).toMatchObject({
+        exitCode: 1,
+        stderr: expect.stringContaining("services.api.build: "),
+      });
+    },
+  );
 
   test("reports each unsupported build setting before building anything", async () => {
     const secrets = [{ source: "token", uid: "1" }, "stored", "absent"];
@@ -219,12 +222,12 @@ describe("the docker build command", () => {
     expect(warnings).toEqual([expect.stringContaining("build: ignored: the dashboard cannot build images")]);
   });
 
-  test("keeps the context when an override file sets another key", () => {
+  test("keeps the build context when an override file sets a different build key", () => {
     const { args } = convert("services: { web: { build: app } }", "services: { web: { build: { target: prod } } }");
     expect(args).toEqual(["build", "--tag=app:1", "--target=prod", "--", "/shop/app"]);
   });
 
-  test("passes a Git context unchanged, and an inline Dockerfile on stdin", () => {
+  test("passes a Git build context unchanged, and sends an inline Dockerfile on stdin", () => {
     expect(
       convert("services: { web: { build: { context: 'git@git.test:a.git#main', dockerfile_inline: FROM a } } }"),
     ).toMatchObject({

@@ -59,7 +59,7 @@ describe("image push", () => {
   });
 });
 
-test("`image ls` shows the copies of each image, and `image rm` continues after an error", async () => {
+test("`image ls` shows which nodes store each image, and `image rm` continues after an error", async () => {
   const { run, store } = await setUpImageTest();
   await run(["image", "push", "--stack=shop", "app"]);
   store.images = store.images.map((image) => ({

@@ -104,7 +104,7 @@ describe("packages", () => {
     expect([...find().keys()]).toEqual(["amd64", "arm64"]);
   });
 
-  test("rejects two builds for one architecture, a package that is not Skein, and a damaged file", () => {
+  test("rejects invalid packages: two builds for one architecture, a package other than Skein, and a damaged file", () => {
     const [first, second] = [buildPackage("skein_a.deb", "amd64", "a"), buildPackage("skein_b.deb", "amd64", "b")];
     expect(() => find()).toThrow("found two packages for amd64");
     expect(() => find(buildPackage("other.deb", "amd64", "", "other"))).toThrow("not a Skein package");

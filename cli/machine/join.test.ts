@@ -68,7 +68,7 @@ function createCloud(): FakeFleet {
   return fleet;
 }
 
-test("prefers a private network, and does not enable encryption on it", async () => {
+test("prefers a private network, and does not enable encryption for that network", async () => {
   const fleet = createCloud();
   await join(fleet, "a b");
   expect([listJoins(fleet), fleet.swarmLabels]).toEqual([
@@ -91,7 +91,7 @@ test.each(["blocked", "not selected"])(
   },
 );
 
-test("adds a public address to an unencrypted cluster only with --encrypt=false", async () => {
+test("adds a host with a public address to an unencrypted cluster only if --encrypt=false is given", async () => {
   const fleet = new FakeFleet("m1 a");
   fleet.server("m1").addresses = ["203.0.113.1"];
   fleet.server("a").addresses = ["203.0.113.2"];
@@ -101,7 +101,7 @@ test("adds a public address to an unencrypted cluster only with --encrypt=false"
   expect(notes).toEqual([expect.stringContaining("without encryption"), expect.stringContaining("odd number")]);
 });
 
-test("names the cluster's own data path ports when a manager is unreachable", async () => {
+test("names the cluster's configured data path ports in the error when a manager is unreachable", async () => {
   const fleet = new FakeFleet("m1 a");
   fleet.dataPathPort = 4791;
   fleet.blocked.add("a 10.0.0.1");

@@ -27,7 +27,7 @@ function listBuilds(fleet: FakeFleet): string {
 }
 
 describe("upgrade", () => {
-  test("uploads and backs up first, and then upgrades the followers, the leader and the workers", async () => {
+  test("uploads the packages and creates a backup, and then upgrades the followers, the leader and the workers in that order", async () => {
     const fleet = new FakeFleet("w1 m1 m2 m3");
     await upgrade(fleet, { backup: { directory, recipient: undefined } });
     expect(fleet.events.slice(4).join(", ")).toBe(
@@ -62,7 +62,7 @@ describe("upgrade", () => {
     },
   );
 
-  test("stops at a node that fails to start, even when run again, and rolls back only that node", async () => {
+  test("stops at a node that fails to start, even on a second attempt, and rolls back only that node", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1");
     for (const _ of ["first", "repeated"])
       await expect(upgrade(fleet, { target: catalogOf("broken") })).rejects.toThrow(
@@ -95,7 +95,7 @@ describe("upgrade", () => {
     expect([three.events, listBuilds(five), five.hasLostQuorum]).toEqual([[], "new new old new new", false]);
   });
 
-  test("does not restart the next manager when another manager fails midway", async () => {
+  test("does not restart the next manager if another manager fails during the upgrade", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.onEvent = (event) => {
       if (event === "backup") fleet.server("m3").downUntil = Number.POSITIVE_INFINITY;
@@ -105,7 +105,7 @@ describe("upgrade", () => {
     expect(listEvents(fleet, /^install/)).toBe("");
   });
 
-  test("unlocks each manager after its restart without passing the key as a command-line argument", async () => {
+  test("unlocks each restarted manager, and never passes the unlock key as a command-line argument", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     fleet.unlockKey = "SWMKEY-1-secret";
     await upgrade(fleet);
@@ -139,7 +139,7 @@ describe("upgrade", () => {
     await expect(upgrade(fleet, { target: "previous" })).rejects.toThrow("m2: the previous build cannot read");
   });
 
-  test("does not roll a skipped node back to the build from before an earlier upgrade", async () => {
+  test("does not roll back a node that the last upgrade skipped", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1");
     await upgrade(fleet);
     await upgrade(fleet, { target: catalogOf("newer"), skip: ["w1"] });
@@ -166,7 +166,7 @@ describe("lock", () => {
     return fleet.lease;
   }
 
-  test("rejects a second command while the first command renews the lease", async () => {
+  test("rejects a second command as long as the first command keeps renewing its lease", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     const lease = lockBy(fleet, "laptop", 1);
     fleet.onSleep = () => {
@@ -244,7 +244,7 @@ describe("rm", () => {
   const remove = (fleet: FakeFleet, names: readonly string[], force = false): Promise<void> =>
     removeNodes({ ...fleet.maintenance(), names, force, onRemoved: () => undefined });
 
-  test("drains, demotes and removes the manager that the context uses", async () => {
+  test("drains, demotes and removes the manager that the current context connects to", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     await remove(fleet, ["m1"]);
     expect(fleet.events.join(", ")).toBe("drain m1, worker m1, leave m1, delete m1");
@@ -254,7 +254,7 @@ describe("rm", () => {
     ]);
   });
 
-  test("does not drain the last node that can run a service when several nodes are removed", async () => {
+  test("when removing several nodes, does not drain the last node that can run a service", async () => {
     const fleet = new FakeFleet("m1 w1 w2");
     const stuck = { ServiceID: "s", ServiceName: "web", Tasks: 1, Moves: [], Reasons: [] };
     fleet.respond = (route) =>

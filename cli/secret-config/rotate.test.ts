@@ -53,7 +53,7 @@ test("gives every service the new secret with the same target, owner and mode", 
   expect(getMountedContent("b")).toBe("new");
 });
 
-test("keeps a config's labels and template driver, and continues its version numbering", async () => {
+test("keeps a config's labels and template driver, and assigns the next version number", async () => {
   await run("config create --label team=a --template-driver golang site old");
   await createService("a", "--config site");
   await run("config rotate -d site new");
@@ -75,7 +75,7 @@ test("updates an HTTP route that refers to the config", async () => {
   expect(cluster.world.state.serviceByName("a")?.spec.Labels["skein.http.maintenance"]).toBe("config:page.2");
 });
 
-test("updates the remaining services when one update is rejected, and finishes with --resume", async () => {
+test("continues with the other services if one update is rejected, and completes the rotation with --resume", async () => {
   const stack = "-l com.docker.stack.namespace=shop";
   await run("secret create --label skein.stack=shop shop_key old");
   await createService("shop_a", `${stack} --secret shop_key --mount type=bind,src=/,dst=/host`);
@@ -106,21 +106,24 @@ test.each([
     'set "name: shop_key.2"',
     { external: true, name: "shop_key.2" },
   ],
-])("warns correctly about the next deploy of a stack that uses %s", async (_, secret, warning, fixed) => {
-  const deploy = (key: object): Promise<Outcome> => {
-    const file = { services: { web: { image: "nginx", secrets: ["key"] } }, secrets: { key } };
-    writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
-    return run("stack deploy -d --resolve-image=never -c compose.yml shop");
-  };
-  writeFileSync(join(directory, "source"), "old");
-  if ("external" in secret) await run("secret create shop_key old");
-  await deploy(secret);
-  expect((await run("secret rotate -d shop_key new")).stderr).toContain(warning);
-  await deploy(fixed);
-  expect(getContainer("shop_web")?.Secrets).toMatchObject([{ SecretName: "shop_key.2" }]);
-  await deploy(secret);
-  expect(getMountedContent("shop_web")).toBe("old");
-});
+])(
+  "prints the correct warning about the next stack deploy when the stack uses %s",
+  async (_, secret, warning, fixed) => {
+    const deploy = (key: object): Promise<Outcome> => {
+      const file = { services: { web: { image: "nginx", secrets: ["key"] } }, secrets: { key } };
+      writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+      return run("stack deploy -d --resolve-image=never -c compose.yml shop");
+    };
+    writeFileSync(join(directory, "source"), "old");
+    if ("external" in secret) await run("secret create shop_key old");
+    await deploy(secret);
+    expect((await run("secret rotate -d shop_key new")).stderr).toContain(warning);
+    await deploy(fixed);
+    expect(getContainer("shop_web")?.Secrets).toMatchObject([{ SecretName: "shop_key.2" }]);
+    await deploy(secret);
+    expect(getMountedContent("shop_web")).toBe("old");
+  },
+);
 
 test("warns that the ingress settings still use the older version", async () => {
   await run("secret create token old");

@@ -146,7 +146,7 @@ test("does not wait for a scheduled job", () => {
   expect(statuses).toEqual(["working", "settled"]);
 });
 
-test("shows a retried job task as a single slot", () => {
+test("shows a job task and its retries as a single replica", () => {
   const job = service({ ReplicatedJob: { TotalCompletions: 1 } }, "on-failure");
   const tasks = [task("0 shutdown failed boom"), { ...task("0 complete running"), NodeID: "n2" }];
   const { status, targetState, slots } = computeConvergence({ target: { id: "s" }, service: job, tasks, nodes });

@@ -8,7 +8,7 @@ function frame(stream: number, text: string): Buffer {
   return Buffer.concat([header, payload]);
 }
 
-test("decodes the same frames wherever the stream is split", () => {
+test("decodes the same frames regardless of where the stream is split", () => {
   const complete = Buffer.concat([frame(1, "out ✓\n"), frame(2, "err\n"), frame(3, "bad\n")]);
   for (let cut = 0; cut <= complete.length; cut += 1) {
     const framesIn = createFrameReader();

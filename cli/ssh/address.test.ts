@@ -26,7 +26,7 @@ test.each([
   ["ssh://m1/a?b", "the socket path must"],
   ["ssh://", "expected [ssh://]"],
   ["tcp://m1", "expected [ssh://]"],
-])("rejects %j", (text, message) => {
+])("rejects the invalid SSH address %j", (text, message) => {
   expect(() => parseSshAddress(text)).toThrow(message);
 });
 

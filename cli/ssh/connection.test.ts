@@ -29,7 +29,7 @@ afterEach(async () => {
 });
 afterAll(() => server.stop());
 
-test("passes arguments and input unchanged, and returns the output and exit code, using a single login", async () => {
+test("runs commands over one login, passing arguments, input, output and exit codes unchanged", async () => {
   const ssh = connect();
   const loginCount = server.loginCount;
   const values = ["", "a b", "it's", '"$HOME" `id` $(id)', "\\'\\\\", "line\nbreak", "-n", "*", "ü;&|"];
@@ -76,7 +76,7 @@ test("rejects with the signal's reason when a command is aborted", async () => {
   await expect(connect().run(["cat"], { stdin, signal: controller.signal })).rejects.toThrow("cancelled");
 });
 
-test("opens a second login when there are more sessions than sshd allows", async () => {
+test("opens a second login when the number of sessions exceeds sshd's limit", async () => {
   const ssh = connect();
   const loginCount = server.loginCount;
   await Promise.all(Array.from({ length: 13 }, () => ssh.start(["cat"])));

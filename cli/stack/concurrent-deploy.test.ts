@@ -124,7 +124,7 @@ describe("a deploy that waits for a dependency", () => {
     return directory;
   };
 
-  test("succeeds alongside another deploy of the same file", async () => {
+  test("succeeds when the same file is deployed concurrently", async () => {
     const directories = [ordered("a", "1"), ordered("b", "1")];
     const outcomes = await cluster.runConcurrently(
       directories.map((directory) => deployWithSkein(directory, attached)),
@@ -152,7 +152,7 @@ describe("a deploy that waits for a dependency", () => {
 });
 
 describe("a stack that is removed during its deploy", () => {
-  test("ends up either complete or absent", async () => {
+  test("either exists completely or does not exist at all afterwards", async () => {
     const directory = checkout("1");
     for (let round = 0; round < 3; round += 1) {
       const remove = deployWithSkein(directory, ["stack", "rm", "shop"]);

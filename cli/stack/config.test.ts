@@ -82,7 +82,7 @@ describe("output", () => {
     });
   });
 
-  test("parses back to the same configuration", async () => {
+  test("yields the same configuration when it is parsed again", async () => {
     const text = `services:
       web:
         image: a

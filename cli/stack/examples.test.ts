@@ -62,7 +62,7 @@ afterAll(async () => {
   await stub.stop();
 });
 
-test("covers a hundred example files", () => {
+test("has a hundred example files to test", () => {
   expect(examples.length).toBeGreaterThanOrEqual(100);
 });
 
@@ -91,7 +91,7 @@ describe.each(examples)(
 
     if (problem !== undefined) return; // An invalid file is neither printed nor deployed.
 
-    test("produces output that parses back to the same configuration", async () => {
+    test("produces output that yields the same configuration when it is parsed again", async () => {
       const { stdout } = await run("config");
       writeFileSync(join(directory(), "printed.yml"), stdout);
       expect(await run("config", "-c", "printed.yml")).toEqual({ exitCode: 0, stdout, said: [] });

@@ -124,7 +124,7 @@ const lan = {
   ipam: { config: [{ subnet: "192.0.2.0/24", gateway: "192.0.2.254", ip_range: "192.0.2.64/28" }] },
 };
 
-test("an export keeps a macvlan network with its addresses", async () => {
+test("an export includes a macvlan network and its address settings", async () => {
   await deploy({ ...shop(), networks: { default: lan } });
   expect(parse(await run("stack", "export", "shop")).networks).toEqual({ default: lan });
 });

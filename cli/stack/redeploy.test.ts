@@ -52,7 +52,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     ["rejected", 1],
     ["complete", 0],
     ["running", 0],
-  ])("is rerun by `skein stack deploy` only after a failure (last task %s, %i new runs)", async (state, runs) => {
+  ])("is rerun by `skein stack deploy` only after a failure (last task: %s, new runs: %i)", async (state, runs) => {
     await deployUntil("skein", state);
     const plan = await deploy("skein", file(), "--dry-run");
     expect(plan).toContain(
@@ -182,7 +182,7 @@ describe("--prune", () => {
     expect(names()).toEqual(["shop_front", "shop_site", "shop_site.2"]);
   });
 
-  test("keeps the objects that an automatic rollback may need", async () => {
+  test("keeps the networks, secrets and configs that an automatic rollback may need", async () => {
     await deploy("skein", before);
     await cluster.pauseUntilServiceExists("shop_web");
     const web = { ...after.services.web, deploy: { update_config: { failure_action: "rollback" } } };
@@ -196,7 +196,7 @@ describe("--prune", () => {
     expect(names()).toEqual(all);
   });
 
-  test("keeps objects that are in use or not owned by the stack", async () => {
+  test("keeps objects that are in use, and objects that the stack does not own", async () => {
     await deploy("skein", before);
     await run("skein", "network", "create", "-d", "overlay", "shop_manual");
     await run(

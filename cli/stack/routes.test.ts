@@ -66,7 +66,7 @@ test("deploys a stack with routes and prints their URLs", async () => {
   });
 });
 
-test("points a route at the newest version of a config", async () => {
+test("updates a route to use the newest version of a config", async () => {
   for (const page of ["one", "two"]) await deploy(createFile(page));
   expect((await deploy(createFile("two"), "--dry-run")).stdout).toMatch(/^keep +service shop_web$/m);
   expect((await deploy(createFile("three"), "--dry-run")).stdout).toMatch(/^change +service shop_web/m);
@@ -121,7 +121,7 @@ test.each([
     "  api:\n    image: api\n    x-skein: { http: { host: shop.test, port: 1 } }\nsecrets:\n",
     /:14:\d+ services.api.x-skein.http.host: .*already in use by service web/,
   ],
-])("reports the line when %j is replaced with %j", async (valid, invalid, error) => {
+])("reports the line number of the error when %j is replaced with %j", async (valid, invalid, error) => {
   const { exitCode, stderr } = await deploy(createFile("one").replace(valid, invalid));
   expect(stderr).toMatch(error);
   expect([exitCode, [...cluster.world.state.secrets()]]).toEqual([1, []]);

@@ -83,7 +83,7 @@ describe("createPlan", () => {
     ["any", "complete", 1, 0],
     ["none", "complete", 0, 0],
   ] as const)(
-    "with the restart condition %s, a %s task and %i replicas, finds %i problems",
+    "reports the expected problems (restart condition: %s, task state: %s, replicas: %i, problems: %i)",
     (Condition, State, replicas, count) => {
       const { TaskTemplate } = createService(1).Spec;
       const service = createService(replicas, undefined, {
@@ -110,7 +110,7 @@ describe("createPlan", () => {
     ]);
   });
 
-  it("rejects a job only while it is running", () => {
+  it("rejects the takeover of a job only while the job is running", () => {
     const services = [createService(0, undefined, { Mode: { ReplicatedJob: {} } })];
     expect(plan({ services }).problems).toEqual([]);
     expect(plan({ services, tasks: createTasks("a") }).problems).toEqual([expect.stringContaining("job is running")]);
@@ -148,7 +148,7 @@ describe("stages", () => {
 });
 
 describe("specs", () => {
-  it("keeps an automatically assigned port, and releases it while the service is stopped", () => {
+  it("keeps an automatically assigned port, but releases the port while the service is stopped", () => {
     const port = { Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" } as const;
     const service = createService(1, undefined, { EndpointSpec: { Ports: [port] } });
     const Ports = [{ ...port, PublishedPort: 30_000 }];
@@ -160,7 +160,7 @@ describe("specs", () => {
     ).toEqual([Ports, [], []]);
   });
 
-  it("translates node constraints and the deprecated network list", () => {
+  it("translates the IDs in node constraints and in the deprecated `Networks` field", () => {
     const { Spec } = createService(1, undefined, { Networks: [{ Target: "n1" }] });
     const Placement = { Constraints: ["node.id == a", "node.id!=gone", "node.hostname==a"] };
     const spec = translateSpec({ ...Spec, TaskTemplate: { ...Spec.TaskTemplate, Placement } }, { a: "x", n1: "n2" });

@@ -60,7 +60,7 @@ it.each([
   ["active", "b"],
   ["pause", "a"],
 ])(
-  "locates the data again when `takeover back` is rerun, but only if Skein has kept running (availability %s)",
+  "a repeated `takeover back` looks up the data's location again only if Skein has kept running (availability %s)",
   async (skein, node) => {
     const takeover = createTakeover("returning", "pause", skein);
     await saveSkeinState(takeover);

@@ -37,7 +37,7 @@ describe("waiting for convergence", () => {
     expect((await run(...create, "-q", "nginx")).stdout).toBe("servicewebaaaaaaaaaaaaaaa\n");
   });
 
-  test("prints nothing new while the state is unchanged", async () => {
+  test("prints no further progress lines while the state is unchanged", async () => {
     let rounds = 0;
     stub.state.tasks = (services) => {
       rounds += 1;
@@ -301,7 +301,7 @@ describe("CLI process", () => {
   });
   afterEach(() => rmSync(tempDirectory, { recursive: true, force: true }));
 
-  test("reads DOCKER_HOST, .env and standard input", async () => {
+  test("reads input from DOCKER_HOST, the .env file and standard input", async () => {
     writeFileSync(join(tempDirectory, ".env"), "IMAGE=nginx:from-dotenv\nSHELL_WINS=dotenv\n");
     const compose = `services: {web: {image: '\${IMAGE}', environment: {A: $SHELL_WINS}}}`;
     const args = ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "-", "s"];
@@ -342,7 +342,7 @@ describe("CLI process", () => {
     expect(stub.requests.at(-1)).toMatchObject({ call: "POST /swarm/unlock", body: { UnlockKey: "SWMKEY-1-k" } });
   });
 
-  test("exits with the error's exit code", async () => {
+  test("exits with the exit code that the error specifies", async () => {
     expect(await runProcess(["service", "rm", "x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 1 });
     expect(await runProcess(["service", "rm", "--x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 125 });
   });

@@ -90,7 +90,7 @@ test("escapes control characters from API responses in progress output", async (
 describe("user-supplied template", () => {
   const args = (format: string): readonly string[] => ["service", "ls", "--format", format];
 
-  test("escapes data only on a terminal", async () => {
+  test("escapes control characters in the data only if the output is a terminal", async () => {
     stub.transformString = (text) => text + hostile;
     const piped = await skein(args("{{.Name}}"), { host: stub.host });
     expect(piped.stdout).toContain(`web${hostile}\n`);
@@ -99,7 +99,7 @@ describe("user-supplied template", () => {
     expect(seen.stdout).not.toMatch(/^false/m);
   });
 
-  test("keeps the template's own colors, newlines and tabs", async () => {
+  test("does not escape colors, newlines and tabs that are part of the template", async () => {
     const red = "\u001b[31m";
     const options = { host: stub.host, isInteractive: true };
     expect((await skein(args(`${red}{{println .Name}}`), options)).stdout).toContain(`${red}web\n\n`);
@@ -127,7 +127,7 @@ describe("service logs", () => {
     stub.state.logLine = line;
   });
 
-  test("keep only color escape sequences on a terminal", async () => {
+  test("keep their color escape sequences on a terminal, but no other escape sequences", async () => {
     const { stdout } = await skein(["service", "logs", "web"], { host: stub.host, isInteractive: true });
     expect(stdout).toContain("| \u001b[1;31mred\u001b[0m \\u001b]52;c;b3duZWQ=\\u0007\\rweb.9@m9 | x\n");
   });

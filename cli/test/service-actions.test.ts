@@ -48,7 +48,7 @@ describe("history", () => {
 });
 
 describe("rebalance", () => {
-  test("previews the task moves, performs them and reports the result", async () => {
+  test("previews the task moves of a rebalance, performs the moves and reports the result", async () => {
     await run(...create, "-d", "nginx");
     expect((await run("service", "rebalance", "--dry-run", "--all")).stdout.replace(/ +/g, " ")).toBe(
       "TASK FROM TO\nweb.2 m1 w1\n",

@@ -26,7 +26,7 @@ test("escaping is idempotent", () => {
   );
 });
 
-test("quoted arguments and fields round-trip", () => {
+test("quoted arguments and CSV fields are parsed back to their original values", () => {
   fc.assert(
     fc.property(fc.array(anyText, { minLength: 1 }), (args) => {
       expect(splitShellWords(args.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" "))).toEqual(args);

@@ -7,7 +7,7 @@ import { compareNatural, findClosestWord, splitCsvFields, splitShellWords } from
 const digest = `@sha256:${"a".repeat(64)}`;
 
 test.each(["1ns", "1.5µs", "100ms", "1s", "1m30s", "2h0m0s", "1h0m0.5s"])(
-  "parses and formats %s without change",
+  "parses %s and formats it back to the same string",
   (text) => {
     expect(formatDuration(parseDuration(text))).toBe(text);
   },
@@ -78,7 +78,7 @@ test("splits comma-separated fields", () => {
   expect(splitCsvFields('a=1,"b=2,3","c=""x""",')).toEqual(["a=1", "b=2,3", 'c="x"', ""]);
 });
 
-test("sorts in natural order and suggests similar words", () => {
+test("sorts strings in natural order, and suggests the closest word for a typo", () => {
   expect(["web.10", "web.9", "db.1"].toSorted(compareNatural)).toEqual(["db.1", "web.9", "web.10"]);
   const ordered = [
     "node",

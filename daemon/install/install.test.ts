@@ -23,7 +23,7 @@ describe("renderUnit", () => {
     expect(unit).toContain('\nEnvironment="PATH=/opt/node/bin:/usr/local/sbin:');
   });
 
-  test.each(['/a"b', "/a\\b", "/a\nUser=nobody"])("rejects the path %j", (program) => {
+  test.each(['/a"b', "/a\\b", "/a\nUser=nobody"])("rejects the unsupported installation path %j", (program) => {
     expect(() => renderUnit(template("skeind.service"), { program })).toThrow("install into a path without quotes");
   });
 });
@@ -34,7 +34,7 @@ test("rejects `--install-systemd` combined with other flags", () => {
 });
 
 describe("checkPlatform", () => {
-  test("accepts this host", () => {
+  test("accepts the platform that the tests run on", () => {
     expect(() => checkPlatform(process)).not.toThrow();
   });
 

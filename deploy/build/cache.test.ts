@@ -43,7 +43,7 @@ test("disables the compile cache when no safe directory is available", async () 
   expect(await getCacheDirectory({})).toBe("none");
 });
 
-test("skeind uses the user's cache directory only when run from a clone", async () => {
+test("skeind uses the user's cache directory only when it runs from a git clone", async () => {
   const env = { HOME: `${directory}/own`, SKEIND_CORE: "1" };
   expect(await getCacheDirectory(env, "skeind")).toBe("none");
   writeFileSync(join(directory, "tsconfig.json"), "{}");

@@ -31,7 +31,7 @@ test("declares dependencies on the binaries that the data plane runs", () => {
   expect(formatControlFile(metadata)).toMatch(/\nDepends: .* iproute2, nftables, iptables, libnftables1, docker\.io /);
 });
 
-test("generates the Debian changelog from the newest version's changes", () => {
+test("generates the Debian changelog from the changelog section of the newest version", () => {
   const markdown = `# Changelog
 
 ## 2.0.0
@@ -60,7 +60,7 @@ Words.
   );
 });
 
-test("refers to Debian's common licenses and includes all other licenses verbatim", () => {
+test("refers to Debian's copies of common licenses, and includes the full text of all other licenses", () => {
   const apache =
     "x 1\n\n   Apache License\n  Version 2.0, January 2004\n...\n   END OF TERMS AND CONDITIONS\n\nCopyright X";
   const text = formatCopyrightFile([apache, "MIT License\r\nCopyright Y"]);

@@ -4,7 +4,7 @@ import { planSetup, requirements } from "./requirements.ts";
 
 const missing = [requirements.dockerd, requirements.nft];
 
-test("reports ready when nothing is missing", () => {
+test("reports that the host is ready when no requirement is missing", () => {
   assert.deepEqual(planSetup({ linux: true, root: true, manager: undefined, missing: [] }), { kind: "ready" });
 });
 
@@ -36,7 +36,7 @@ test("asks a non-root user for root access, and prefixes the install command wit
   assert.match(reason, /Run the command again as root/);
 });
 
-test("requires root even when nothing is missing", () => {
+test("requires root even when no requirement is missing", () => {
   const plan = planSetup({ linux: true, root: false, manager: "apt", missing: [] });
   assert.equal(plan.kind, "refuse");
 });

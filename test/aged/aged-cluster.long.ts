@@ -26,7 +26,7 @@ async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: nu
   return { cpuSeconds, peakMiB: process.resourceUsage().maxRSS / 1024 };
 }
 
-test("uses CPU and memory at most in proportion to the size of a long-lived cluster", async () => {
+test("the CPU and memory usage of a long-lived cluster grow at most linearly with its size", async () => {
   const baseMiB = process.memoryUsage.rss() / 2 ** 20;
   // Measure the small cluster first. A process's peak memory never decreases, so the large cluster's peak would hide
   // the small cluster's peak.

@@ -17,7 +17,7 @@ function findMinimumRole(route: { readonly method: string; readonly path: string
   });
 }
 
-test("documents every /skein/v1 route with its minimum role, and no other route", () => {
+test("the API reference lists exactly the /skein/v1 routes, each with its minimum role", () => {
   const log = { warn: () => undefined, error: () => undefined };
   const routes = [
     ...createLocalRoutes({ clock: realClock, log }),

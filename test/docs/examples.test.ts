@@ -34,7 +34,7 @@ test("every code block is either runnable or excluded with a reason", () => {
   expect(problems).toEqual([]);
 });
 
-test("every test file that is cited as covering an excluded command exists", () => {
+test("every test file that an exclusion names in `coveredBy` exists", () => {
   const files = excludedCommands.flatMap(({ coveredBy }) => coveredBy ?? []);
   expect(files.filter((file) => !existsSync(`${root}/${file}`))).toEqual([]);
 });

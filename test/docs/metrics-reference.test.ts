@@ -5,7 +5,7 @@ import { sample } from "../../manager/api/test/fake-manager.ts";
 import type { BackupTarget } from "../../model/backup/target.ts";
 import { root } from "./code-blocks.ts";
 
-test("documents every metric with its type, and no other metric", async () => {
+test("the metrics reference lists exactly the exported metrics, each with its type", async () => {
   const endpoint = await FakeEndpoint.start();
   onTestFinished(() => endpoint.stop());
   // Make this manager act as the leader, because only the leader exports the resource usage metrics.

@@ -5,7 +5,7 @@ import { planBlock } from "./plan.ts";
 const planPage = (markdown: string) => parseCodeBlocks("page.md", markdown).map(planBlock);
 const formatBlock = (text: string, language = ""): string => `\`\`\`${language}\n${text}\n\`\`\`\n`;
 
-test("finds indented blocks and fenced blocks inside lists, and ignores list item continuations", () => {
+test("finds indented and fenced code blocks inside lists, but ignores the continuation lines of list items", () => {
   const markdown =
     "Run:\n\n    skein node ls\n\n1. Then:\n\n   ```sh\n   skein info\n   ```\n\n- Item\n\n    more text\n";
   expect(parseCodeBlocks("page.md", markdown)).toEqual([

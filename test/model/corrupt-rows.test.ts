@@ -57,7 +57,7 @@ const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   change.id !== healthyService &&
   (change.table !== "task" || change.row?.serviceId !== healthyService);
 
-test.each(starts)("keeps planning for healthy objects when other objects are corrupt (first seed: %i)", (start) => {
+test.each(starts)("keeps planning for intact objects when other objects are corrupt (first seed: %i)", (start) => {
   for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
 });
 

@@ -35,7 +35,7 @@ function getPlaces({ state }: Leader, name: string): readonly string[] {
 
 const onWorkers = ["constraint=node.role==worker"];
 
-test("quarantines a node with unreadable resources, keeps its tasks and reports the reason", () => {
+test("quarantines a node whose stored resources are unreadable, keeps its tasks and reports the reason", () => {
   const world = cluster();
   world.mustRun({ kind: "createService", spec: serviceSpec("old", ["global", ...onWorkers]) });
   const leader = leaderWith({ genericResources: 5 }, world);
@@ -70,7 +70,7 @@ test("quarantines a node with an unreadable hostname", () => {
   expect(leader.log).toEqual(["node w1 is set aside: description.hostname is not a string"]);
 });
 
-test("uses a quarantined node again as soon as it sends a new description", () => {
+test("releases a node from quarantine as soon as the node sends a new description", () => {
   const leader = leaderWith({ hostname: 5 });
   leader.mustRun({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
   const { description } = joinCommand("w1", "worker");

@@ -30,7 +30,7 @@ beforeEach(({ onTestFailed }) => onTestFailed(() => console.log(manager.output))
 afterAll(() => manager?.remove(), timeout);
 
 describe("a manager whose power is cut", { timeout }, () => {
-  test("keeps its swarm when the power is cut right after `swarm init`", async () => {
+  test("a manager keeps its swarm when the power is cut right after `swarm init`", async () => {
     // With these settings, a snapshot or a log compaction is nearly always in progress.
     const Raft = { SnapshotInterval: 5, LogEntriesForSlowFollowers: 1 };
     const nodeId = await manager.request<string>("POST", "/swarm/init", { Spec: { Raft } });

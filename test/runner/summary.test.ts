@@ -13,7 +13,7 @@ const skips = [
   outcome("e2e", { kind: "not run", note: "needs Linux" }),
 ];
 
-test("lists skipped tests and steps without failing the run when it is not in CI", () => {
+test("outside CI, lists skipped tests and steps without failing the run", () => {
   const { text, exitCode } = summarize(skips, { isCi: false, seconds: 60 });
   expect(text).toContain("── skipped tests\na.test.ts > needs root\n");
   expect(text).toMatch(/\n2 passed, 0 failed, 1 skipped$/);

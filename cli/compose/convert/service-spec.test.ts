@@ -58,7 +58,7 @@ test("attaches only to the host network when network_mode is host", () => {
   expect(planStack("shop", loaded("services: { a: { image: a, network_mode: none } }"), () => "").networks).toEqual([]);
 });
 
-test("restricts published ports to a host address that all ports specify", () => {
+test("restricts published ports to a host address when every port specifies that address", () => {
   const answered = (ports: string) => buildSpec(`ports: [${ports}]`).Labels["skein.publish-on"];
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
   expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();
@@ -82,7 +82,7 @@ test.each([
   ["missing", "missing"],
   ["if_not_present", "missing"],
   ["daily", undefined],
-])("converts `pull_policy` to a label where Skein has an equivalent policy (%s)", (policy, label) => {
+])("converts `pull_policy` to a label if Skein has an equivalent policy (%s)", (policy, label) => {
   expect(buildSpec(`pull_policy: ${policy}`).Labels["skein.pull"]).toBe(label);
 });
 

@@ -199,7 +199,7 @@ describe("values", () => {
     expect(service(`hostname: "${text}"`, variables)?.hostname).toBe("s s s d  a s b yes  $HOME");
   });
 
-  test("converts variables to numbers and booleans where the schema requires them", () => {
+  test("converts interpolated variables to numbers and booleans if the schema requires those types", () => {
     const read = service("init: $INIT\ndeploy: { replicas: $COUNT }", { INIT: "true", COUNT: "3" });
     expect(read).toMatchObject({ init: true, deploy: { replicas: 3 } });
   });
@@ -228,7 +228,7 @@ describe("values", () => {
     expect(service("pids_limit: -1")?.deploy?.resources?.limits?.pids).toBe(0);
   });
 
-  test("keeps ports such as 22:22 as strings", () => {
+  test("does not parse a port mapping such as 22:22 as a number", () => {
     expect(service("ports:\n- 22:22")?.ports).toEqual([
       { mode: "ingress", target: 22, published: 22, protocol: "tcp" },
     ]);
@@ -255,7 +255,7 @@ describe("values", () => {
   });
 });
 
-test("takes scalars from the later file, and merges list items by key", () => {
+test("overrides scalar values with the later file's values, and merges list items by key", () => {
   const base = web('command: a\ndns: [1.1.1.1]\nports: ["80:80", "81:81"]\nenvironment: { A: 1, B: 2 }');
   const over = 'services: { web: { command: b, dns: [2.2.2.2], ports: ["80:90"], environment: { B: 3 } } }';
   expect(load([base, over]).compose.services?.["web"]).toEqual({

@@ -58,7 +58,7 @@ describe("the archive of docker save", () => {
     await expect(read(archive.subarray(0, 2_000), getDigest(config))).rejects.toThrow("truncated");
   });
 
-  test("reads every complete platform from the containerd image store, and skips attestations", async () => {
+  test("reads every fully downloaded platform from the containerd image store, and skips attestations", async () => {
     const [compressed, absent] = [Buffer.from("compressed app"), Buffer.from("absent")];
     const configs = ["amd64", "arm64", "s390x"].map((architecture) => createConfig([app], architecture));
     configs.push(createConfig([app], "unknown", "unknown"));
@@ -134,7 +134,7 @@ describe("an engine on this host", () => {
     return { image, sent, tags, calls: command.takeCalls() };
   }
 
-  test("sends a previously pushed layer only if the cluster lacks it, and removes its temporary tag", async () => {
+  test("resends a previously pushed layer only if the cluster lacks the layer, and removes the temporary tag", async () => {
     const { image, sent, tags, calls } = await exportFrom({ Name: hostname() });
     expect(await readLayer(image, app)).toBe("app");
     expect({ sent, calls }).toEqual({ sent: ["app"], calls: [] });

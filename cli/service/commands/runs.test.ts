@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { formatList } from "../../template/list.ts";
 import { buildRunListing } from "./runs.ts";
 
-test("lists job runs and leaves missing fields empty", () => {
+test("lists job runs, and shows missing fields as empty cells", () => {
   const listing = buildRunListing([
     { Due: "2026-01-01T01:00:00Z", Outcome: "missed" },
     {

@@ -71,7 +71,7 @@ test.each<[string, () => unknown, string]>([
   expect(read).toThrow(message);
 });
 
-test("parses comments and variables without a value in an env file", () => {
+test("parses an env file that has comments and variables without values", () => {
   const lines = parseEnvFile("# c\n\n A=1 # not a comment\nHERE\nABSENT\nQ='q'\n", { HERE: "h" }, "f");
   expect(lines).toEqual(["A=1 # not a comment", "HERE=h", "Q='q'"]);
 });

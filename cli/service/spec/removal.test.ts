@@ -114,7 +114,7 @@ describe("removes only the specified item", () => {
     expect(await change(...args)).toEqual({ exitCode: 0, stderr: "", gone: removed, come: [] });
   });
 
-  test("matches a port by its automatically assigned published port number", async () => {
+  test("matches a port by the published port number that was assigned automatically", async () => {
     const [id, row = {}] = [...stub.state.services][0] ?? [""];
     const Ports = [{ Protocol: "tcp", TargetPort: 81, PublishedPort: 30_000, PublishMode: "ingress" }];
     stub.state.services.set(id, { ...row, Endpoint: { Ports } });
@@ -171,7 +171,7 @@ describe("lists the current values when a removal flag matches nothing", () => {
     });
   });
 
-  test("truncates a long list of current values", async () => {
+  test("truncates a long list of current values in the warning", async () => {
     const more = Array.from({ length: 30 }, (_, index) => ["--label-add", `l${index + 10}=1`]).flat();
     await run("update", ...more, "web");
     expect((await change("--label-rm", "z")).stderr).toMatch(

@@ -108,7 +108,7 @@ test.each([
   [deployer, "shop_db/port-forward?port=65536", 400, "port:"],
   [deployer, "shop_db/port-forward?port=5432&replica=2", 409, "replica 2 of service shop_db has no running task"],
   [deployer, "shop_db/port-forward/target?port=5432", 404, "page not found"],
-] as const)("rejects %j at %s, with and without an HTTP upgrade", async (user, url, status, message) => {
+] as const)("rejects the request %j to %s, with and without an HTTP upgrade", async (user, url, status, message) => {
   caller = user;
   for (const headers of [{}, { connection: "Upgrade", upgrade: "tcp" }]) {
     const reply = await sendRequest(

@@ -88,7 +88,7 @@ test("returns the local engine's response when no node runs the container", asyn
   }
 });
 
-test("streams an exec session on another node in both directions", async () => {
+test("streams the input and output of an exec session that runs on another node", async () => {
   remoteEngine.replyTo = (path) => (path.endsWith("/exec") ? { status: 201, value: { Id: "e1" } } : undefined);
   expect(await follower.request("POST", "/v1.41/containers/web.1/exec", { Cmd: ["sh"] })).toEqual({
     status: 201,
@@ -108,7 +108,7 @@ test("streams an exec session on another node in both directions", async () => {
   expect(remoteEngine.requests).toContain("UPGRADE POST /v1.41/exec/e1/start");
 });
 
-test("delivers all output of an exec that exits while its input is still open", async () => {
+test("delivers all output of an exec process that exits while its standard input is still open", async () => {
   remoteEngine.replyTo = (path) => (path.endsWith("/exec") ? { status: 201, value: { Id: "burst" } } : undefined);
   await follower.request("POST", "/v1.41/containers/web.1/exec", { Cmd: ["sh"] });
   const upgrade = "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 2";
@@ -119,7 +119,7 @@ test("delivers all output of an exec that exits while its input is still open", 
   await until("all connections to be closed", async () => remoteEngine.connections === 0);
 });
 
-test("reports which node runs the container when that node is unreachable", async () => {
+test("names the container's node in the error when that node is unreachable", async () => {
   await remoteEngine.close();
   expect(await follower.request("GET", "/containers/web.1/json")).toMatchObject({
     status: 503,
@@ -132,7 +132,7 @@ test("reports which node runs the container when that node is unreachable", asyn
   });
 });
 
-test("serves only local containers when the request goes to a worker", async () => {
+test("serves only local containers when the request is sent to a worker", async () => {
   remoteEngine.replyTo = noSuchContainer;
   expect((await worker.request("GET", "/containers/web.1/json")).status).toBe(404);
 });

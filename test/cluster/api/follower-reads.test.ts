@@ -129,7 +129,7 @@ test("returns the same responses from a follower as from the leader", async () =
   for (const { body } of responses) expect(body.PreviousSpec).toEqual(body.Spec);
 });
 
-test("shows an acknowledged write in the next read on every manager", async () => {
+test("makes an acknowledged write visible to the next read on every manager", async () => {
   const testNodes = await threeManagers();
   for (let at = 0; at < 30; at += 1) {
     const objects = await testNodes[at % 3]?.request("POST", "/secrets/create", { Name: `s${at}`, Data: "YQ==" });

@@ -230,7 +230,7 @@ test("documents every tested hard limit, and tests every documented hard limit",
 });
 
 test.each(readLimitsTable("Hard limits"))(
-  "rejects input beyond the limit, and changes nothing: $input",
+  "rejects input that exceeds the limit, and changes nothing: $input",
   async ({ input, limit, error }) => {
     const send = await cases[input]?.[1](limit + 1);
     const before = await objects();

@@ -103,7 +103,7 @@ afterAll(async () => {
   vi.restoreAllMocks();
 });
 
-test("adds a target only if a manager can read it", async () => {
+test("adds a backup target only if a manager can read from that target", async () => {
   const request = { Name: "offsite", URL: "s3:http://127.0.0.1:9/bucket", Key: key, Credentials: credentials };
   const denied = await post("/backups/targets", { ...request, Credentials: { ...credentials, SecretAccessKey: "x" } });
   expect(denied).toMatchObject({ status: 400, body: { message: expect.stringContaining("access denied") } });
@@ -114,7 +114,7 @@ test("adds a target only if a manager can read it", async () => {
   expect((await post("/backups/targets", request)).status).toBe(409);
 });
 
-test("backs up a service using only its stack's repository password, and lists the backup", async () => {
+test("gives a service's backup only the repository password of the service's stack, and lists the backup", async () => {
   for (const stack of ["shop", "bank"])
     expect((await follower.request("POST", "/services/create", createSpec(stack, `${stack}_data`))).status).toBe(201);
   await until("the tasks", async () => {
@@ -167,7 +167,7 @@ test("denies a deployer access to another stack's volume, even if an admin mount
     expect([status, body.message]).toEqual([403, expect.stringContaining("volume bank_data")]);
 });
 
-test("stores the cluster state encrypted to the target's key", async () => {
+test("encrypts the backup of the cluster state with the target's key", async () => {
   const [id] = (await post("/backups/targets/offsite/backup")).body.Runs;
   expect((await waitForRun(id)).State).toBe("complete");
   const file = Readable.from(stateChunks.map(({ data }) => Buffer.from(data, "base64")));

@@ -34,7 +34,7 @@ async function addWorker(name: string, manager: TestNode): Promise<TestNode> {
   return worker;
 }
 
-test("acknowledges a push on a single node, copies the image to a new node, and replaces a copy on a failed node", async () => {
+test("stores an image that is pushed to a single node, copies it to a new node, and replaces a copy when its node fails", async () => {
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const client = new PushClient(manager.socket);
   await client.uploadMissing(["base"]);
@@ -59,7 +59,7 @@ test("acknowledges a push on a single node, copies the image to a new node, and 
   expect([...late.engine.layers]).toEqual([sha256(gzipSync("base"))]);
 });
 
-test("requests the layers again when the only node with the image has lost its files, and restores the same digest", async () => {
+test("requests the layers again if the image's only copy has lost its files, and keeps the same digest", async () => {
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const client = new PushClient(manager.socket);
   const digest = await client.push("app:1", ["base"]);
@@ -72,7 +72,7 @@ test("requests the layers again when the only node with the image has lost its f
   expect(hasLayer(restarted, "base")).toBe(true);
 });
 
-test("records nothing when the client disconnects during an upload", async () => {
+test("does not store the image when the client disconnects during an upload", async () => {
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const client = new PushClient(manager.socket);
   const { call, reply } = client.openUpload("base");

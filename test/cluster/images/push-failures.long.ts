@@ -19,7 +19,7 @@ afterEach(() => void vi.restoreAllMocks());
 const getTagged = async (client: PushClient): Promise<string | undefined> =>
   (await client.list()).find(({ Tags }) => Tags.includes("app:1"))?.Digest;
 
-test("keeps the old tag when the leader fails while it has the only copy of a layer, and requests only that layer again", async () => {
+test("keeps the old tag if the leader fails while holding the only copy of a layer, and requests only that layer on the next push", async () => {
   const [leader, follower, third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
   await until("three managers", async () => {
     const { body } = await leader.request("GET", "/nodes");
@@ -57,7 +57,7 @@ test("keeps the old tag when the leader fails while it has the only copy of a la
   expect([hasLayer(follower, "new"), hasLayer(third, "new")]).toEqual([true, true]);
 }, 120_000);
 
-test("fails with the node's error when the second node cannot store the image, and succeeds once it can", async () => {
+test("fails the push with the second node's error if that node cannot store the image, and succeeds after the node recovers", async () => {
   const [manager] = (await startSwarm(cluster, 1, 1)) as [TestNode];
   const client = new PushClient(manager.socket);
   const failing = vi.spyOn(BlobFetcher.prototype, "fetch").mockRejectedValue(new Error("no space left on device"));

@@ -77,7 +77,7 @@ const listDigests = async (client: PushClient): Promise<readonly string[]> =>
   (await client.list()).map(({ Digest }) => Digest);
 
 describe("names", () => {
-  test("pins a service to a pushed image, and follows the tag in an update", async () => {
+  test("pins a service to the digest of a pushed image, and resolves the tag again in an update", async () => {
     const first = await admin.push("docker.io/library/site", ["site 1"]);
     expect(await resolve(admin, "site%3Alatest")).toBe(first);
     await create(admin, "site", "site");
@@ -94,7 +94,7 @@ describe("names", () => {
     expect((await admin.list()).slice(0, 2).map(({ Services }) => Services)).toEqual([["site"], ["site"]]);
   });
 
-  test("keeps a service pinned when its tag was removed", async () => {
+  test("keeps a service pinned to its image digest after the tag is removed", async () => {
     const digest = await shop.push("gone:1", ["gone"]);
     await create(shop, "shop_gone", "gone:1");
     expect((await shop.request("DELETE", "/skein/v1/images?name=gone:1")).status).toBe(409);
@@ -105,7 +105,7 @@ describe("names", () => {
     expect(await getImage("shop_gone")).toBe(`gone:1@${digest}`);
   });
 
-  test("pins the tag in an update when the image was pushed after the service was created", async () => {
+  test("pins the image to a digest in an update, if the image was pushed after the service was created", async () => {
     await create(shop, "shop_late", "late:1");
     const digest = await shop.push("late:1", ["late"]);
     await update(shop, "shop_late", "late:1");
@@ -147,7 +147,7 @@ describe("stacks", () => {
   test.each([
     ["another stack", () => bank, "vault"],
     ["an admin", () => admin, "tools"],
-  ])("treats the image of %s as an image that does not exist", async (_, getOwner, name) => {
+  ])("treats the image of %s as nonexistent", async (_, getOwner, name) => {
     const digest = await getOwner().push(`${name}:1`, [name]);
     expect(await listDigests(shop)).not.toContain(digest);
     expect(await shop.listMissing([name])).toEqual([name]);
@@ -165,7 +165,7 @@ describe("stacks", () => {
     expect(await listDigests(shop)).not.toContain(digest);
   });
 
-  test("does not give a deployer access to an admin's image when the admin updates other settings of the deployer's service", async () => {
+  test("does not give a deployer access to an admin's image just because the admin updates the deployer's service", async () => {
     const digest = await admin.push("private", ["private"]);
     await create(shop, "shop_byname", "private");
     await create(shop, "shop_bydigest", `private@${digest}`);
@@ -174,7 +174,7 @@ describe("stacks", () => {
     expect(await listDigests(shop)).not.toContain(digest);
   });
 
-  test("lets a deployer redeploy an image that an admin has deployed in the stack, but not remove its tag", async () => {
+  test("lets a deployer redeploy an image that an admin deployed in the stack, but does not let the deployer remove the tag", async () => {
     const digest = await admin.push("shared:1", ["shared"]);
     await create(admin, "shop_shared", "shared:1");
     await create(shop, "shop_shared2", "shared:1");
@@ -183,7 +183,7 @@ describe("stacks", () => {
     expect(await resolve(bank, "shared:1")).toBeUndefined();
   });
 
-  test("does not let a pushed image override an image name outside its own stack", async () => {
+  test("does not let an image that is pushed to one stack override the same image name elsewhere", async () => {
     const pushed = await shop.push("postgres:17", ["not postgres"]);
     const both = await connect({ name: "both", role: "deploy", stacks: ["bank", "shop"] });
     expect(await resolve(shop, "postgres:17")).toBe(pushed);
@@ -207,7 +207,7 @@ describe("stacks", () => {
     expect(await resolve(bank, "theirs:1")).toBe(same);
   });
 
-  test("denies every request for another stack", async () => {
+  test("denies every image request that targets another stack", async () => {
     const client = new PushClient(join(cluster.directory, "shop-ci"), "bank");
     const replies = [
       await client.request("GET", "/skein/v1/images"),
@@ -249,7 +249,7 @@ describe("uploads", () => {
     expect(await bank.listMissing(["plain", "zstd"])).toEqual(["plain", "zstd"]);
   });
 
-  test("does not expose the internal route that records an upload", async () => {
+  test("does not let clients call the internal route that records an upload", async () => {
     expect((await admin.request("POST", "/skein/v1/images/uploads", {})).status).toBe(404);
   });
 
@@ -264,7 +264,7 @@ describe("uploads", () => {
     [{ Name: "app", Configs: Array(9).fill(config) }, "at most 8"],
     [{ Name: "app", Configs: [createConfig(Array(129).fill("a"))] }, "1 to 128 layers"],
     [{ Name: "app", Configs: [btoa(atob(config).replace("sha256:", "../"))] }, "invalid diff ID"],
-  ])("rejects invalid push %#", async (body, message) => {
+  ])("rejects an invalid push request (case %#)", async (body, message) => {
     const reply = await admin.request("POST", "/skein/v1/images", body);
     expect([reply.status, reply.body.message]).toEqual([400, expect.stringContaining(message)]);
   });

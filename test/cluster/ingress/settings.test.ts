@@ -24,7 +24,7 @@ const run = (line: string, ...rest: string[]): Promise<Outcome> =>
   skein([...line.split(" "), ...rest], { host: `unix://${manager.socket}` });
 const inspect = async (): Promise<Record<string, unknown>> => JSON.parse((await run("ingress inspect")).stdout)[0];
 
-test("sets, audits and resets every setting", async () => {
+test("sets and resets every ingress setting, and records the changes in the audit log", async () => {
   const defaults = await inspect();
   expect(defaults).toMatchObject({ AcmeDirectory: defaultAcmeDirectory, AcmeChallenge: "http-01", TrustedProxies: [] });
   const file = join(cluster.directory, "ca.pem");

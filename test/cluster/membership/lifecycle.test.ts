@@ -84,7 +84,7 @@ describe("swarm lifecycle", () => {
   });
 });
 
-test("connects a node directly to the leader after it joins through a follower", async () => {
+test("connects a node directly to the leader after the node has joined through a follower", async () => {
   const testNodes = await threeManagers();
   const leader = await waitForLeader(testNodes);
   const follower = testNodes.find((testNode) => testNode !== leader);
@@ -185,7 +185,7 @@ describe("nodes and tasks", () => {
     expect((await manager.request("POST", "/services/create", service("alone"))).status).toBe(201);
   });
 
-  test("rejects demoting the last manager, and lets it leave only with `--force`", async () => {
+  test("refuses to demote the last manager, and lets that manager leave only with `--force`", async () => {
     const { manager, worker } = await pair();
     const self = await nodeNamed(manager, manager);
     const demoted = await manager.request("POST", `/nodes/${self?.ID}/update?version=${self?.Version.Index}`, {

@@ -272,7 +272,7 @@ test("joins through the second remote address when the first is unreachable", as
   expect((await testNode.request("POST", "/swarm/join", body)).status).toBe(200);
 });
 
-test("`--max-snapshots` retains older snapshots until autolock is enabled", async () => {
+test("`--max-snapshots` keeps older snapshots, and enabling autolock deletes them", async () => {
   const { manager } = await prepare("init");
   const init = ["swarm", "init", "--max-snapshots=2", "--snapshot-interval=5"];
   expect(await run("skein", manager.socket, init)).toMatchObject({ exitCode: 0 });

@@ -114,7 +114,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   );
 }, 60_000);
 
-test("copies labels to the restored manager from the node with the same hostname", async () => {
+test("gives the restored manager the labels of the previous node that had the same hostname", async () => {
   const first = await firstManager();
   const previousId = first.node.state().nodeId ?? "";
   await run(first, "node", "update", "--label-add", "zone=a", previousId);
@@ -154,7 +154,7 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   expect((await run(restarted, "swarm", "resume")).stdout).toContain("Nothing to do");
 }, 60_000);
 
-test("locks the restored manager with the unlock key from the time of the backup", async () => {
+test("locks the restored manager with the unlock key that was valid when the backup was made", async () => {
   const first = await firstManager({ AutoLockManagers: true });
   const { UnlockKey } = (await first.request("GET", "/swarm/unlockkey")).body;
   await backUp(first);

@@ -123,7 +123,7 @@ test("converges on a single swarm when all failed managers return at the same ti
   expect(back.map(({ node }) => node.isLeader)).toEqual([false, false]);
 });
 
-test("lets a failed manager return after it is promoted again", async () => {
+test("lets a failed manager rejoin after it has been promoted again", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   const id = second.node.state().nodeId;

@@ -25,7 +25,7 @@ useTestCluster((fresh) => {
 });
 
 describe("a full disk", { timeout: 120_000 }, () => {
-  test("all managers report a follower's full disk until space is freed", async () => {
+  test("all managers report that a follower's disk is full, until space is freed", async () => {
     const [m1, m2, m3] = await threeManagers();
     fill(m3);
     await writeUntil(m1, () => m3.node.state().isDiskFull === true);
@@ -103,7 +103,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect((await m1.request("GET", "/configs/refused")).status).toBe(404);
   });
 
-  test("the third manager reports the full disks of the other two managers", async () => {
+  test("when two managers have full disks, the third manager reports both", async () => {
     const [m1, m2, m3] = await threeManagers();
     const full = [await restartFull(m2), await restartFull(m1)];
     await until("both disks in the error", async () => {

@@ -13,7 +13,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-test("the surviving manager alerts on loss of quorum, and resolves the alert after a forced recovery", async () => {
+test("the surviving manager sends an alert about loss of quorum, and resolves the alert after a forced recovery", async () => {
   const texts: string[] = [];
   const webhook = createServer((request, response) => {
     void json(request).then((body) => {

@@ -203,7 +203,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   expect(await serviceNames(open)).toEqual(["later", "sealed", "web"]);
 });
 
-test("always accepts the most recent unlock key that was shown to a user", async () => {
+test("always accepts the unlock key that was most recently shown to a user", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", {});
   const { nodeId } = first.node.state();
@@ -248,7 +248,7 @@ test("does not revert to an older unlock key during log replay", async () => {
   expect(changed).toEqual([{ unlockKeys: ["newest", "new", "old"], version: 10 }]);
 });
 
-test("accepts either unlock key on a manager that missed the key rotation", async () => {
+test("accepts both the old and the new unlock key on a manager that missed the key rotation", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
@@ -311,7 +311,7 @@ test("locks a node's on-disk state only while the node is a manager", async () =
   }
 });
 
-test("keeps autolock enabled when a locked manager forces a new cluster", async () => {
+test("keeps autolock enabled when `--force-new-cluster` is run on a locked manager", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", {});
   const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;

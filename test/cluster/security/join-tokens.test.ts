@@ -11,7 +11,7 @@ useTestCluster((created) => {
 
 const runOn = ({ socket }: TestNode, ...args: string[]) => skein(args, { host: `unix://${socket}` });
 
-test("labels the nodes that join with a token, until the join token for that role is rotated", async () => {
+test("applies a join token's labels to the nodes that join with it, until the token is rotated", async () => {
   const [m1] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const create = async (...args: string[]) => (await runOn(m1, "swarm", "join-token", "-q", ...args)).stdout.trim();
   const join = (node: TestNode, JoinToken: string) =>

@@ -69,7 +69,7 @@ test("keeps a locked manager's tasks in the load balancer", async () => {
   expect(listServiceTasks(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
 });
 
-test("removes a task from the load balancer when it exits on a locked manager", async () => {
+test("removes a locked manager's task from the load balancer when the task exits", async () => {
   const { leader, locked } = await lockThirdManager();
   locked.engine.exit(`db.1.${listServiceTasks(leader, "db")[0]?.id}`, 1);
   await until("the task to fail", async () => listServiceTasks(leader, "db")[0]?.status.state === "failed");
@@ -111,7 +111,7 @@ test("removes containers and keys when a locked manager leaves the swarm", async
   expect(locked.node.memory.read("session")).toBeUndefined();
 });
 
-test("stores no key in a disk-backed directory", () => {
+test("does not store any key in a directory that is on disk", () => {
   // Unlike /tmp, /var/tmp is always on a disk.
   const directory = mkdtempSync("/var/tmp/skein-keys-");
   onTestFinished(() => rmSync(directory, { recursive: true }));

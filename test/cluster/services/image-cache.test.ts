@@ -92,7 +92,7 @@ const running = (count: number): readonly string[] => Array.from({ length: count
 const getLayers = (): readonly string[] =>
   registry.downloads.map((digest) => String(registry.contents.get(digest))).filter((text) => !text.startsWith("{"));
 
-test("downloads each layer once for five nodes, and only the new layer for the next version", async () => {
+test("downloads each layer only once for five nodes, and downloads only the new layer of the next version", async () => {
   const { digest } = registry.push(["base", "one"]);
   await create("first", digest);
   expect(await getOutcomes("first", 5)).toEqual(running(5));
@@ -133,7 +133,7 @@ test("downloads only the platforms of a multi-platform image that the nodes need
   expect(getLayers()).toEqual(["for amd"]);
 });
 
-test("starts a task on another node without contacting the registry while the registry is rejecting requests", async () => {
+test("starts a task on another node from the cache while the registry is rejecting requests", async () => {
   const { digest } = registry.push(["moved"]);
   await create("before", digest, { node: "w1" });
   await getOutcomes("before");
@@ -160,7 +160,7 @@ test("serves a cached private image to another stack only if that stack has its 
   expect([await getOutcomes("partner"), getLayers()]).toEqual([running(1), ["private"]]);
 });
 
-test("does not serve cached private layers to another stack that has only a copy of the manifest", async () => {
+test("does not serve cached private layers to another stack just because that stack has a copy of the manifest", async () => {
   const { digest } = registry.push(["hidden"]);
   await create("original", digest, { node: "w1" });
   await getOutcomes("original");
@@ -169,7 +169,7 @@ test("does not serve cached private layers to another stack that has only a copy
   expect(await getOutcomes("copy")).toEqual(["rejected"]);
 });
 
-test("lets the engines pull the image, and caches nothing, when a layer is corrupt", async () => {
+test("falls back to pulling in each engine, and caches nothing, when a layer is corrupt", async () => {
   const { digest } = registry.push(["intact"]);
   registry.contents.set(registry.add(Buffer.from("intact")).digest, Buffer.from("broken"));
   for (const { engine } of nodes) engine.registry.add(`${registry.host}/app:latest@${digest}`);

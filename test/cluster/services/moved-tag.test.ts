@@ -112,7 +112,7 @@ test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deplo
   },
 );
 
-test("warns when an update of a service without a digest leaves the image unchanged", async () => {
+test("warns when an update does not change the image of a service that is not pinned to a digest", async () => {
   await run("stack deploy -d s");
   expect((await run("stack deploy -d s")).stderr).toMatch(
     /--with-registry-auth\. The tasks of s_app keep running the image/,

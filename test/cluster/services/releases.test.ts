@@ -61,7 +61,7 @@ function waitForRelease(node: TestNode): Promise<string> {
   );
 }
 
-test("shows the log of a failed release command, keeps the old tasks, and retries only on a deploy", async () => {
+test("shows the log of a failed release command, keeps the old tasks, and reruns the command only on the next deploy", async () => {
   const [manager] = (await start(0)) as [TestNode];
   const release = "release: { command: [migrate, 'a b'] }";
   expect(await deploy(manager, 1, release, "--detach")).toMatchObject({ exitCode: 0, stderr: "" });
@@ -97,7 +97,7 @@ test("shows the log of a failed release command, keeps the old tasks, and retrie
   expect(listVersions(manager)).toEqual(["VERSION=2"]);
 });
 
-test("runs the release command only once when the leader and the command's node restart", async () => {
+test("runs the release command only once, even if the leader and the node that runs the command restart", async () => {
   const [manager, worker] = (await start(1)) as [TestNode, TestNode];
   const flags = "--constraint node.role==worker --env VERSION=1 --label skein.release.command=migrate";
   await run(manager, `service create --detach --no-resolve-image --name web ${flags} busybox`);
@@ -111,7 +111,7 @@ test("runs the release command only once when the leader and the command's node 
   expect(worker.engine.calls.filter((call) => call.startsWith("start"))).toHaveLength(2);
 });
 
-test("pauses a canary update until it is promoted, and promotes it automatically with `promote-after`", async () => {
+test("pauses a canary update until it is promoted, either manually or automatically with `promote-after`", async () => {
   const [manager] = (await start(0)) as [TestNode];
   await deploy(manager, 1, "canary: 1");
   const held = await deploy(manager, 2, "canary: 1");

@@ -10,7 +10,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-test("`service history` shows why an update was rolled back, and `service dismiss` is audited", async () => {
+test("`service history` shows why an update was rolled back, and the audit log records `service dismiss`", async () => {
   const manager = assertPresent((await startSwarm(cluster, 1, 0))[0], "the manager");
   manager.engine.images.add("busybox:latest");
   const run = (line: string) =>

@@ -79,7 +79,7 @@ test("keeps serving a route when HAProxy restarts or crashes", async () => {
   expect([await getStatus(addresses.w1, pem), existsSync(directory)]).toEqual([undefined, false]);
 });
 
-test("rejects a certificate that does not match its key or the host", async () => {
+test("rejects a certificate that does not match its private key or the route's host", async () => {
   const [manager] = (await startSwarm(createCluster({}), 1, 0)) as [TestNode];
   const [own, other] = [createCertificate("shop.test").pem, createCertificate("*.test.example").pem];
   const split = (pem: string): readonly string[] => pem.split(/(?=-----BEGIN CERTIFICATE)/);

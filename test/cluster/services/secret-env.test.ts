@@ -55,7 +55,7 @@ function readAsViewer(path: string): Promise<string> {
   });
 }
 
-test("passes the secret to the containers, and places no task on an older node", async () => {
+test("passes the secret to the containers, and places no task on a node that runs an older version", async () => {
   await until("both containers", async () => manager.engine.plans.size === 2);
   for (const { spec } of manager.engine.plans.values()) expect(spec.ContainerSpec.Env).toContain("PASSWORD=opal");
   expect(older.engine.plans.size).toBe(0);
@@ -77,12 +77,12 @@ test("shows the other environment variables to an admin", async () => {
   expect(Env.toSorted()).toEqual(["PASSWORD=", "USER=joe"]);
 });
 
-test("does not request log details for a viewer, because they can include environment variables", async () => {
+test("does not request log details for a user with the view role, because the details can include environment variables", async () => {
   const { url } = JSON.parse(await readAsViewer(`/containers/${containerId}/logs?details=1&stdout=1&%64etails=1`));
   expect(url).toMatch(/\/logs\?stdout=1$/);
 });
 
-test("rejects an update that removes a secret that an environment variable uses", async () => {
+test("rejects an update that removes a secret while an environment variable still refers to it", async () => {
   const { stderr, exitCode } = await run("service", "update", "--detach", "--secret-rm", "pw", "db");
   expect(stderr).toContain('expanding Env PASSWORD failed: template: the service has no secret with the target "pw"');
   expect(exitCode).toBe(1);

@@ -90,7 +90,7 @@ test.each(cases)(
   },
 );
 
-test("restarts the task on the source when the target's disk fills up during the final pass", async () => {
+test("restarts the task on the source node if the target node's disk fills up during the final copy pass", async () => {
   const disk = dirname(dirname(world.path("w2", "db_data")));
   execFileSync("mount", ["-t", "tmpfs", "-o", "size=70m", "tmpfs", disk]);
   try {

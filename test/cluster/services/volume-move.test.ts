@@ -83,7 +83,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(fs.readFileSync(world.path("w1", "db_data", "newer"), "utf8")).toBe("newer");
   });
 
-  test("copies changes that keep a file's size and modification time", async () => {
+  test("copies a changed file even if its size and modification time are unchanged", async () => {
     await world.createService("same");
     const path = (name: string, node = "w1"): string => world.path(node, "same_data", name);
     const write = (name: string, text: string): void => {
@@ -124,7 +124,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(fs.existsSync(path("removed", "w2"))).toBe(false);
   });
 
-  test("restarts the task on the source and removes the copy when the files change after the final pass", async () => {
+  test("restarts the task on the source node and removes the new copy if files change after the final copy pass", async () => {
     await world.createService("late");
     const { install } = MoveTarget.prototype;
     let installed: unknown;

@@ -32,7 +32,7 @@ const db = {
   TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts: [{ Type: "volume", Source: "data", Target: "/data" }] } },
 };
 
-test("waits for the user's choice when two nodes have data for a volume", async () => {
+test("waits for the user to choose a node when two nodes have data for the same volume", async () => {
   const { manager, worker, workerId } = await startCluster();
   for (const { engine } of [manager, worker]) engine.volumeStore.set("data", "data");
   expect(await untilCopies(manager, 2)).toMatchObject([{ Size: 1_024 }, { Size: 1_024 }]);

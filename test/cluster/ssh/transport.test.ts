@@ -75,7 +75,7 @@ afterAll(async () => {
 });
 
 describe("a single host", () => {
-  test("runs a command with several requests over one login", async () => {
+  test("sends all requests of a command over one SSH login", async () => {
     const loginCount = server.loginCount;
     const result = await runOn(
       toUrl(m2.socket),
@@ -167,7 +167,7 @@ describe("a context with several managers", () => {
     });
   });
 
-  test("applies a write once when the manager fails before it responds", async () => {
+  test("applies a write exactly once when the manager fails before responding", async () => {
     const { run } = await createContext(await serveManager(crashAfterWrite), toUrl(m2.socket));
     const before = (await m1.request("GET", "/services")).body.length;
     // The service has no name, so a retry without an idempotency key would create a second service.
@@ -187,12 +187,12 @@ describe("a context with several managers", () => {
     expect(stderr).toContain("check whether the command took effect");
   });
 
-  test("rejects a command that changes a single node", async () => {
+  test("rejects a command that would change only the connected node", async () => {
     const { run } = await createContext(toUrl(m1.socket), toUrl(m2.socket));
     expect((await run("swarm", "leave", "--force")).stderr).toContain(`use -H ${toUrl(m1.socket)} or -H`);
   });
 
-  test("works with the docker CLI, which preserves the list of managers when it updates the context", async () => {
+  test("works with the docker CLI, and keeps the list of managers when that CLI updates the context", async () => {
     const { environment: env, run } = await createContext(toUrl(m1.socket), toUrl(m2.socket));
     writeFileSync(`${env.DOCKER_CONFIG}/config.json`, '{"auths":{"registry.test":{"auth":"YTpi"}}}');
     await run("context", "use", "shop");

@@ -79,7 +79,7 @@ test("carries data in both directions between two workers", async () => {
   expect(digest(received)).toBe(digest(data));
 });
 
-test("identifies the node that opened the channel, and allows a response after the request has ended", async () => {
+test("tells the handler which node opened the channel, and allows a response after the request has ended", async () => {
   handle = async (request, stream) => {
     stream.write(JSON.stringify({ ...request, received: await text(stream) }));
   };
@@ -131,7 +131,7 @@ test("passes the handler's error to the node that opened the channel, even in th
   await expect(pipeline(endless, stream)).rejects.toMatchObject({ code: "NOT_FOUND", message: "blob abc not found" });
 });
 
-test("fails the handler's stream when the node that opened the channel aborts", async () => {
+test("fails the handler's stream when the opening node aborts the channel", async () => {
   const outcome = Promise.withResolvers<string>();
   handle = async (_request, stream) => {
     stream.write("started");

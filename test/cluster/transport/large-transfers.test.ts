@@ -152,7 +152,7 @@ test("a follower forwards a maximum-size request to the leader", async () => {
   expect((await leader.request("GET", "/secrets/padded")).body.Spec.Labels.text).toBe(mixedText(1_000));
 });
 
-test("large lists are serialized over many event loop iterations", async () => {
+test("large lists are serialized in pieces, across many event loop iterations", async () => {
   const Data = randomBytes(400_000).toString("base64");
   const note = mixedText(400_000);
   for (let at = 0; at < 10; at += 1) {
@@ -217,7 +217,7 @@ async function openDashboard(): Promise<void> {
 /** Import dynamically, because the dashboard UI is a separate TypeScript project that needs browser types. */
 const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../../../dashboard/ui/src/data", name));
 
-test("the dashboard reads a live stream whose objects do not fit into one JSON line", async () => {
+test("the dashboard reads a live stream whose objects are too large for one JSON line", async () => {
   await leader.request("POST", "/services/create", {
     Name: "many",
     TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: ["node.id==none"] } },
@@ -323,7 +323,7 @@ test("a tunnel to another node carries large streams unchanged", async () => {
   expect(digest(session.text().split("body:;")[1] ?? "")).toBe(digest(`${input}after the end`));
 });
 
-test("swarm events and engine events do not interleave within a line", async () => {
+test("swarm events and engine events are never mixed within one line", async () => {
   const event = Buffer.from(`${JSON.stringify({ Type: "container", note: mixedText(1_000_000) })}\n`);
   const { promise, resolve } = Promise.withResolvers<NodeJS.WritableStream>();
   engines.follower.onEvents = resolve;

@@ -96,7 +96,7 @@ describe("the comparison", () => {
     expect(unexpectedDifferences(reordered)).toEqual([]);
   });
 
-  test("accepts a deliberate difference only when the values match its entry in the list", () => {
+  test("accepts a difference as deliberate only if both values match an entry in the list of deliberate differences", () => {
     const withIsolation = (value: string) => edited(swarm, '"Env"', `"Isolation":"${value}","Env"`);
     expect(unexpectedDifferences({ ...record, swarm: withIsolation("default") })).toEqual([]);
     expect(unexpectedDifferences({ ...record, swarm: withIsolation("process") })).toHaveLength(1);

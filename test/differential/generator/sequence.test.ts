@@ -13,18 +13,18 @@ const commonCommands = [
 const commonFlags = ["-job ", "--publish mode=host", "--hostname", "--alias"];
 
 describe("generated sequences", () => {
-  test("are the same for the same seed, and differ between seeds", () => {
+  test("are identical for the same seed, and differ for different seeds", () => {
     expect(generateSequence(7)).toEqual(generateSequence(7));
     const withoutNames = parseSeeds("1-50").map((seed) => generateCommandLines([seed]).replace(/\d+/g, ""));
     expect(new Set(withoutNames).size).toBe(50);
   });
 
-  test("cover every common command with the seeds that `npm test` uses", () => {
+  test("cover every common command when generated from the seeds of `npm test`", () => {
     const lines = generateCommandLines(quickSeeds);
     expect([...commonCommands, ...commonFlags].filter((text) => !lines.includes(text))).toEqual([]);
   });
 
-  test("also cover the rare commands with the seeds that `test:long` uses", () => {
+  test("also cover the rare commands when generated from the seeds of `test:long`", () => {
     const lines = generateCommandLines(parseSeeds(longSeeds));
     const rare = [
       "--network-alias",
@@ -49,7 +49,7 @@ describe("SEEDS", () => {
     expect(parseSeeds("7,20-22")).toEqual([7, 20, 21, 22]);
   });
 
-  test.each(["", "a", "3-1", "1,,2", "-1"])("rejects %j", (text) => {
+  test.each(["", "a", "3-1", "1,,2", "-1"])("rejects the invalid value %j", (text) => {
     expect(() => parseSeeds(text)).toThrow(/^invalid SEEDS/);
   });
 });

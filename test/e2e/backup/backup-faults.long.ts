@@ -106,12 +106,15 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test.each(["the leader", "w1"])("completes a backup in stop mode when skeind dies on %s", async (victim) => {
-  const summary = await killDuring(["backup", "run"], "copying the data", victim);
-  expect(summary).toMatchObject({ State: "complete" });
-  expect(await query("w1", "pragma integrity_check")).toBe("ok");
-  await skein("backup", "verify", "--backup", summary.ID, "shop_db");
-});
+test.each(["the leader", "w1"])(
+  "completes a backup that stops the service, even if skeind dies on %s",
+  async (victim) => {
+    const summary = await killDuring(["backup", "run"], "copying the data", victim);
+    expect(summary).toMatchObject({ State: "complete" });
+    expect(await query("w1", "pragma integrity_check")).toBe("ok");
+    await skein("backup", "verify", "--backup", summary.ID, "shop_db");
+  },
+);
 
 test.each([
   ["the leader", "waiting for the task to stop"],
@@ -127,7 +130,7 @@ test.each([
   );
 });
 
-test("recovers a service onto a manager while its node is partitioned, and stops the old task when that node returns", async () => {
+test("recovers a service on a manager while the service's node is partitioned, and stops the old task when that node returns", async () => {
   const rows = Number(await query("w1", "select count(*) from t"));
   await skein("backup", "run", "shop_db");
   await skein("swarm", "update", "--dispatcher-heartbeat", "2s");

@@ -108,7 +108,7 @@ test("verification fails when the backup lacks acknowledged rows", async () => {
   });
 });
 
-test("the task resumes when skeind is killed during a pause and stays down", async () => {
+test("a paused task resumes even if skeind is killed during the pause and is not restarted", async () => {
   const container = await shop.findContainer();
   const before = await listBackups();
   const id = await holdPause(container);
@@ -126,7 +126,7 @@ test("the task resumes when skeind is killed during a pause and stays down", asy
   await skein("backup verify shop_db");
 });
 
-test("a restarted skeind resumes the task when the pause watchdog was killed too", async () => {
+test("a restarted skeind resumes a paused task if the pause watchdog was also killed", async () => {
   const container = await shop.findContainer();
   const id = await holdPause(container);
   const { agent, all } = findHostProcesses(readProcesses(), lab.host("w1"));
@@ -155,7 +155,7 @@ test("the task resumes and the backup fails when the pause exceeds max-downtime"
   await configure({ "max-downtime": "" });
 });
 
-test("a restore of a stop-mode backup replaces the data and keeps the previous volumes", async () => {
+test("restoring a backup that was made in stop mode replaces the data, and keeps the previous volumes", async () => {
   shop.requireRows(await shop.countRows());
   await configure({ mode: "stop" });
   const lite = await shop.engine("volume inspect --format '{{.Mountpoint}}' shop_lite");
@@ -174,7 +174,7 @@ test("a restore of a stop-mode backup replaces the data and keeps the previous v
   await configure({ mode: "" });
 });
 
-test("a dump is listed only if its command succeeds, and is restored through the restore command", async () => {
+test("a dump is listed only if the dump command succeeds, and is restored with the restore command", async () => {
   await shop.startWriters();
   const before = await listBackups();
   await configure({

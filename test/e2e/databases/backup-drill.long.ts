@@ -130,7 +130,7 @@ test("restores the cluster state and a database from S3 after all nodes were des
   expect(await shop.run("m1", "skein backup ls")).toContain("@yearly (suspended)");
 });
 
-test("restores a backup in place, and also with restic alone", async () => {
+test("restores a backup in place, and also restores it using only restic", async () => {
   await shop.exec("rm /lite/note");
   expect(await runExample("backup restore")).toContain("the previous data is kept in shop_data.before-");
   expect(await shop.exec("cat /lite/note")).toBe("after the cluster state");
@@ -159,7 +159,7 @@ test("rejects an S3 target with a wrong secret key", async () => {
   });
 });
 
-test("backs up to an SFTP server only if it has the pinned host key", async () => {
+test("backs up to an SFTP server only if the server presents the pinned host key", async () => {
   const { address } = lab.host("client");
   await shop.run("client", "for name in user host other; do ssh-keygen -q -t ed25519 -N '' -f $name; done");
   await serve("sftp", 2022, [`--key=${directory}/host`, `--authorized-keys=${directory}/user.pub`]);

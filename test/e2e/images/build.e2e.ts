@@ -38,7 +38,7 @@ afterAll(async () => {
 const deploy = (): Promise<string> =>
   skein("m2", "stack", "deploy", "--timeout=90s", "-c", join(directory, "compose.yml"), "built");
 
-test("builds a project and runs it on every node without a registry, and restarts no task if the project is unchanged", async () => {
+test("builds a project and runs it on every node without a registry, and restarts no task when the unchanged project is redeployed", async () => {
   writeProject(directory, { base: "busybox" });
   writeVersion(directory, "1", 1_000);
   expect(await deploy()).toMatch(/^Pushed built_web:latest to \w+, \w+/m);

@@ -82,7 +82,7 @@ test("deploys a project with a Dockerfile to five nodes", async () => {
   await expectVersion("1");
 });
 
-test("sends at most 2 MB from the client and to each node after a change of 1 MB", async () => {
+test("transfers at most 2 MB from the client, and at most 2 MB to each node, after a 1 MB change", async () => {
   writeVersion(directory, "2");
   const traffic = await measureTraffic(deploy);
   await expectVersion("2");
@@ -131,7 +131,7 @@ test("denies a push to another stack", async () => {
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("blog") });
 });
 
-test("runs the image on a node that joins after the client and the first node that stored the image are gone", async () => {
+test("runs the image on a newly joined node, even though the client and the node that first stored the image are gone", async () => {
   // No task uses this image. The new layer therefore exists only on the nodes that hold the image store's copies.
   writeVersion(directory, "5");
   await run(onClient(lab, ["docker", "build", "--tag=late:v5", directory]));

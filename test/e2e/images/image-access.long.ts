@@ -63,7 +63,7 @@ function writeCompose(image: string): string {
   return `--compose-file=${directory}/compose.yml`;
 }
 
-test("creates, updates and rolls back a service with a pushed name", async () => {
+test("creates, updates and rolls back a service that uses a pushed image", async () => {
   await push("app:v2", "first");
   await docker("m1", "service", "create", "--detach", "--name=app", onWorker, "app:v2");
   await waitForVersion("app", "first");
@@ -74,7 +74,7 @@ test("creates, updates and rolls back a service with a pushed name", async () =>
   await waitForVersion("app", "first");
 });
 
-test("deploys a stack's own image as a deployer, and its next version as an admin", async () => {
+test("lets a deployer deploy the stack's own image, and lets an admin deploy the next version", async () => {
   await push("app:v2", "shop1", "--stack=shop");
   expect(await asDeployer("stack", "deploy", "--detach", writeCompose("app:v2"), "shop")).toMatchObject({ code: 0 });
   await waitForVersion("shop_web", "shop1");
@@ -83,7 +83,7 @@ test("deploys a stack's own image as a deployer, and its next version as an admi
   await waitForVersion("shop_web", "shop2");
 });
 
-test("does not run another stack's image for a deployer, although the node's engine has that image", async () => {
+test("does not let a deployer run another stack's image, even if the node's engine has that image", async () => {
   await push("vault:1", "bank", "--stack=bank");
   await docker("m1", "stack", "deploy", "--detach", writeCompose("vault:1"), "bank");
   await waitForVersion("bank_web", "bank");

@@ -103,7 +103,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(await engine(other, "images", "--format", "{{.Repository}}")).toBe("skein.internal/app");
   });
 
-  test("serves nothing on the loopback port without a token", async () => {
+  test("serves no image data on the loopback port without a token", async () => {
     const [address] = await listLoopbackPorts(other);
     const { Digest } = await push("app:v1-copy", base);
     const { stderr } = await lab.exec(other, ["busybox", "wget", "-O-", `http://${address}/v2/`]);
@@ -111,7 +111,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await expect(engine(other, "pull", `${address}/skein.internal/app@${Digest}`)).rejects.toThrow(/auth|401/i);
   });
 
-  test("sends at most 2 MB to each node after a 1 MB change, a restart of skeind and the loss of its cached blobs", async () => {
+  test("sends at most 2 MB to each node after a 1 MB change, even if skeind has restarted and lost its cached blobs", async () => {
     rmSync(storeOf(other), { recursive: true });
     for (const host of hosts) await restartAgent(host);
     const before = hosts.map(readReceivedBytes);
@@ -123,7 +123,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(Math.max(...received)).toBeLessThan(2e6);
   });
 
-  test("starts a task from the engine's image without a pull after skeind has restarted", async () => {
+  test("after a skeind restart, starts a task from the engine's existing image without pulling it", async () => {
     await restartAgent(other);
     await create("again", "app:v2", other);
     expect(await awaitTasks("again")).toEqual(running());
@@ -159,7 +159,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await docker("m1", "service", "rm", "healed");
   });
 
-  test("rejects a task when both copies of a layer are corrupt, and runs it after another push", async () => {
+  test("rejects a task when both copies of a layer are corrupt, and runs the task after the image is pushed again", async () => {
     const [before, layer] = [listBlobs("m1"), randomLayer(3)];
     const { Nodes } = await push("app:lost", base, layer);
     const added = listBlobs("m1").find((path) => !before.includes(path) && statSync(path).size > 3e6);
@@ -194,7 +194,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await eventually("a running task", async () => (await awaitTasks("full")).some((line) => /^Running/.test(line)));
   });
 
-  test("lets the image cleaner remove the images that no task needs", async () => {
+  test("lets the image cleaner remove images that no task needs", async () => {
     const countImages = async (): Promise<number> => splitLines(await engine(other, "images", "-q")).length;
     const before = await countImages();
     await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", other);
@@ -217,7 +217,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
   });
 });
 
-test("adds less than 50 MB to the memory of each skeind while a 2 GB image is pushed, copied and pulled", async () => {
+test("increases each skeind's memory usage by less than 50 MB while a 2 GB image is pushed, copied and pulled", async () => {
   const readMemory = (host: string, field: string): number =>
     1_024 * Number(new RegExp(`${field}:\\s*(\\d+)`).exec(readFileSync(`/proc/${agentPid(host)}/status`, "utf8"))?.[1]);
   await lab.down();

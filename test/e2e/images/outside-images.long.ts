@@ -100,7 +100,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await startRegistry();
   });
 
-  test("downloads each blob of an index once for five nodes", async () => {
+  test("downloads each blob of an image index only once for five nodes", async () => {
     await push(1);
     await fetchFromClient(`http://${address}/index?image=team/app/1`);
     writeFileSync(join(directory, "secret"), "basalt\n");
@@ -119,7 +119,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(new Set(downloads).size).toBe(3);
   });
 
-  test("passes a secret as an environment variable that Skein shows to no client", async () => {
+  test("passes a secret as an environment variable, and does not reveal its value to any client", async () => {
     const [{ host, id } = { host: "", id: "" }] = (await runningContainers("app")).filter(({ host }) => host === "m2");
     expect(await engine(host, "exec", id, "sh", "-c", 'echo "[$PASSWORD]"')).toBe("[basalt]");
     expect(await engine(host, "logs", "--details", id)).toContain("basalt");
@@ -169,7 +169,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(await skein("m1", "audit")).toMatch(/the label skein\.follow.*service update app/);
   });
 
-  test("follows a tag that is pushed into the cluster", async () => {
+  test("updates the service when its tag is pushed to the cluster's image store", async () => {
     const pushVersion = async (version: number): Promise<void> => {
       await commitVersion("own:1", version);
       await skein("m1", "image", "push", "own:1");
@@ -208,7 +208,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(selectDownloads(await takeRequests())).toEqual([]);
   });
 
-  test("does not deploy the rolled-back digest after a leader change", async () => {
+  test("does not redeploy the digest that was rolled back, even after a leader change", async () => {
     const previous = await leader();
     const others = managerNames.filter((name) => name !== previous);
     await lab.stopAgent(previous);

@@ -147,14 +147,14 @@ test("restarts a proxy that was killed", async () => {
   await waitForSite(shop.host, shop.ca, ["w1"]);
 });
 
-test("stops the proxy together with its frozen host", async () => {
+test("freezing a host also freezes its proxy", async () => {
   await lab.freeze("w1");
   await expect.poll(() => findProxyProcesses("w1").map(({ state }) => state)).toEqual(["T", "T"]);
   await lab.thaw("w1");
   await waitUntilRestored();
 });
 
-test("keeps the routes on other nodes when a node is downgraded to 6b3cf54, and restores them on upgrade", async () => {
+test("keeps serving routes on the other nodes when one node is downgraded to 6b3cf54, and restores that node's routes when it is upgraded", async () => {
   const previous = await previousSkeind("6b3cf54");
   const containers = await runningContainers("shop");
   await expectNoFailedRequest({ ...shop, nodes: except("m3") }, async () => {

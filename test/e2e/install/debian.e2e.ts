@@ -63,7 +63,7 @@ test("keeps the proxy running across a restart and an upgrade of skeind", async 
   expect(await listProxyPids()).toEqual(before);
 });
 
-test("stops the proxy on a downgrade to a version without the ingress", async () => {
+test("stops the proxy when the package is downgraded to a version that has no ingress proxy", async () => {
   await machine.sh(`systemctl stop skeind.socket skeind.service && dpkg-deb --raw-extract ${file} /tmp/older`);
   await machine.sh("sed -i /^X-Ingress=/d /tmp/older/usr/lib/systemd/system/skeind.service");
   await machine.sh("dpkg-deb -Znone --build /tmp/older && dpkg --unpack /tmp/older.deb && rm -r /tmp/older*");
@@ -166,7 +166,7 @@ test("leaves nothing behind when the package is purged, regardless of settings a
   expect(await engineState()).toBe(fresh);
 });
 
-test("does not touch an HAProxy that the administrator has configured", async () => {
+test("does not modify an HAProxy installation that the administrator has configured", async () => {
   const frontend = "frontend own\\n bind :8081\\n http-request return status 200\\n";
   await machine.sh(`userdel skein-proxy && printf '${frontend}' >>/etc/haproxy/haproxy.cfg`);
   await machine.sh(`${enableHaproxy} --now`);

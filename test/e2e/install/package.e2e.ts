@@ -28,7 +28,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("runs an existing node from the Debian package's files alone", async () => {
+test("runs an existing node using only the files in the Debian package", async () => {
   await docker("m1", "service", "create", "--quiet", "--name", "steady", "--mode", "global", ...sleeper);
   const before = await waitForContainers("steady", 5);
   await run(["dpkg-deb", "--extract", `${root}/${await debianPackage()}`, directory]);

@@ -105,7 +105,7 @@ test("finishes a reboot that was interrupted, and does not reboot the host twice
   expect(await lab.sh("client", "curl -s http://10.99.0.13:8080/")).toMatch(/count: \d+/);
 });
 
-test("removes nodes, but not a node with volume data", async () => {
+test("removes nodes, but refuses to remove a node that has volume data", async () => {
   expect((await machine("rm m3")).stderr).toContain("services still use its volumes counter_data");
   await expectSuccess("rm m1 w1");
   expect(await listNodes()).toBe("m2 Ready Active\nm3 Ready Active");

@@ -95,7 +95,7 @@ test("rolls back to the manually installed build", async () => {
   expect(await listUpgradedHosts()).toEqual([]);
 });
 
-test("did not restart any container or drop any request during the upgrade and rollback", async () => {
+test("no container is restarted and no request is dropped during the upgrade and the rollback", async () => {
   await load?.finish();
   const report = JSON.parse(load?.output.trim() ?? "");
   console.log(`${report.answered} requests`);

@@ -47,7 +47,7 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("runs exec, logs and port-forward for a task on a worker that has no published port", async () => {
+test("supports exec, logs and port-forward for a task that runs on a worker and has no published port", async () => {
   await output([...skein, "network", "create", "--internal", "back"]);
   const script =
     "hostname >/tmp/index.html; httpd -p 127.0.0.1:80 -h /tmp; httpd -p $(hostname -i):81 -h /tmp; echo ready; exec sleep 999";
@@ -96,7 +96,7 @@ test("pushes an image from a local engine", async () => {
   expect(await output([...skein, "image", "ls"])).toContain("app");
 });
 
-test("lets the docker CLI join with a token that sets labels", async () => {
+test("lets the docker CLI join a node with a join token that sets node labels", async () => {
   const token = await output([...skein, "swarm", "join-token", "-q", "--label", "zone=b", "--expires", "1h", "worker"]);
   const onWorker = [docker, "-H", `unix://${lab.host("w1").skeinSocket}`, "swarm"];
   await run([...onWorker, "leave"]);

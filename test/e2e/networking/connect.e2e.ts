@@ -131,7 +131,7 @@ test("moves a container between overlay networks and keeps its published port", 
   await unknown("born.back");
 });
 
-test("accepts a network name that is a prefix of another network's ID", async () => {
+test("accepts a network name that is also a prefix of another network's ID", async () => {
   const name = (await engine("m2", "network", "inspect", "-f", "{{.Id}}", "front")).slice(0, 4);
   await on("m2", `network create -d overlay --attachable --subnet 10.66.0.0/24 ${name}`);
   expect(await on("m2", `network inspect -f {{.Name}} ${name}`)).toBe(name);

@@ -42,7 +42,7 @@ function untilResolved(name: string): Promise<string> {
   return eventually(`a DNS record of ${name}`, async () => (await resolve(name))[0]);
 }
 
-test("resolves a task's name on every node before its published port opens", async () => {
+test("resolves a task's name on every node, even before the task listens on its published port", async () => {
   await create("early", ["--publish", "target=9001"], "nslookup -type=a tasks.early.; sleep 600");
   const address = await untilResolved("tasks.early");
   expect(await docker("m1", "service", "ps", "early", "--format", "{{.CurrentState}}")).toMatch(/^Starting/);

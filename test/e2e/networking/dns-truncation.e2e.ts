@@ -20,7 +20,7 @@ afterAll(async () => {
   await docker("m1", "network", "rm", "dns-size");
 });
 
-test("limits a UDP response to the addresses that fit", async () => {
+test("truncates a UDP response to the addresses that fit in one packet", async () => {
   await waitUntilHealthy();
   await docker("m1", "network", "create", "-d", "overlay", "dns-size");
   const options = `--network name=dns-size,alias=${alias} --endpoint-mode dnsrr --replicas 16 --stop-signal KILL`;

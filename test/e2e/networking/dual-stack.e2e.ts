@@ -134,7 +134,7 @@ test("serves AAAA and reverse records, and balances the virtual IP across all ta
   expect(distinct(await inWeb("w1", times(25, get("http://[fd60::2]/"))))).toEqual([`w1 [${own}]`, `w2 [${own}]`]);
 });
 
-test("masquerades outbound task traffic with the node's address, and forwards no other traffic", async () => {
+test("masquerades outbound task traffic with the node's address, and does not forward any other traffic", async () => {
   const outside = await lab.exec("client", [
     "sh",
     "-c",
@@ -238,7 +238,7 @@ test("keeps forwarding traffic while skeind is down and after it restarts", asyn
   await served("w2", ["w1", "w2"]);
 });
 
-test("routes clients around an unreachable node until it returns", async () => {
+test("avoids sending client requests to an unreachable node until the node returns", async () => {
   // Start the UDP server again, because a task may have been replaced while its skeind was down. If the server is still
   // running, the second instance exits immediately.
   for (const container of await waitForContainers("web", 2)) await serveUdp(container, "udp6");

@@ -103,7 +103,7 @@ afterAll(async () => {
     await eventually(`${host} to remove WireGuard`, async () => (await sh(host, remains)) === "");
 });
 
-test("shows plaintext in a packet capture only for the unencrypted network", async () => {
+test("a packet capture shows plaintext only for the unencrypted network", async () => {
   expect(await capturePackets("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
   const capture = await capturePackets("w1", () => reaches("w1", "w2"));
   expect(capture).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);

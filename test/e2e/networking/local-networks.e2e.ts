@@ -40,7 +40,7 @@ afterAll(async () => {
   await eventually("the engines to remove the networks", async () => splitLines((await left()).join("")).length === 0);
 });
 
-test("takes addresses on a node-local network from each node's own configuration", async () => {
+test("assigns addresses on a node-local network according to each node's own network configuration", async () => {
   const config =
     "network create --config-only -o parent=eth0 --subnet 10.99.0.0/24 --gateway 10.99.0.1 lan-config --ip-range";
   await on("m2", `${config} 10.99.0.200/30`);
@@ -66,7 +66,7 @@ test("takes addresses on a node-local network from each node's own configuration
   await on("m1", "service rm both");
 });
 
-test("supports a bridge network alongside an overlay, and publishes a port that is added later", async () => {
+test("attaches a task to both a bridge network and an overlay network, and publishes a port that is added later", async () => {
   await skein("m1", "network", "create", "-d", "bridge", "--scope", "swarm", "near");
   await create("--name alone --network name=near,alias=lonely --constraint node.hostname==m1");
   await create(
@@ -99,7 +99,7 @@ test("reports the missing parent interface in the task's error", async () => {
   await on("m1", "service rm astray");
 });
 
-test("reuses a task's address when its IP range has only one address", async () => {
+test("reuses a task's address when the network's IP range has only one address", async () => {
   const ipam = { config: [{ subnet: "10.99.0.0/24", gateway: "10.99.0.1", ip_range: "10.99.0.210/32" }] };
   const deploy = { placement: { constraints: ["node.role==worker"] } };
   const file = {

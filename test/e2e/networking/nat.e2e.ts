@@ -92,7 +92,7 @@ test("serves overlay networks and the routing mesh on a node behind NAT", async 
   await bothWaysWork();
 });
 
-test("keeps the learned WireGuard endpoint of a node behind NAT", async () => {
+test("keeps the WireGuard endpoint that was discovered for a node behind NAT", async () => {
   const [key = "", endpoint] = await peer();
   expect(endpoint).toContain(`${lab.host("client").address}:`);
   await lab.killAgent("m1");

@@ -136,7 +136,7 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
   expect(await on("w1", "ps --filter name=direct --format {{.Ports}}")).toContain("0.0.0.0:8074->80/tcp");
 });
 
-test("allows removing and recreating a stopped container's network", async () => {
+test("allows a network to be removed and recreated while a stopped container is attached to it", async () => {
   await on("m1", "network create -d overlay --attachable temporary");
   await on("w1", `run -d ${commonFlags} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
   expect(await expectFailure("m1", "network rm temporary")).toContain("in use by container orphan");

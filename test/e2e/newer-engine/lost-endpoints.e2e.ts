@@ -110,7 +110,7 @@ describe.each([
   });
   afterAll(() => lab.down());
 
-  test("keeps tasks connected when Docker Engine leaves its built-in swarm", async () => {
+  test("keeps tasks connected when Docker Engine leaves its own Docker Swarm", async () => {
     expect(await engine("m1", "network", "inspect", "--format", "{{.Attachable}}", "older")).toBe("true");
     const ports = ["--listen-addr", "127.0.0.1:2399", "--advertise-addr", "127.0.0.1", "--data-path-port", "4799"];
     await engine("m1", "swarm", "init", ...ports);

@@ -81,7 +81,7 @@ describe.each([
     await eventually("the new page on both nodes", async () => (await pages()).every((page) => page?.startsWith("2 ")));
   });
 
-  test("leaves no swarm resources on the engine of a node that leaves", async () => {
+  test("removes all swarm resources from a node's engine when the node leaves the swarm", async () => {
     await docker("w1", "swarm", "leave");
     await eventually("the node to have left", async () => {
       return (await docker("w1", "info", "--format", "{{.Swarm.LocalNodeState}}")) === "inactive";

@@ -31,13 +31,16 @@ async function workerStarts(name: string): Promise<void> {
 beforeAll(() => startSmallLab(lab, 1));
 afterAll(() => lab.down());
 
-test.each([-1_500, 1_500])("reports a worker's wrong clock until it is corrected (off by %i days)", async (days) => {
-  await restart("w1", days);
-  await eventually("the cause", async () => (await getNodeState("w1")).includes("correct whichever clock is wrong"));
-  expect(await getNodeState("w1")).toMatch(/^error: .*the clock on this host is/);
-  await restart("w1", 0);
-  await workerStarts(`after${days}`);
-});
+test.each([-1_500, 1_500])(
+  "reports that a worker's clock is wrong until the clock is corrected (off by %i days)",
+  async (days) => {
+    await restart("w1", days);
+    await eventually("the cause", async () => (await getNodeState("w1")).includes("correct whichever clock is wrong"));
+    expect(await getNodeState("w1")).toMatch(/^error: .*the clock on this host is/);
+    await restart("w1", 0);
+    await workerStarts(`after${days}`);
+  },
+);
 
 test("automatically renews certificates that expired while their nodes were offline", async () => {
   await lab.killAgent("w1");

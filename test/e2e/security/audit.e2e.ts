@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => removeAllServices());
 
-test("attributes a `docker` CLI change to the Unix user, whichever manager receives the command", async () => {
+test("attributes a change made with the `docker` CLI to the Unix user, regardless of which manager receives the command", async () => {
   const since = String(Date.now() / 1_000);
   await docker("m1", "service", "create", "--detach", "--name", "web", ...sleeper);
   await docker("m2", "service", "update", "--detach", "--label-add", "a=b", "web");

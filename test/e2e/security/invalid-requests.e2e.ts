@@ -14,7 +14,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-test("rejects publishing the port that managers listen on", async () => {
+test("refuses to publish the port that the managers listen on", async () => {
   await waitUntilHealthy();
   const rejected = await dockerTry("m1", "service", "create", "--detach", "--publish", "2377:80", "busybox");
   expect(rejected.code).toBe(1);
@@ -83,7 +83,7 @@ describe("an invalid join is rejected with an explanation and leaves no state", 
     good = rotated;
   });
 
-  test("explains how to join when a node outside a swarm receives a cluster request", async () => {
+  test("explains how to join a swarm when a node that is not in a swarm receives a cluster request", async () => {
     const rejected = await dockerTry("w2", "node", "ls");
     expect(rejected.stderr).toContain("This node is not a swarm manager");
     expect((await skeinTry("w2", "node", "ls")).code).toBe(1);

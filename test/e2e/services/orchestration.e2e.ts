@@ -129,7 +129,7 @@ function explanation(service: string): Promise<string> {
 
 const onWorkers = ["--constraint", "node.role==worker"] as const;
 
-test("rolls back a failed update without touching the tasks that were not yet updated", async () => {
+test("rolls back a failed update without restarting the tasks that were not yet updated", async () => {
   const update = ["--update-failure-action", "rollback", "--update-monitor", "2s", "--update-delay", "1s"];
   await create("back", "--replicas", "3", "--restart-delay", "1s", ...update, ...sleeper);
   const before = await waitForContainers("back", 3);

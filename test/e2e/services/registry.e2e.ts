@@ -181,7 +181,7 @@ test.each([
   [5004, "secret1"],
   [5005, "secret12"],
 ])(
-  "pulls a private tag's new image with either supplied or stored credentials (port %d, password %s)",
+  "pulls the new image of a private tag with supplied or stored credentials (port %d, password %s)",
   async (port, password) => {
     const address = await registry(port, `joe:${password}`);
     const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(directory, `docker-${port}`)];

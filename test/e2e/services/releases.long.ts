@@ -87,13 +87,13 @@ const update = (flags: string): string[] => [
   "shop_web",
 ];
 
-test("runs the release command of a first `docker stack deploy` after its database starts and before its tasks start", async () => {
+test("on the first `docker stack deploy`, runs the release command after the database has started and before the service's tasks start", async () => {
   await docker("m1", "stack", "deploy", "--detach", "--resolve-image", "never", "-c", writeStack(), "shop");
   await waitForResponses("1");
   expect(await listMigrations()).toEqual(["1"]);
 });
 
-test("keeps the old version when the command fails, and restarts a crashed task with the old version", async () => {
+test("keeps the old version when the release command fails, and also uses the old version to restart a crashed task", async () => {
   const failed = await skeinTry("m1", ...update("--env-add VERSION=2 --env-add CODE=3"));
   expect(failed).toMatchObject({ code: 1, stderr: expect.stringContaining("  | migrating to 2\n") });
   const old = splitLines(await engine("w1", "ps", "-qf", "name=shop_web"));
@@ -108,7 +108,7 @@ test("keeps the old version when the command fails, and restarts a crashed task 
   expect(await listMigrations()).toEqual(["1", "2", "2"]);
 });
 
-test("runs the command once when skeind is killed on the leader and on the command's node", async () => {
+test("runs the release command only once, even if skeind is killed on the leader and on the node that runs the command", async () => {
   await docker("m1", ...update("--detach --env-add VERSION=3 --env-add CODE=0 --env-add PAUSE=8"));
   await eventually("the migration", async () => (await listMigrations()).includes("3"));
   expect(await listResponses("shop.test", 8080)).toBe("1");
@@ -118,7 +118,7 @@ test("runs the command once when skeind is killed on the leader and on the comma
   expect(await listMigrations()).toEqual(["1", "2", "2", "3"]);
 });
 
-test("pauses a canary update from the docker CLI, and aborts it with a rollback", async () => {
+test("pauses a canary update that the docker CLI started, and aborts the update with a rollback", async () => {
   const held = await dockerTry("m1", ...update("--env-add VERSION=4 --env-add PAUSE=0 --label-add skein.canary=1"));
   expect(held).toMatchObject({ code: 1, stderr: expect.stringContaining("skein service promote shop_web") });
   await waitForResponses("3,4");
@@ -127,7 +127,7 @@ test("pauses a canary update from the docker CLI, and aborts it with a rollback"
   await waitForResponses("3");
 });
 
-test("serves the new version of a blue-green update only on its preview route until it is promoted", async () => {
+test("during a blue-green update, serves the new version only on the preview route until the update is promoted", async () => {
   const labels = ["=100%", ".traffic=0%", ".preview-route=next"].map((label) => `--label-add skein.canary${label}`);
   const output = await skein("m1", ...update(`--env-add VERSION=5 --env-add PAUSE=0 ${labels.join(" ")}`));
   expect(output).toContain("To continue, run: skein service promote shop_web");
@@ -151,7 +151,7 @@ test("rolls back a canary that returns errors, and promotes a healthy canary", a
   expect(await skein("m1", "audit")).toMatch(/healthy for 10s; 0 of [1-9]\d* responses/);
 });
 
-test("runs the release command and the canary task on a worker of the previous version", async () => {
+test("runs the release command and the canary task on a worker that runs the previous Skein version", async () => {
   await lab.stopAgent("w1");
   process.env["SKEIN_LAB_SKEIND"] = await previousSkeind();
   await lab.start("w1").finally(() => delete process.env["SKEIN_LAB_SKEIND"]);

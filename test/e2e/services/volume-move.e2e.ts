@@ -27,7 +27,7 @@ afterAll(async () => {
   });
 });
 
-test("moves a volume with the task's last write, and keeps the old copy", async () => {
+test("moves a volume including the task's last write, and keeps the old copy", async () => {
   await engine("w1", "run", "--rm", "-v", "moved_data:/data", "busybox", "sh", "-c", "echo created >/data/log");
   await eventually("the report of the volume", async () =>
     /moved_data +w1 +available/.test(await skein("m1", "volume", "ls")),

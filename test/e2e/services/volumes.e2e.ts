@@ -57,7 +57,7 @@ function waitsWith(service: string, text: string): Promise<true> {
   });
 }
 
-test("returns a task to its volume's node when the stack is recreated", async () => {
+test("places a task on the node that has its volume when the stack is recreated", async () => {
   const file = `${directory}/compose.yml`;
   const db = 'image: busybox, command: [sleep, "9999"], stop_grace_period: 1s, volumes: ["data:/data"]';
   writeFileSync(file, `services:\n  db: { ${db} }\nvolumes:\n  data:\n`);
@@ -75,7 +75,7 @@ test("returns a task to its volume's node when the stack is recreated", async ()
   expect(await skein("m2", "volume", "ls")).toMatch(new RegExp(`follow_data +${host} +in use +9B +follow_db`));
 });
 
-test("waits for the user's choice when several nodes have data for a volume", async () => {
+test("waits for the user to choose a node when several nodes have data for the same volume", async () => {
   await engine("m2", "volume", "create", "follow_two");
   await write("w1", "follow_two", "old");
   await write("w2", "follow_two", "new");

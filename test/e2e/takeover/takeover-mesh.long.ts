@@ -142,7 +142,7 @@ async function start(): Promise<void> {
   await runSteps(takeover, getStartSteps(takeover));
 }
 
-it("moves a port from Swarm's routing mesh to Skein's", async () => {
+it("moves a published port from Swarm's routing mesh to Skein's routing mesh", async () => {
   await expectServedBy(swarm);
   await start();
   await expectServedBy(skein);

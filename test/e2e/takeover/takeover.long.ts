@@ -80,7 +80,7 @@ it("`takeover plan` lists the objects and changes nothing", async () => {
   expect(await lab.sh("m1", "ls -d /var/lib/skein* 2>/dev/null || :")).toBe("");
 });
 
-it("moves the services to Skein when `takeover start` is interrupted after every step", async () => {
+it("moves the services to Skein even if `takeover start` is interrupted after every step", async () => {
   const tasks = await lab.listTasks();
   for (const step of ["Creating the Skein", "Copying networks", "Checking the network"]) await run("start", step);
   expect(await lab.listTasks()).toEqual(tasks);
@@ -91,7 +91,7 @@ it("moves the services to Skein when `takeover start` is interrupted after every
   expect(await lab.listTasks()).toEqual(started);
 });
 
-it("starts no task for a deploy to Swarm, and keeps tasks with their moved data when `takeover back` is interrupted after every step", async () => {
+it("ignores a deploy to the paused Swarm, and keeps each task with its moved data even if `takeover back` is interrupted after every step", async () => {
   await run("start");
   await lab.sh("m1", "docker service scale --detach data_db=1");
   await lab.sh("m1", "skein service move data_db --to m1");
@@ -105,7 +105,7 @@ it("starts no task for a deploy to Swarm, and keeps tasks with their moved data 
   expect(await readSpecs()).toBe(originalSpecs);
 });
 
-it("moves the services again when the takeover is reversed partway through", async () => {
+it("moves the services again if the direction of the takeover is reversed partway through", async () => {
   await run("start", "Checking that");
   await run("back", "Removing the");
   await run("start");
@@ -126,7 +126,7 @@ it("restarts no task when `takeover finish` is interrupted after every step", as
   expect(await lab.takeOver("back bob@m1")).toMatchObject({ code: 1, output: expect.stringContaining("is finished") });
 });
 
-it("copies an unused binary secret, and logs no secret", async () => {
+it("copies a binary secret that no service uses, and does not log any secret", async () => {
   const create =
     "skein service create --detach --name probe --constraint node.hostname==m1 --secret unused busybox sleep 999";
   await lab.sh("m1", create);

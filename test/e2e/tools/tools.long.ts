@@ -56,7 +56,7 @@ test("Portainer's agent starts in cluster mode with the setup wizard's command",
   await expectNoRestart("portainer_agent", 2);
 });
 
-test("Portainer's server takes its first snapshot through the agents of Portainer's stack", async () => {
+test("Portainer's server takes its first snapshot through the agents when deployed with Portainer's stack file", async () => {
   const networks = ["agents"];
   const server = replay("portainer-server", "2");
   const once = { ...onManager, restart_policy: { condition: "none" } };

@@ -8,7 +8,7 @@ import { expectMtus, expectPublished, freshLab, onHost, polling, serve } from ".
 beforeAll(() => freshLab({ managers: 1, workers: 1, ipv6Only: true }));
 afterAll(() => lab.down());
 
-test("serves IPv6 and IPv4-only tasks through the routing mesh", async () => {
+test("serves both IPv6 tasks and IPv4-only tasks through the routing mesh", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await on("m1", "network create -d overlay --ipv6 both");
   await Promise.all([

@@ -53,7 +53,7 @@ test("restores the deleted firewall rule that filters VXLAN packets from outside
   await expect.poll(() => onHost("w1", "nft list table ip6 skein"), polling).toContain("ip6 saddr != @nodes drop");
 });
 
-test("detects a path with a small MTU", async () => {
+test("detects a network path that has a small MTU", async () => {
   await narrowPath("m2", "w1", 1_440);
   await touchRoutes("w1");
   await expectMtus("caller", "m2", 1_290, 1_370);
@@ -61,7 +61,7 @@ test("detects a path with a small MTU", async () => {
   await Promise.all([expectPublished("m2", 8_080), expectPublished("m2", 8_081)]);
 });
 
-test("lets a node leave and rejoin by a manager's hostname", async () => {
+test("lets a node leave, and then rejoin using a manager's hostname", async () => {
   await docker("w2", "swarm", "leave");
   await docker("m1", "node", "rm", "-f", "w2");
   expect(await onHost("w2", "nft list tables")).not.toContain("skein");
@@ -73,7 +73,7 @@ test("lets a node leave and rejoin by a manager's hostname", async () => {
   await expectPublished("w2", 8_080);
 });
 
-test("survives a partition of the leader and a power loss of a worker", async () => {
+test("survives a network partition of the leader and a power failure of a worker", async () => {
   const first = await leader();
   await Promise.all([lab.cut(first), lab.kill("w1")]);
   const others = ["m1", "m2", "m3"].filter((host) => host !== first);
