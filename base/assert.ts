@@ -5,7 +5,7 @@ export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }
 
-/** Throws AssertionError if `condition` is false. `rule` describes the invariant. */
+/** Throws AssertionError if `condition` is false. The `rule` parameter describes the invariant. */
 export function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new AssertionError(`broken invariant: ${rule}`);
 }

@@ -1,4 +1,4 @@
-/** Adds `by` to the count of `key`. A count that reaches zero is deleted. */
+/** Increases the count of `key` by the given amount. If the count reaches zero, the key is deleted. */
 export function addToCount<Key>(counts: Map<Key, number>, key: Key, by: number): void {
   const count = (counts.get(key) ?? 0) + by;
   if (count === 0) counts.delete(key);

@@ -1,6 +1,6 @@
 /**
- * A binary heap with constant-time access to the first value. The order of equal values is undefined, so `isBefore`
- * should be a total order.
+ * A binary heap with constant-time access to the first value. Equal values are returned in an unspecified order, so
+ * `isBefore` should define a total order.
  */
 export class Heap<Value> {
   readonly #values: Value[];

@@ -23,8 +23,8 @@ export const idLength = 25;
 const alphabet = "0123456789abcdefghijklmnopqrstuvwxyz";
 
 /**
- * Creates a Swarm-style ID of 25 characters [0-9a-z] from 25 random bytes. The modulo bias is harmless, because IDs do
- * not need to be hard to guess.
+ * Creates a Swarm-style ID of 25 characters [0-9a-z] from 25 random bytes. The modulo operation makes some characters
+ * slightly more likely. This is harmless, because IDs do not need to be hard to guess.
  */
 export function idFromBytes<Kind extends string>(random: Uint8Array): Id<Kind> {
   let text = "";

@@ -6,7 +6,7 @@ export const limits = {
   cycleInputsMax: 2_000,
   /**
    * Maximum number of task status reports that the leader processes per planning cycle. Each cycle writes one Raft
-   * entry, and each report adds about 600 bytes to that entry.
+   * entry, and each report adds about 600 bytes to the entry.
    */
   cycleReportsMax: 2_000,
   /**
@@ -34,11 +34,14 @@ export const limits = {
    */
   serviceSecretBytesMax: 128 * 1024 * 1024,
   /**
-   * Maximum total stored size of the networks that a service uses. The limit is needed because the Raft entry that
-   * creates a task also contains the updated networks.
+   * Maximum total stored size of a service's networks. The limit is needed because a new task and its updated networks
+   * must fit into one Raft entry.
    */
   serviceNetworkBytesMax: 2 * 1024 * 1024,
-  /** Maximum JSON size of a service's ports and network attachments, multiplied by the service's number of tasks. */
+  /**
+   * Limits the total size of a service's endpoint data. The total is the JSON size of the ports and network
+   * attachments, multiplied by the number of tasks.
+   */
   serviceEndpointBytesMax: 32 * 1024 * 1024,
   /** Maximum number of finished tasks that one planning cycle deletes per service. */
   taskDeletionsPerCycleMax: 20_000,
@@ -64,11 +67,11 @@ export const limits = {
   addressLengthMax: 49,
   /** Maximum number of array items or object fields in a request. */
   collectionSizeMax: 10_000,
-  /** Maximum number of published ports per service, which is the size of the port range. */
+  /** Maximum number of published ports per service. The limit equals the number of valid port numbers. */
   portsMax: 65_535,
   /**
-   * Maximum number of constraints, platforms and generic resources per service. Each is evaluated for every node. The
-   * limit is high enough for one constraint per node.
+   * Maximum number of constraints, platforms and generic resources per service. The scheduler evaluates each of these
+   * rules for every node. The limit is high enough for one constraint per node.
    */
   placementRulesMax: 1_000,
   constraintLengthMax: 1_000,
@@ -79,7 +82,10 @@ export const limits = {
    * digest.
    */
   imageLengthMax: 1_000,
-  /** Maximum length of a `skein.` label value, which may list the addresses of a thousand nodes. */
+  /**
+   * Maximum length of a `skein.` label value. The limit is high because a label may list the addresses of a thousand
+   * nodes.
+   */
   labelLengthMax: 20_000,
   /** Maximum number of affinity terms per service. Each term is evaluated for every node. */
   affinityTermsMax: 100,
@@ -122,8 +128,8 @@ export const limits = {
    */
   workerMessageBytesMax: 8 * 1024 * 1024,
   /**
-   * Maximum size of a message from a client without a certificate. Such a message holds a certificate request, a join
-   * token and a node description.
+   * Maximum size of a message from a client that has no certificate yet. A join request must fit: it holds a
+   * certificate signing request, a join token and a node description.
    */
   anonymousMessageBytesMax: 128 * 1024,
   /**
@@ -132,16 +138,20 @@ export const limits = {
    */
   anonymousConnectionsMax: 1_000,
   /**
-   * Maximum size of the headers of a remote API request. The client is unauthenticated until the headers are complete.
+   * Maximum size of the headers of a remote API request. The limit matters because the client cannot be authenticated
+   * until all headers have arrived.
    */
   remoteHeaderBytesMax: 256 * 1024,
   /** Maximum number of open connections per remote API client. */
   connectionsPerCallerMax: 1_000,
   /** Maximum JSON size of a node description, which consists mostly of engine labels and generic resources. */
   descriptionBytesMax: 64 * 1024,
-  /** Maximum number of stopped standalone containers per node whose IP addresses stay reserved. */
+  /** Each node keeps the IP addresses of at most this many stopped standalone containers reserved. */
   stoppedContainersPerNodeMax: 100,
-  /** Maximum number of standalone containers per node on swarm networks, and maximum JSON size of each attachment. */
+  /**
+   * Maximum number of standalone containers that one node can attach to swarm networks, and the maximum JSON size of
+   * each attachment.
+   */
   attachmentsPerNodeMax: 2_000,
   attachmentBytesMax: 256 * 1024,
   /** Maximum length of a message or error that a node reports. Longer strings are truncated. */
@@ -172,7 +182,10 @@ export const limits = {
   auditedDenialsMax: 200,
   /** Maximum length of each string in an audit record. */
   auditedTextMax: 300,
-  /** Number of previous unlock keys that the swarm keeps for managers that were offline during key rotations. */
+  /**
+   * The swarm keeps this many previous unlock keys. A manager needs a previous key if it was offline when the key was
+   * rotated.
+   */
   unlockKeysMax: 100,
   /** Maximum number of stored results of idempotent requests. */
   idempotencyKeysMax: 5_000,
@@ -188,8 +201,8 @@ export const limits = {
   dnsConnectionsPerTaskMax: 64,
   dnsConnectionsMax: 256,
   /**
-   * Maximum bytes of DNS responses per TCP connection, after which the client must reconnect. Without this limit, the
-   * kernel would buffer 4 MB for a client that never reads.
+   * Maximum total size of the DNS responses on one TCP connection. When the limit is reached, the client must
+   * reconnect. Without this limit, the kernel would buffer 4 MB for a client that never reads.
    */
   dnsConnectionBytesMax: 512 * 1024,
 } as const;
@@ -199,11 +212,14 @@ export const limits = {
  * docs/reference/swarm-differences.md).
  */
 export const times = {
-  /** Swarm uses 5 s. With 1 s, a task on a failed worker is replaced in less than five seconds. */
+  /**
+   * The default heartbeat period. Swarm uses 5 s. Skein uses 1 s, so that a task on a failed worker is replaced in less
+   * than five seconds.
+   */
   heartbeatMs: 1_000,
   /**
-   * The allowed range for the heartbeat period. Workers send at most one message every 50 ms, and timers overflow after
-   * a few weeks.
+   * The allowed range for the heartbeat period. A minimum is needed because workers send at most one message every 50
+   * ms. A maximum is needed because timer delays overflow at a few weeks.
    */
   heartbeatMsMin: 100,
   heartbeatMsMax: 3_600_000,
@@ -213,8 +229,8 @@ export const times = {
    */
   heartbeatMsPerNode: 1,
   /**
-   * After a leader failure, workers reconnect at different times, spread over a window of (this value × number of
-   * nodes). This value is roughly the time that a manager needs to accept one worker.
+   * After a leader failure, workers reconnect at different times. The length of the reconnect window is this value
+   * multiplied by the number of nodes. The value is roughly the time that a manager needs to accept one worker.
    */
   spreadMsPerNode: 3,
   /**
@@ -253,20 +269,20 @@ export const times = {
   requestMs: 20_000,
   /** How long the result of an idempotent request is kept for retries. */
   idempotencyKeyTtlMs: 10 * 60_000,
-  /** The delay between removing a stopping task from all load balancers and sending its stop signal. */
+  /** A stopping task is first removed from all load balancers. It receives its stop signal after this delay. */
   drainMs: 500,
   /**
    * A container that is still running this long after SIGKILL is considered unkillable, and Skein stops waiting for it
    * to exit.
    */
   unkillableMs: 60_000,
-  /** Minimum time between two task moves that rebalance the same service. */
+  /** When a service is rebalanced, at least this much time passes between two task moves. */
   rebalanceCooldownMs: 60_000,
   rebalanceCheckMs: 1_000,
   orphanMs: 24 * 3_600_000,
   /**
-   * A scheduled job run that is overdue by more than this is a misfire, and is handled according to the
-   * skein.schedule.misfire label. A leader change takes less time than this.
+   * If a scheduled job run is overdue by more than this duration, the skein.schedule.misfire label decides how it is
+   * handled. A leader change takes less time, so it does not cause a misfire.
    */
   misfireMs: 60_000,
   /** A missed job run that is overdue by more than this is always skipped. */

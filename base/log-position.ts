@@ -14,7 +14,7 @@ export interface TimedLine {
 export interface StreamPosition {
   /** The timestamp of the last line. */
   readonly timestamp: string;
-  /** The number of bytes that were received in lines with this timestamp. */
+  /** The total number of bytes received in all lines that have this timestamp. */
   readonly bytes: number;
 }
 

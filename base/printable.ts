@@ -1,6 +1,6 @@
 /**
- * Control characters (C0, DEL, C1) and characters that change the direction of text. On a terminal they could change other text on the
- * screen.
+ * Matches control characters (C0, DEL, C1) and characters that change the text direction. If printed to a terminal,
+ * these characters could alter other text on the screen.
  */
 const unprintablePattern = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 

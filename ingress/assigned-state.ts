@@ -8,9 +8,9 @@ import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts"
 type ReadFile = (id: string) => string | undefined;
 
 /**
- * Converts a node's assignments into the desired state of its proxy. After a reboot, the files that routes depend on
- * are missing until the leader sends them again. A route with a missing file denies all clients, and is reported in
- * `rejections`. `unresponsive` contains the mesh addresses of unresponsive tasks.
+ * Converts a node's assignments into the desired state of its proxy. After a reboot, the files that routes need are
+ * missing until the leader sends them again. A route with a missing file denies all clients, and is reported in
+ * `rejections`. The `unresponsive` parameter lists the mesh addresses of tasks that do not respond.
  */
 export function buildProxyState(
   assignments: Assignments,
@@ -62,8 +62,8 @@ function compareByAge(left: RoutesItem, right: RoutesItem): number {
 }
 
 /**
- * Returns the route's hosts, except for hosts on which an earlier route already serves the same path. Records the
- * returned hosts in `claimedHostPaths`.
+ * Returns the hosts that this route may serve, and records them in `claimedHostPaths`. A host is left out if an earlier
+ * route already serves the same host and path.
  */
 function claimHosts({ hosts, path }: ProxyRoute, claimedHostPaths: Set<string>): readonly string[] {
   const unclaimedHosts = hosts.filter((host) => !claimedHostPaths.has(host + path.toLowerCase()));

@@ -1,6 +1,6 @@
 import type { ProxyRoute } from "./proxy-state.ts";
 
-/** The part of a route's backend that cannot be changed through HAProxy's runtime API. */
+/** The backend settings of a route that require a reload, because HAProxy's runtime API cannot change them. */
 export interface BackendRules {
   readonly lines: readonly string[];
   readonly users?: readonly string[];

@@ -3,10 +3,13 @@ import type { Backend, Layout } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { httpsRedirectBackend } from "./route-map.ts";
 
-/* Uses only features of HAProxy 2.4, the oldest version that a supported distribution ships. */
+/*
+ * The generated configuration uses only features of HAProxy 2.4, which is the oldest version in any supported Linux
+ * distribution.
+ */
 
 export interface ConfigOptions {
-  /** The directory of the map, the certificates and the maintenance pages. */
+  /** The directory that contains the route map, the certificates and the maintenance pages. */
   readonly configDirectory: string;
   readonly runtimeSocket: string;
   /** The addresses to listen on. An IPv6 address is written without brackets. */
@@ -30,7 +33,8 @@ const maxConnections = 30_000;
 /** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
   const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
-  // Put all addresses on one `bind` line, because HAProxy creates a separate TLS context per certificate for each line.
+  // Put all addresses on one `bind` line. For each additional line, HAProxy would create another TLS context for every
+  // certificate.
   const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
   const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
   return [
@@ -65,12 +69,14 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "retries 10",
       "option redispatch 1",
       "retry-on conn-failure empty-response",
-      // A host that loses power does not close its connections. These options detect that within seconds.
+      // Enable TCP keepalives, because a host that loses power does not close its connections. These options detect the
+      // dead connections within seconds.
       "option srvtcpka",
       "srvtcpka-idle 2s",
       "srvtcpka-intvl 1s",
       "srvtcpka-cnt 3",
-      // Close idle connections to a task before the application does. Node.js servers close them after 5 seconds.
+      // Close idle connections to a task before the application closes them. For example, Node.js servers close idle
+      // connections after 5 seconds.
       "default-server tcp-ut 4s pool-purge-delay 1s",
     ]),
     renderSection("frontend ingress", [
@@ -126,10 +132,10 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
   return [
     "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
     "http-request set-var(txn.url) base",
-    // Match routes against the decoded, normalized and lowercased path, because that is how many applications interpret
-    // it. Otherwise, "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of
-    // "/admin". Every rule costs CPU time per request, so one test detects the common case of a path that needs no
-    // normalization.
+    // Match routes against the decoded, normalized and lowercased path, because many applications interpret paths that
+    // way. Otherwise, "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of
+    // "/admin". Most paths need no normalization, so this first rule detects them with a single check, which saves CPU
+    // time.
     "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
     "acl has_path var(txn.path) -m found",
     `acl is_ambiguous '${normalizedPath}' -m reg /[.][.]?(/|$)`,

@@ -23,7 +23,10 @@ export interface Backend {
 }
 
 interface Slot {
-  /** "address:port". A disabled slot keeps its last endpoint, so that its remaining connections can be counted. */
+  /**
+   * The endpoint as "address:port". A disabled slot keeps its last endpoint, so that the remaining connections to that
+   * endpoint can be counted.
+   */
   readonly endpoint: string;
   readonly isEnabled: boolean;
 }
@@ -39,12 +42,12 @@ export interface LayoutChange {
 }
 
 /**
- * A placeholder endpoint on which nothing listens. While a route has no tasks, HAProxy retries this endpoint once a
- * second. That keeps each request waiting until a task is available or the retries run out.
+ * A placeholder endpoint where no server listens. While a route has no tasks, HAProxy tries to connect to this endpoint
+ * once a second. Each request therefore waits until a task is available or the retries run out.
  *
  * The placeholder is always the first slot of a backend, and is configured as a backup server. HAProxy skips the retry
- * delay if a backend has two active servers, so an active placeholder plus a crashed task would use up all retries at
- * once.
+ * delay if a backend has two active servers. If the placeholder were an active server and a task crashed, a request
+ * would use up all its retries at once.
  */
 const placeholderEndpoint = "127.0.0.1:1";
 const freeSlot: Slot = { endpoint: placeholderEndpoint, isEnabled: false };

@@ -13,18 +13,24 @@ export interface ProxyRoute {
   readonly id: string;
   /** Lowercase host names. "*.example.com" matches exactly one additional label. */
   readonly hosts: readonly string[];
-  /** "/" or a prefix without a trailing slash, such as "/api". It matches whole path segments, in any case. */
+  /**
+   * The path prefix: either "/" or a path without a trailing slash, such as "/api". Matching is case-insensitive and
+   * compares whole path segments.
+   */
   readonly path: string;
   /** If true, the route is served over HTTPS, and plain HTTP requests are redirected. */
   readonly isHttps: boolean;
   /** The tasks that may receive new requests. */
   readonly endpoints: readonly Endpoint[];
-  /** The desired number of tasks. If it is above zero while there are no endpoints, requests wait for a task. */
+  /**
+   * The desired number of tasks. If this number is above zero and there are no endpoints, requests wait until a task is
+   * available.
+   */
   readonly replicas: number;
   readonly stripPath?: boolean;
   /** Connect to the tasks with unencrypted HTTP/2, as gRPC requires. */
   readonly isHttp2?: boolean;
-  /** Send all requests of a browser to the same task, by means of a cookie. */
+  /** If true, a cookie ensures that all requests from the same browser go to the same task. */
   readonly isSticky?: boolean;
   /** The CIDR blocks of the clients that are allowed to use the route. */
   readonly allow?: readonly string[];

@@ -7,7 +7,10 @@ export interface SlotUsage {
   readonly connections: number;
 }
 
-/** Parses the CSV of `show stat`, by backend name. Columns are found by name, because HAProxy versions differ. */
+/**
+ * Parses the CSV output of `show stat`, and returns the statistics keyed by backend name. Columns are looked up by
+ * name, because they differ between HAProxy versions.
+ */
 export function parseBackendStatistics(csv: string): ReadonlyMap<string, RouteStatistics> {
   const [header = "", ...lines] = csv.trim().split("\n");
   const columns = header.replace("# ", "").split(",");
@@ -39,7 +42,10 @@ export function parseBusySlots(output: string): readonly SlotUsage[] {
   });
 }
 
-/** Parses a line in the `log-format` of the frontend. Returns undefined for a request that matched no route. */
+/**
+ * Parses an access log line, as written by the frontend's `log-format`. Returns undefined if the request matched no
+ * route.
+ */
 export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, string>): AccessLogEntry | undefined {
   const [backend = "", seconds, client = "", status, bytes, duration, task, method = "", ...url] = line.split(" ");
   const routeId = routeIds.get(backend);

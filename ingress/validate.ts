@@ -11,12 +11,14 @@ const hostPattern = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$
 const pathPattern = /^(?=.{1,256}$)(\/|(\/[\w.~@+=-]+)+)$/;
 const userPattern = /^[\w.@+-]{1,64}:\$[\w$./=]{1,255}$/;
 /**
- * Matches the password hash formats that crypt(3) supports, with a limit on their cost factor. HAProxy hashes each
- * request's password in its event loop, and aborts if that takes several seconds, which would interrupt all routes.
+ * Matches the password hash formats that crypt(3) supports, and limits their cost factor. HAProxy hashes each request's
+ * password in its event loop. If hashing takes several seconds, HAProxy aborts and all routes are interrupted.
  */
 const hashPattern = /:\$(2[aby]\$(0[4-9]|1[0-2])\$|[56]\$(rounds=\d{1,5}\$|(?!rounds=))|1\$|y\$j9T\$)/;
 const pemBlockPattern = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;
-/** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
+/**
+ * The maximum size of a maintenance page. HAProxy must fit the page and its response headers into one 16 KiB buffer.
+ */
 const maxPageBytes = 14_000;
 
 /**
@@ -49,8 +51,8 @@ export function validateState(state: ProxyState): {
 }
 
 /**
- * Returns a replacement for an invalid route, which responds with status 503. Returns no route if the hosts or the path
- * are themselves invalid. Simply removing the route would be unsafe: its requests would match a shorter prefix or a
+ * Returns a replacement route that responds with status 503 in place of an invalid route. Returns no route if the hosts
+ * or the path are invalid. Simply removing the route would be unsafe: its requests would match a shorter prefix or a
  * wildcard, and bypass its allow list and authentication.
  */
 export function toUnavailableRoute({ id, hosts, path, isHttps }: ProxyRoute): readonly ProxyRoute[] {
@@ -81,7 +83,10 @@ function findCertificateError({ host, pem }: ProxyCertificate): string | undefin
   return pem.includes("PRIVATE KEY-----") ? undefined : "the PEM data contains no unencrypted private key";
 }
 
-/** Keeps only the PEM blocks, without empty lines, because an empty line ends a payload in the runtime API. */
+/**
+ * Extracts the PEM blocks and drops empty lines. HAProxy's runtime API would treat an empty line as the end of the
+ * payload.
+ */
 function normalizePem(pem: string): string {
   const blocks = (pem.match(pemBlockPattern) ?? []).filter((block) => !block.includes("ENCRYPTED PRIVATE KEY"));
   return blocks.map((block) => `${block.replace(/\s*[\r\n]\s*/g, "\n")}\n`).join("");

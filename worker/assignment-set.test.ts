@@ -60,7 +60,7 @@ const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((it
 
 test("keeps only the buckets that the leader confirms as unchanged", () => {
   const held = setOf(sampleTask("a"), peer("1a"), peer("1b"), hostPort);
-  // Since this session began, the previous leader has assigned more items, which the new leader has not seen.
+  // After this session began, the previous leader assigned more items. The new leader has not seen these items.
   const current = setOf(sampleTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);
   const kept = { ...part(true, false, { put: [sampleTask("b")], drop: [] }), kept: ["peer/a", "port/0"] };
   const reader = new AssignmentReader(held);

@@ -5,7 +5,10 @@ import { getBucket } from "../model/task/assignment-bucket.ts";
 export interface AssignmentPart {
   readonly complete: boolean;
   readonly last: boolean;
-  /** The buckets (groups of assignments) that are already up to date on this node. The leader omits their contents. */
+  /**
+   * The buckets (groups of assignments) that are already up to date on this node. The leader does not send the items in
+   * these buckets.
+   */
   readonly kept: readonly string[];
   /** Set if the secrets or configs of the assigned tasks will be sent in later messages. */
   readonly payloadsFollow?: boolean;
@@ -19,8 +22,8 @@ export interface AssignmentStep {
 }
 
 /**
- * Assembles the complete assignment sets and deltas that the leader sends in one session. Each set or delta may be
- * split into several messages, and takes effect only when its last message has arrived.
+ * Reassembles the assignment updates that the leader sends in one session. An update is either a complete set or a
+ * delta. It may be split into several messages, and takes effect only when its last message has arrived.
  */
 export class AssignmentReader {
   /**
@@ -49,15 +52,15 @@ export class AssignmentReader {
   }
 
   /**
-   * Returns the current assignments plus the items received during an interrupted transfer. The worker reports all of
-   * these in its next session, so that the leader can resume the transfer. The extra items take effect only if the
-   * leader confirms their digests.
+   * Returns the current assignments plus the items that were received during an interrupted transfer. The worker
+   * reports the result in its next session, so that the leader can resume the transfer. The extra items take effect
+   * only if the leader confirms their digests.
    */
   withPartialSet(current: Assignments): Assignments {
     const before = this.#reportedAssignments ?? current;
     if (this.#steps.length === 0) return before;
-    // A complete set replaces each bucket as a whole, so drop the older items in the buckets that it has started to
-    // replace. Otherwise those buckets' digests would not match the leader's digests.
+    // A complete set replaces entire buckets. If new items of a bucket have already arrived, drop that bucket's old
+    // items. Otherwise the bucket's digest would not match the leader's digest.
     const replacedBuckets = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
     return this.#applySteps([...before].filter(([, item]) => !replacedBuckets.has(getBucket(item))));
   }

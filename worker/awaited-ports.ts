@@ -9,9 +9,9 @@ export interface AwaitedPorts {
 }
 
 /**
- * Returns the ports that the task must open before it receives traffic. Returns undefined if no request can reach the
- * task through the data plane, or if its ports are unknown. An image's exposed ports are only a hint, because many
- * images list ports that the application opens only in certain configurations.
+ * Returns the ports that the task must listen on before it receives traffic. Returns undefined if no request can reach
+ * the task through the data plane, or if the task's ports are unknown. An image's exposed ports are only a hint,
+ * because many images list ports that the application opens only in certain configurations.
  */
 export function getAwaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
   const isJob = task.desiredState === "complete";

@@ -11,11 +11,11 @@ export interface ContainerStatus {
   /** 0 unless the container is running. */
   readonly pid: number;
   readonly exitCode: number;
-  /** The engine's error from starting or running the container. Often empty. */
+  /** The error that the engine reported while starting or running the container. This field is often empty. */
   readonly error: string;
   readonly outOfMemory: boolean;
   readonly health: Health;
-  /** The signal that stops the process, from the spec or the image. */
+  /** The signal that is used to stop the process. It comes from the spec or the image. */
   readonly stopSignal: string;
   readonly tty: boolean;
   /** The TCP ports that the image exposes. Absent if the container has only been listed, not inspected. */
@@ -35,8 +35,8 @@ export interface ContainerNetwork {
   readonly namespace: string;
   readonly endpoints: readonly ContainerEndpoint[];
   /**
-   * True if the container is able to move or remove its own IP addresses, because it has NET_ADMIN or uses a runtime
-   * such as gVisor.
+   * True if the container can move or remove its own IP addresses. That is the case if it has NET_ADMIN or uses a
+   * runtime such as gVisor.
    */
   readonly isSelfManaged: boolean;
 }

@@ -7,31 +7,34 @@ import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 /** The worker's interface to the node's networking. It is implemented in overlay-net/io. */
 export interface DataPlane {
   /**
-   * Makes this node's links, neighbor entries, DNS records and nftables rules match the assignments. It is
-   * level-triggered, so it may be called again with the same set. Rejects if anything could not be applied. Calls never
-   * overlap.
+   * Makes this node's links, neighbor entries, DNS records and nftables rules match the assignments. Calling it again
+   * with the same assignments is safe. Rejects if anything could not be applied. Calls never overlap.
    */
   apply(assignments: Assignments): Promise<void>;
   /** Calls the listener after each successful reconcile. After a failed `apply`, the data plane retries automatically. */
   onApplied?(listener: () => void): void;
-  /** Returns the networks and DNS servers for the task's container. Throws while the assignments are incomplete. */
+  /**
+   * Returns the networks and DNS servers for the task's container. Throws if the required assignments have not all
+   * arrived yet.
+   */
   getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking;
   /** Runs one step of `skein doctor`. */
   diagnose?(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
-   * Calls the listener with a reason when this node has been cut off from the other nodes for a while and repairs have
-   * failed. Calls the listener with undefined when connectivity is restored.
+   * Registers a listener for connectivity changes. If this node has been cut off from the other nodes for a while and
+   * repairs have failed, the listener receives the reason. When connectivity is restored, the listener receives
+   * undefined.
    */
   onConnectivityChange?(listener: (reason: string | undefined) => void): void;
-  /** Calls the listener when this node's public key, or its ability to encrypt, may have changed. */
+  /** Calls the listener when this node's public key or its support for encryption may have changed. */
   onEncryption?(listener: (state: NodeEncryption) => void): void;
   /** Calls the listener whenever this node has measured the path MTU to the other nodes. */
   onPathMtu?(listener: (mtu: number) => void): void;
   /** Calls the listener when other nodes start or stop responding on the routing mesh. */
   onMeshReach?(listener: (reach: MeshReachability) => void): void;
   /**
-   * Calls the listener with the mesh addresses of the ingress proxy's backends that are on unresponsive nodes. The
-   * listener is called whenever this set may have changed.
+   * Registers a listener for the ingress proxy's unreachable backends, which are the backends on unresponsive nodes.
+   * The listener receives their mesh addresses whenever that set may have changed.
    */
   onUnresponsiveBackends?(listener: (addresses: ReadonlySet<string>) => void): void;
 }

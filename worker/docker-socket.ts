@@ -3,14 +3,14 @@ import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
 
 /**
- * Rewrites mounts of the Docker socket so that they use Skein's `socket` instead, unless a label opts out. Skein's
- * socket serves the swarm API, which the local engine does not provide, and proxies all other requests to the engine.
+ * Replaces the Docker socket with Skein's socket in a task's mounts, unless a label disables the replacement. Skein's
+ * socket serves the swarm API, which the local engine does not provide. It forwards all other requests to the engine.
  */
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
-  // Mount the read-only API socket as a read-only bind mount. With a writable mount, root in the container could change
-  // the socket's permissions on the host.
+  // Use a read-only bind mount for the read-only API socket. With a writable mount, the container's root user could
+  // change the socket's permissions on the host.
   const replacement = usesReadOnlySocket(Labels)
     ? { Source: getReadOnlySocketPath(socket), ReadOnly: true }
     : { Source: socket };
@@ -19,7 +19,10 @@ export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   return { ...spec, ContainerSpec: { ...spec.ContainerSpec, Mounts: Mounts.map(replaceSocket) } };
 }
 
-/** Cleans a path as the engine does. Portainer's install command, for example, mounts `//var/run/docker.sock`. */
+/**
+ * Normalizes a path in the same way as the engine. For example, Portainer's install command mounts
+ * `//var/run/docker.sock`.
+ */
 function normalizePath(path: string): string {
   const parts: string[] = [];
   for (const part of path.split("/")) {
@@ -37,5 +40,8 @@ export function getReadOnlySocketPath(socket: string): string {
   return `${socket.replace(/\.sock$/, "")}.view`;
 }
 
-/** The identity given to clients of the read-only API socket, such as a proxy or dashboard that runs in a container. */
+/**
+ * The identity of all clients of the read-only API socket. A typical client is a proxy or dashboard that runs in a
+ * container.
+ */
 export const readOnlyCaller: Caller = { name: "a container with skein.docker-socket=view", role: "view" };

@@ -6,7 +6,7 @@ import { expandTemplates, expandText } from "../model/template/expand.ts";
 import { requireString } from "../model/template/functions.ts";
 import type { Struct, Value } from "../model/template/value.ts";
 
-/** The content of a secret or config, as seen by one task. */
+/** The content of a secret or config for one specific task. */
 export interface FileContent {
   readonly bytes: Uint8Array;
   /**
@@ -16,9 +16,10 @@ export interface FileContent {
 }
 
 /**
- * Returns the content of a secret or config. If it is a template, it is expanded for this task. Templates can use the
- * standard fields and the functions `secret`, `config` and `env`, which can read only the task's own data. Throws
- * INVALID for a bad template, and NOT_FOUND if the node has not yet received a secret or config that the template uses.
+ * Returns the content of a secret or config. A template is expanded for the given task. Templates can use the standard
+ * fields and the functions `secret`, `config` and `env`. These functions can read only the task's own data. Throws
+ * INVALID if the template is invalid. Throws NOT_FOUND if the template uses a secret or config that the node has not
+ * received yet.
  */
 export function renderContent(
   item: SecretOrConfigItem,
@@ -28,8 +29,8 @@ export function renderContent(
 ): FileContent {
   const data = atob(item.data);
   if (item.template !== true) return { bytes: fromByteString(data), isSecret: item.kind === "secret" };
-  // Templates are expanded on strings with one character per byte, because Go strings are byte sequences and binary
-  // data must be preserved.
+  // Expand the template on a string with one character per byte. This preserves binary data, and matches Go, where
+  // strings are byte sequences.
   let isSecret = item.kind === "secret";
   const { Env = [] } = expandTemplates(task, node).ContainerSpec;
   const variables = parseEnvironment(Env);
@@ -96,12 +97,15 @@ function toByteStrings(value: Value): Value {
   return typeof value === "object" ? toByteStringStruct(value as Struct) : value; // The cast is safe because every object that is not a map is a struct.
 }
 
-/** Encodes the string as UTF-8, with one character per byte. */
+/** Encodes the string as UTF-8, and returns a string with one character for each byte. */
 function toByteString(text: string): string {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
 }
 
-/** Avoids Uint8Array.from, which is so slow that large configs would block the worker's heartbeats for seconds. */
+/**
+ * Converts a string with one character per byte back to bytes. Uint8Array.from is not used, because it is so slow that
+ * large configs would block the worker's heartbeats for seconds.
+ */
 function fromByteString(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let at = 0; at < text.length; at += 1) bytes[at] = text.charCodeAt(at);

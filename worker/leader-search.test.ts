@@ -201,7 +201,7 @@ describe("backoff", () => {
   });
 });
 
-/** A simulated host. Returns its response and delay when it is dialed at time `now`. */
+/** A simulated host. Given the time at which it is dialed, it returns its response and the delay of that response. */
 type Host = (now: number) => { readonly afterMs: number; readonly says: "welcome" | { readonly leader?: string } };
 
 /** Runs the search in virtual time, and returns the time at which a manager accepted the session. */

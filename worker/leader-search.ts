@@ -10,19 +10,19 @@ export interface Dial {
 
 export interface DialStep {
   readonly dial?: Dial;
-  /** When to call next() again, unless an event occurs earlier. */
+  /** The time at which to call next() again. Call it earlier if an event occurs. */
   readonly wakeAt: number;
 }
 
 interface DialState {
   /** Whether there is a pending attempt or an open session with this manager. A busy manager is not dialed again. */
   busy: boolean;
-  /** Other managers are not dialed before this time, as long as the attempt to connect to this manager is pending. */
+  /** While the connection attempt to this manager is pending, no other manager is dialed before this time. */
   exclusiveUntil: number;
   endedAt: number;
   /**
-   * A random tie-breaker for each search. It keeps workers that lost the same leader from all dialing the same follower
-   * first.
+   * A random tie-breaker that is chosen anew for each search. Without it, all workers that lost the same leader would
+   * dial the same follower first.
    */
   tieBreaker: number;
   readyAt: number;
@@ -40,10 +40,13 @@ export class LeaderSearch {
   #knownAddresses: readonly string[];
   #hint: string | undefined;
   #confirmedLeader: string | undefined;
-  /** When the current or last search began. */
+  /** The start time of the current or most recent search. */
   #startedAt = Number.NEGATIVE_INFINITY;
   #leaderFoundAt: number | undefined;
-  /** The delay between two dials in the current search. `#timeoutMs` limits the wait for a first response. */
+  /**
+   * The delay between two connection attempts in the current search. `#timeoutMs` is the time to wait for a manager's
+   * first response.
+   */
   #staggerMs: number = staggerMs.other;
   #timeoutMs: number = timeoutMs.first;
 
@@ -60,8 +63,9 @@ export class LeaderSearch {
   }
 
   /**
-   * Starts a search because the session was lost or the leader has missed heartbeats. Resets the backoff, unless the
-   * last session was shorter than `stableSessionMs`. The first dial is delayed by a random fraction of `spreadMs`.
+   * Starts a search for the leader. Call this when the session was lost or the leader has missed heartbeats. The
+   * backoff is reset, unless the last session was shorter than `stableSessionMs`. The first connection attempt is
+   * delayed by a random fraction of `spreadMs`.
    */
   begin(now: number, spreadMs = 0): void {
     const readyAt = now + this.#random.fraction() * spreadMs;
@@ -78,7 +82,10 @@ export class LeaderSearch {
     this.#startedAt = now;
   }
 
-  /** Returns the manager to dial now, if any. Call it again after each dial and after every event. */
+  /**
+   * Returns the manager to dial now, if any. Call this method again after each connection attempt and after every
+   * event.
+   */
   next(now: number): DialStep {
     const free = this.#candidates().filter(([, { busy }]) => !busy);
     const readyAt = Math.min(never, ...free.map(([, state]) => state.readyAt));
@@ -96,7 +103,7 @@ export class LeaderSearch {
     };
   }
 
-  /** Adopts the leader's list of managers. An empty list is ignored. */
+  /** Replaces the known managers with the list that the leader sent. An empty list is ignored. */
   setManagers(known: readonly string[]): void {
     if (known.length === 0) return;
     this.#knownAddresses = known;
@@ -129,13 +136,13 @@ export class LeaderSearch {
     this.#hint = undefined;
   }
 
-  /** Records that the manager did not respond within the dial's timeout. */
+  /** Records that a connection attempt to the manager timed out. */
   markTimedOut(address: string, now: number): void {
     this.markFailed(address, now);
     this.#getState(address).timeouts += 1;
   }
 
-  /** Records that this worker canceled the attempt, which is not a failure of the manager. */
+  /** Records that this worker canceled the attempt. This is not counted as a failure of the manager. */
   markCanceled(address: string, now: number): void {
     Object.assign(this.#getState(address), { busy: false, endedAt: now });
   }
@@ -153,15 +160,19 @@ export class LeaderSearch {
     Object.assign(state, { busy: false, endedAt: now, readyAt: now + delayMs, failures: state.failures + 1 });
   }
 
-  /** Returns the earliest time for the next dial, which gives the most recently dialed manager time to respond. */
+  /**
+   * Returns the earliest time for the next connection attempt. The delay gives the most recently dialed manager time to
+   * respond.
+   */
   #nextDialAt(): number {
     const deadlines = this.#candidates().flatMap(([, { busy, exclusiveUntil }]) => (busy ? [exclusiveUntil] : []));
     return Math.max(Number.NEGATIVE_INFINITY, ...deadlines);
   }
 
   /**
-   * Defines the dial order. The presumed leader comes first, followed by the manager whose last attempt or session
-   * ended longest ago. The leader whose session was just lost therefore comes last.
+   * Defines the order in which managers are dialed. The presumed leader comes first. The other managers are sorted by
+   * the time at which their last attempt or session ended, oldest first. A leader whose session was just lost therefore
+   * comes last.
    */
   #isBefore(left: readonly [string, DialState], right: readonly [string, DialState]): boolean {
     if (left[0] === this.#hint) return true;
@@ -196,20 +207,24 @@ export class LeaderSearch {
 }
 
 /**
- * How long to wait for a manager's response before also dialing the next manager. `certain` applies to a leader that
- * has just issued this node's certificate. It is longer, because if that leader is slow, many nodes are joining, and
- * dialing other managers would only add load. `many` is the maximum delay, which applies when many workers are
- * searching at once.
+ * How long to wait for a manager's response before also dialing the next manager.
+ * - `certain` applies to a leader that has just issued this node's certificate. This delay is longer: if that leader is
+ *   slow, many nodes are joining, and dialing other managers would only add load.
+ * - `many` is the maximum delay, and applies when many workers are searching at once.
  */
 const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 /**
  * How long to wait for a manager's welcome message. Other managers are dialed in the meantime. When thousands of
  * workers reconnect at once, their handshakes queue up, and timing out early would only add retries to the queue. The
- * timeout is therefore long enough for the whole queue. It grows for a manager that has timed out before.
+ * timeout is therefore long enough for a manager to process the whole queue. It is increased for a manager that has
+ * timed out before.
  */
 const timeoutMs = { first: 8_000, most: 32_000 } as const;
 const retryMs = { first: 100, urgent: 300, most: 2_000 } as const;
-/** How long a search uses the short retry delay. This is longer than a new leader's reconnect grace period. */
+/**
+ * A search uses the short retry delay for this long. The period is longer than the grace period in which a new leader
+ * waits for nodes to reconnect.
+ */
 const fastRetryPeriodMs = 10_000;
 const hintDelayMs = 100;
 /** A session that lasts at least this long resets the backoff. */

@@ -6,8 +6,8 @@ import { formatTaskName } from "../model/service/service.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 
 /**
- * The labels on a task's container. Docker Swarm's labels are included because other tools read them. `managed`
- * distinguishes Skein's containers from Docker Swarm's containers.
+ * The labels on a task's container. Docker Swarm's labels are included because other tools read them. The `managed`
+ * label distinguishes Skein's containers from Docker Swarm's containers.
  */
 export const label = {
   managed: managedLabel,
@@ -22,8 +22,8 @@ export const label = {
 } as const;
 
 /**
- * The value of `managed` on a task's container. It is empty on standalone containers, and on containers created by
- * older versions.
+ * The value of the `managed` label on a task's container. The label is empty on standalone containers, and on
+ * containers created by older Skein versions.
  */
 const taskMarker = "task";
 
@@ -40,8 +40,8 @@ export function containerName(task: TaskItem, nodeId: NodeId): string {
 }
 
 /**
- * Merges the service's container labels with Skein's. Skein's labels take precedence, because the worker uses them to
- * find the container.
+ * Merges the service's container labels with Skein's labels. Skein's labels take precedence, because the worker uses
+ * them to find the container.
  */
 export function containerLabels(task: TaskItem, nodeId: NodeId): Labels {
   const secretEnvNames = listSecretEnvNames(task.spec.ContainerSpec);

@@ -42,14 +42,16 @@ export class Outbox {
     return { sequence, reports };
   }
 
-  /** Drops the reports of all messages up to this sequence number, which the leader has committed. */
+  /**
+   * Drops the reports that the leader has committed, which are the reports in all messages up to this sequence number.
+   */
   acknowledge(sequence: number): void {
     for (const [id, entry] of this.#entries) {
       if (entry.sequence !== undefined && entry.sequence <= sequence) this.#entries.delete(id);
     }
   }
 
-  /** Begins a new session with the current report of every task. Everything older is dropped. */
+  /** Begins a new session with the current report of every task. All previously queued reports are dropped. */
   restart(current: readonly TaskReport[]): void {
     this.#entries.clear();
     this.#unsentTaskIds.clear();

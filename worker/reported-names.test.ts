@@ -34,7 +34,9 @@ test("sends only one report when a standalone container is renamed", () => {
   expect(reports).toMatchObject([{ state: "running", containerName: "new", hostname: "ledger" }]);
 });
 
-/** Returns the reports that the worker produces after the `last` report, up to its next wait or engine call. */
+/**
+ * Returns the reports that the worker produces after the given report, until the worker has to wait or call the engine.
+ */
 function collectReports(
   item: TaskItem,
   container: Partial<ContainerStatus>,

@@ -7,8 +7,8 @@ interface ReportedNames {
 }
 
 /**
- * Returns the container's DNS names that must be reported to the managers, because they cannot be derived from the task
- * and the container ID.
+ * Returns the container's DNS names that must be reported to the managers. These are the names that the managers cannot
+ * derive from the task and the container ID.
  */
 export function findReportedNames({ item, container, report }: TaskContext): ReportedNames {
   const isStandalone = item?.spec.Runtime === "attachment";
@@ -25,8 +25,8 @@ export function findReportedNames({ item, container, report }: TaskContext): Rep
 }
 
 /**
- * Returns whether the container's DNS names differ from the last report. This happens after a rename, and when the last
- * report came from an older version that did not report names.
+ * Returns true if the container's DNS names differ from the names in the last report. This happens after the container
+ * is renamed, or if an older Skein version sent the last report without names.
  */
 export function hasUnreportedNames(context: TaskContext): boolean {
   const { hostname, containerName } = findReportedNames(context);

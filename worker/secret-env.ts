@@ -13,8 +13,9 @@ const envBytesMax = 128 * 1024 - 1;
  * Expands the templates in a task's spec, including references to secrets in its environment variables. The result may
  * contain secrets, so send it only to the engine.
  *
- * Throws NOT_FOUND if the node has not received a secret yet. Throws INVALID if a secret is not a valid environment
- * variable value, because the container runtime would otherwise include the secret in its error message.
+ * Throws NOT_FOUND if the node has not received a secret yet. Throws INVALID if a secret is not a valid value for an
+ * environment variable. Without this check, the container runtime would reject the value and print the secret in its
+ * error message.
  */
 export function expandTaskSpec(task: TaskItem, node: TemplateNode, assignments: Assignments): TaskSpec {
   const spec = expandTemplates(task, node, ({ SecretID, SecretName }, field) => {

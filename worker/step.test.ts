@@ -299,8 +299,8 @@ describe("termination", () => {
 });
 
 /**
- * Calls nextStep() repeatedly, as the executor does, and returns each action with its time in milliseconds. `ends`
- * selects the signals that stop the container.
+ * Calls nextStep() repeatedly, like the executor, and returns each action with its time in milliseconds. The `ends`
+ * callback returns true for the signals that stop the container.
  */
 function timeline(start: TaskContext, ends: (signal: string) => boolean): string[] {
   const lines: string[] = [];

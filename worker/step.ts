@@ -13,11 +13,11 @@ import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 export interface TaskContext {
   /** The task as last assigned. Absent for a container whose task is unknown. */
   readonly item?: TaskItem;
-  /** Whether the task has been unassigned, so that its container must be removed. */
+  /** True if the task is no longer assigned to this node. Its container must then be removed. */
   readonly isUnassigned: boolean;
   /** The last report about the task, if there is one. */
   readonly report?: TaskReport;
-  /** When this process created the last report, or loaded it after a restart. */
+  /** The time when this process created the last report, or loaded it from disk after a restart. */
   readonly reportedAt: MonotonicTime;
   /** The task's container, if there is one. */
   readonly container?: ContainerStatus;
@@ -25,9 +25,11 @@ export interface TaskContext {
   readonly containerReady: boolean;
   /** Whether the image was present on this host when last checked. */
   readonly imageReady: boolean;
-  /** Whether the container listens on its ports, or the wait for them has timed out. */
+  /** True once the container listens on its ports, or waiting for the ports has timed out. */
   readonly listens?: boolean;
-  /** Whether the container must wait for the previous task to release a volume whose options are changing. */
+  /**
+   * True if a volume's options are changing, and the container must wait for the previous task to release that volume.
+   */
   readonly awaitsVolume?: boolean;
   readonly path: DataPlaneStatus;
   readonly stop?: StopProgress;
@@ -43,21 +45,24 @@ export interface DataPlaneStatus {
 
 export interface StopProgress {
   readonly because: "wanted" | "unhealthy";
-  /** The error to report for the task if the container is unhealthy for a reason other than its health check. */
+  /**
+   * The error to report for the task. Set only if the container is unhealthy for a reason other than a failed health
+   * check.
+   */
   readonly cause?: string;
   readonly since: MonotonicTime;
-  /** When to send the stop signal. By then, no load balancer sends traffic to the container. */
+  /** The time at which to send the stop signal. By that time, no load balancer sends traffic to the container. */
   readonly signalAt?: MonotonicTime;
   readonly signaledAt?: MonotonicTime;
   readonly killedAt?: MonotonicTime;
   /**
-   * The time by which the container should have exited. This is the time at which SIGKILL was sent or, if the engine
-   * rejected the stop signal, the end of the grace period.
+   * The time by which the container should have exited. Normally this is the time when SIGKILL was sent. If the engine
+   * rejected the stop signal, it is the end of the grace period.
    */
   readonly overdueSince?: MonotonicTime;
 }
 
-/** A report without its timestamp, which the executor adds. */
+/** A report without a timestamp. The executor adds the timestamp. */
 export type NewReport = Omit<TaskReport, "timestamp">;
 
 /** The next action for a task. */
@@ -71,7 +76,7 @@ export type Step =
   /** Do nothing until that time, or until the task's state changes. */
   | { readonly do: "wait"; readonly until: MonotonicTime };
 
-/** A node rejects its tasks when its data plane has been broken for this long, so that other nodes can run them. */
+/** If the data plane has been broken for this long, the node rejects its tasks, so that other nodes can run them. */
 export const dataPlaneTimeoutMs = 20_000;
 /**
  * How long a stopping task waits for the data plane. The wait is limited so that a broken data plane cannot prevent the
@@ -79,8 +84,8 @@ export const dataPlaneTimeoutMs = 20_000;
  */
 const dataPlaneStopWaitMs = 3_000;
 /**
- * How long a stopping task waits for the leader to clear `isDraining`. The leader's own drain timeout is shorter, so
- * this timeout matters only when there is no leader.
+ * How long a stopping task waits for the leader to confirm that traffic has been drained (by clearing `isDraining`).
+ * The leader's own drain timeout is shorter, so this timeout matters only when there is no leader.
  */
 export const drainWaitMs = drainTimeoutMs + 1_000;
 const proxyDrainWaitMs = proxyDrainTimeoutMs + 1_000;
@@ -90,8 +95,8 @@ const standaloneCreateTimeoutMs = 30_000;
 const idle: Step = { do: "wait", until: never };
 
 /**
- * Decides the next action for a task. It is a pure function of the task's state, so a restarted worker resumes where it
- * left off.
+ * Decides the next action for a task. This is a pure function of the task's state, so a restarted worker resumes where
+ * it left off.
  */
 export function nextStep(context: TaskContext, now: MonotonicTime): Step {
   if (context.item?.spec.Runtime === "attachment") return stepStandalone(context, context.item, now);
@@ -148,7 +153,7 @@ export function failureReport(context: TaskContext, error: string): NewReport {
 
 function stepPreparing(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
-  // If an earlier worker process was interrupted while it created the container, the container may lack some networks.
+  // An existing container may be missing some networks, if an earlier worker process was interrupted while creating it.
   if (container !== undefined && (context.containerReady || container.state !== "created")) {
     // The "ready" state is reported only if it is the task's desired state. Otherwise the task goes straight to
     // "starting".
@@ -170,8 +175,8 @@ function stepCreate(context: TaskContext, now: MonotonicTime): Step {
 
 function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
-  // A task that waited for a volume has no container yet, so create it now. Also repeat the creation for an existing
-  // container, which may lack some networks.
+  // A task that waited for a volume has no container yet, so create the container now. If the container already exists,
+  // repeat the create step anyway, because some networks may be missing.
   if (!hadContainer(context) && !context.containerReady && (container?.state ?? "created") === "created")
     return stepCreate(context, now);
   if (container === undefined) return reportMissingContainer(context);
@@ -179,12 +184,12 @@ function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   if (container.state === "exited") return reportExit(context, container);
   if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
   if (container.health === "starting") return idle;
-  // A task receives traffic once it is reported as running, so wait for its ports first. This is skipped if the
-  // container has a health check, which is a better readiness signal.
+  // A task receives traffic once it is reported as running, so first wait until it listens on its ports. Skip the wait
+  // if the container has a health check, because a health check is a better readiness signal.
   const ports = context.item && getAwaitedPorts(context.item, container);
   if (container.health === "none" && ports !== undefined && context.listens !== true) {
-    // Report the start before waiting for the ports, so that DNS records are published. Clustered applications resolve
-    // their own name and their peers before they listen.
+    // Report that the container has started before waiting for its ports, so that its DNS records are published.
+    // Clustered applications resolve their own name and their peers' names before they start listening.
     return context.report?.isStarted === true
       ? { do: "listen", ports }
       : reportStatus(context, { ...starting, isStarted: true });
@@ -196,7 +201,7 @@ function stepRunning(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
   if (container === undefined) return reportMissingContainer(context);
   if (container.state !== "running") return reportExit(context, container);
-  // Once a stop has begun, it continues even if the container becomes healthy again.
+  // Once the worker has begun to stop the container, it continues even if the container becomes healthy again.
   const isUnhealthy = container.health === "unhealthy" || context.stop !== undefined;
   if (isUnhealthy) return stepStop(context, now, "unhealthy");
   return hasUnreportedNames(context) ? reportStatus(context, { state: "running", message: "started" }) : idle;
@@ -213,7 +218,10 @@ function stepRemove(context: TaskContext, now: MonotonicTime): Step {
   return isContainerRunning(context) ? stepStop(context, now, "wanted") : { do: "remove" };
 }
 
-/** Takes the container out of the load balancers, then sends its stop signal, and SIGKILL after the grace period. */
+/**
+ * Stops a container in three steps: removes it from the load balancers, sends its stop signal, and sends SIGKILL after
+ * the grace period.
+ */
 function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgress["because"]): Step {
   const { stop, container } = context;
   if (stop === undefined) return { do: "note", stop: { because, since: now } };
@@ -230,7 +238,10 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
   return { do: "signal", signal: "SIGKILL", stop: { ...stop, killedAt: now, overdueSince: stop.overdueSince ?? now } };
 }
 
-/** Waits until no load balancer uses the container, then schedules the stop signal so that requests in flight can finish. */
+/**
+ * Waits until no load balancer uses the container. Then schedules the stop signal with a delay, so that requests in
+ * flight can finish.
+ */
 function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
   const isServing = stop.because === "wanted" && getReportedState(context) === "running";
   const isStillInLoadBalancer = isServing && !context.isUnassigned && context.item?.isDraining === true;
@@ -246,7 +257,7 @@ export function afterFailedSignal(context: TaskContext, stop: StopProgress, now:
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }
 
-/** Whether to report the container as unkillable, so that the managers stop waiting for it. */
+/** Returns true if the container should be reported as unkillable. The managers then stop waiting for it to exit. */
 function isUnkillable(
   { isUnassigned, item, report }: TaskContext,
   { overdueSince }: StopProgress,
@@ -270,7 +281,8 @@ function reportExit(context: TaskContext, container: ContainerStatus): Step {
     return reportStatus(context, { state: "complete", message: "finished" });
   const exit = `task: non-zero exit (${container.exitCode})`;
   const error = container.exitCode === 0 ? cause : cause === "" ? exit : `${exit}: ${cause}`;
-  // A container without a health check counts as started, even if it exited before it was reported as running.
+  // If the container has no health check, report it as having started, even if it exited before it was reported as
+  // running.
   const message = container.health === "none" ? "started" : (context.report?.message ?? "");
   return reportStatus(context, { state: "failed", message, error });
 }
@@ -288,8 +300,8 @@ function reportMissingContainer(context: TaskContext): Step {
 }
 
 /**
- * Returns whether a container was ever reported for the task. That is true of every task that has been prepared, unless
- * it is waiting for a volume.
+ * Returns true if any report for the task has included a container. This is the case for every task that has been
+ * prepared, unless the task is waiting for a volume.
  */
 function hadContainer({ report }: TaskContext): boolean {
   return report?.containerId !== undefined;
@@ -330,7 +342,8 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(containerId !== undefined && { containerId }),
     ...(container?.state === "running" && { pid: container.pid }),
-    // After a failed start, the container stays "created" and has an exit code, such as 127 for a missing command.
+    // After a failed start, the container stays in the "created" state and has an exit code. For example, the code is
+    // 127 if the command is missing.
     ...(container !== undefined &&
       (container.state === "exited" || container.exitCode !== 0) && { exitCode: container.exitCode }),
     ...(hostPorts.length > 0 && { hostPorts }),

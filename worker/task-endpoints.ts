@@ -6,8 +6,8 @@ import type { ContainerEndpoint, ContainerNetwork } from "./container.ts";
 
 /**
  * Returns the names of the Docker networks that the task's container must stay connected to. The gateway network is
- * included only if the container was created on it, because a task without an overlay network may be connected to it
- * later or never.
+ * included only if the container was created on that network. A task without an overlay network may join the gateway
+ * network later, or not at all.
  */
 export function getRequiredNetworks(
   task: TaskItem,
@@ -25,9 +25,9 @@ function usesSkeinDriver({ network }: EngineAttachment): boolean {
 }
 
 /**
- * Returns the attachments that are needed to reconnect the container, or undefined if the container must be replaced
- * instead. Replacement is needed for Docker's built-in drivers, which may assign a different address, and for interface
- * sysctls, which are applied only when the container starts.
+ * Returns the network attachments that are needed to reconnect the container. Returns undefined if the container must
+ * be replaced instead. That is necessary in two cases: Docker's built-in drivers may assign a different address, and
+ * interface sysctls are applied only when the container starts.
  */
 export function planReconnections(
   task: TaskItem,
@@ -44,7 +44,7 @@ export function planReconnections(
 
 export interface InterfaceFault {
   readonly reason: string;
-  /** Set if the fault is on the host's end of the veth pair, where the data plane may still repair it. */
+  /** Set if the fault is on the host's end of the veth pair. The data plane may still repair such a fault. */
   readonly isOutside?: true;
 }
 
@@ -80,8 +80,9 @@ export function findInterfaceFault(
 }
 
 /**
- * Returns this node's tasks that have no overlay network and whose service publishes a port or has a route. If such a task started
- * before the port was published, its container is not connected to the gateway network yet.
+ * Returns this node's tasks that receive external traffic (through a published port or a route) but have no overlay
+ * network. If such a task started before the port was published, its container is not connected to the gateway network
+ * yet.
  */
 export function findPublishedTasksWithoutOverlay(assignments: Assignments): readonly TaskItem[] {
   const items = [...assignments.values()];

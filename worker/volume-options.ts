@@ -12,7 +12,10 @@ interface Volume {
   readonly options: Labels;
 }
 
-/** Returns the driver and options that a mount requests, or undefined if it accepts any volume with that name. */
+/**
+ * Returns the volume driver and options that a mount requests. Returns undefined if the mount accepts any volume with
+ * the given name.
+ */
 export function getRequestedVolume({ Type, Source = "", VolumeOptions }: Mount): Volume | undefined {
   const { Name: driver = "", Options: options = {} } = VolumeOptions?.DriverConfig ?? {};
   if (Type !== "volume" || Source === "" || (driver === "" && Object.keys(options).length === 0)) return undefined;
@@ -24,15 +27,15 @@ export function matchesRequest(volume: Volume, requested: Volume): boolean {
   if (requested.driver !== "" && normalizeDriverName(requested.driver) !== normalizeDriverName(volume.driver))
     return false;
   if (Object.keys(requested.options).length === 0) return true;
-  // The engine does not know the options of a plugin volume that was created on another node, so they cannot be
+  // If a plugin volume was created on another node, this engine has no record of its options, so they cannot be
   // compared.
   if (volume.driver !== "local" && Object.keys(volume.options).length === 0) return true;
   return canonicalizeOptions(volume.options) === canonicalizeOptions(requested.options);
 }
 
 /**
- * Returns whether the volume only refers to a device or remote share to mount. Such a volume holds no data itself, and
- * can safely be recreated.
+ * Returns true if the volume only refers to a device or remote share. Such a volume holds no data itself, so it can
+ * safely be recreated.
  */
 export function isDeviceReference({ driver, options }: Volume): boolean {
   return driver === "local" && (options["device"] ?? "") !== "";
@@ -58,7 +61,7 @@ function isSecret(key: string): boolean {
   return /pass|secret|token|key/i.test(key);
 }
 
-/** The engine adds the `latest` tag to an untagged plugin name. */
+/** Normalizes a driver name. The engine adds the `latest` tag to a plugin name that has no tag. */
 function normalizeDriverName(name: string): string {
   return name.replace(/:latest$/, "");
 }

@@ -1,6 +1,9 @@
 /** The oldest supported API version: 1.41 (Docker Engine 20.10). */
 export const minEngineApiMinor = 41;
-/** The newest API version that Skein implements: 1.52 (Docker Engine 29). Also used with newer engines. */
+/**
+ * The newest API version that Skein implements: 1.52 (Docker Engine 29). Skein also uses this version with newer
+ * engines.
+ */
 const maxEngineApiMinor = 52;
 
 /**

@@ -3,8 +3,8 @@ const streams = ["stdout", "stdout", "stderr", "system"] as const;
 
 export interface LogFrame {
   /**
-   * Docker uses the "system" stream to report errors of the log driver. Frames for stdin are treated as stdout, as in
-   * the docker CLI.
+   * The stream that the frame belongs to. Docker reports log driver errors on the "system" stream. As in the docker
+   * CLI, stdin frames are treated as stdout.
    */
   readonly stream: "stdout" | "stderr" | "system";
   readonly payload: Uint8Array;
@@ -39,7 +39,7 @@ export class LogFrameDecoder {
     this.#createError = createError;
   }
 
-  /** Adds a chunk of the stream and returns the frames that it completes. */
+  /** Adds a chunk of the stream, and returns all frames that are now complete. */
   push(chunk: Uint8Array): readonly LogFrame[] {
     this.#chunks.push(chunk);
     this.#bufferedLength += chunk.length;

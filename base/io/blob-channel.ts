@@ -13,7 +13,7 @@ export interface PutBlobRequest {
   readonly computeDiffId?: true;
 }
 
-/** Describes a blob that a node has flushed to its disk. */
+/** A node's confirmation that it has flushed a blob to disk. */
 export interface BlobReceipt {
   readonly digest: string;
   readonly size: number;
@@ -26,7 +26,8 @@ const receiptBytesMax = 1_024;
 
 /**
  * Sends a blob on an upload channel, and resolves when the node has stored it. If the source fails, the channel is
- * destroyed and the node stores nothing. Also throws the node's error, for example if its disk is full.
+ * destroyed and the node stores nothing. If the node reports an error, such as a full disk, this function throws that
+ * error.
  */
 export async function sendBlob(stream: Duplex, source: AsyncIterable<Uint8Array>): Promise<BlobReceipt> {
   const send = async (): Promise<void> => {
@@ -52,7 +53,7 @@ export async function writeChunks(
 ): Promise<void> {
   for await (const chunk of source) {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    // A stream that closes during a write does not always call that write's callback.
+    // Listen for "close", because a stream that closes during a write does not always call the write callback.
     const onClose = (): void => reject(stream.errored ?? new Error("the connection was closed"));
     stream.once("close", onClose);
     stream.write(chunk, (error) => (error ? reject(stream.errored ?? error) : resolve()));

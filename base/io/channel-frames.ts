@@ -4,10 +4,10 @@ import { limits } from "../limit.ts";
 import { toPrintable } from "../printable.ts";
 
 /*
- * The wire format of node channels, which are byte streams between nodes that the leader relays. Each frame has a type
- * (1 byte), a length (4 bytes) and a payload. Frames are needed because a closed TCP connection alone does not show
- * whether the peer finished or crashed. The leader exchanges `header` and `ready` frames with each end, and relays all
- * later frames without parsing them.
+ * The wire format of node channels. A node channel is a byte stream between two nodes, relayed by the leader. Each
+ * frame has a type (1 byte), a length (4 bytes) and a payload. Frames are needed because a closed TCP connection alone
+ * does not show whether the peer finished or crashed. The leader exchanges `header` and `ready` frames with each end,
+ * and relays all later frames without parsing them.
  */
 export const frameTypes = { header: 1, ready: 2, data: 3, end: 4, error: 5 } as const;
 export const frameHeaderBytes = 5;
@@ -81,7 +81,7 @@ export function disconnectedError(cause?: unknown): SkeinError {
   return new SkeinError("UNAVAILABLE", { reason: `the connection to the other node was interrupted${detail}` }, cause);
 }
 
-/** How long the peer has to close its side of a connection after the last frame was sent. */
+/** After the last frame is sent, the peer has this long to close its side of the connection. */
 const closeTimeoutMs = 10_000;
 
 /**
@@ -127,6 +127,6 @@ function parseObject(payload: Buffer): object | undefined {
     const value: unknown = JSON.parse(payload.toString());
     return typeof value === "object" && value !== null ? value : undefined;
   } catch {
-    return undefined; // Callers treat a missing object as an invalid message.
+    return undefined; // Callers treat `undefined` as an invalid message.
   }
 }

@@ -41,8 +41,9 @@ export async function sendChannelHeader(socket: Socket, header: object, signal: 
 }
 
 /**
- * One end of a node channel, on a socket that has completed the handshake. The stream supports half-close. It emits
- * "end" only if the peer ended its side, and "error" if the peer failed or the connection was interrupted.
+ * One end of a node channel. The socket must have completed the handshake. The stream supports half-close. It emits
+ * "end" only if the peer closed its side cleanly. It emits "error" if the peer failed or the connection was
+ * interrupted.
  */
 export class ChannelStream extends Duplex {
   readonly #socket: Socket;

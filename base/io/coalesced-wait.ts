@@ -1,15 +1,16 @@
 /**
- * How early or late a wait may finish. This is half the default heartbeat period, so at least one heartbeat occurs
- * within the allowed range. The wait then finishes when the process wakes up for that heartbeat, and needs no wakeup of
- * its own.
+ * A wait may finish this much earlier or later than requested. The value is half the default heartbeat period, so at
+ * least one heartbeat falls within the allowed range. The wait can then finish together with that heartbeat, and does
+ * not have to wake the process separately.
  */
 const toleranceMs = 500;
 
 const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();
 
 /**
- * Like `wait`, but may finish up to half a second early or late, so that several periodic jobs can run in one wakeup of
- * the process. This saves CPU time on an idle node, where waking up with cold caches is the main cost.
+ * Like `wait`, but may finish up to half a second early or late, so that several periodic jobs can run each time the
+ * process wakes up. This saves CPU time, because an idle node spends most of its CPU time on waking up with cold
+ * caches.
  */
 export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {

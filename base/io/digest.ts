@@ -1,8 +1,8 @@
 import { hash } from "node:crypto";
 
 /**
- * Returns an order-independent digest of a set of strings: the first 132 bits of a SHA-256. The strings must not
- * contain line breaks, which is true of serialized JSON.
+ * Returns an order-independent digest of a set of strings. The digest is the first 132 bits of a SHA-256 hash. The
+ * strings must not contain line breaks. Serialized JSON meets this requirement.
  */
 export function digestStrings(strings: readonly string[]): string {
   return hash("sha256", strings.toSorted().join("\n"), "base64").slice(0, 22);

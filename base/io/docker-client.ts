@@ -4,7 +4,7 @@ import { EngineError, type EngineFailure } from "../docker/error.ts";
 import { retryableDriverError } from "../docker/retryable-error.ts";
 import { getErrorMessage } from "../error.ts";
 
-/** Idle timeouts after which the engine is considered unavailable. */
+/** Idle timeouts for requests. When a timeout expires, the engine is considered unavailable. */
 export interface IdleTimeouts {
   /** The timeout for a ping. */
   readonly pingMs: number;
@@ -15,7 +15,7 @@ export interface IdleTimeouts {
   readonly inspectMs: number;
   /** The timeout for all other calls. A healthy engine always responds within this time. */
   readonly callMs: number;
-  /** The timeout for a pull to start. The engine responds only after the registry has responded. */
+  /** How long to wait for an image pull to start. The engine must first wait for the registry to respond. */
   readonly pullMs: number;
 }
 

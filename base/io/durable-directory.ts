@@ -13,7 +13,7 @@ export async function createDurableDirectory(path: string): Promise<void> {
   }
 }
 
-/** Makes the creation, renaming and removal of a directory's entries durable. */
+/** Syncs a directory, so that files that were created, renamed or removed in it stay that way after a power loss. */
 export async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path);
   try {

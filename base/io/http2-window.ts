@@ -3,10 +3,12 @@ import type { Http2Session, Http2Stream } from "node:http2";
 import { TLSSocket } from "node:tls";
 
 /**
- * Lets the receive windows of this process's HTTP/2 connections grow with the measured throughput, as gRPC does in Go
- * and C. The default window of 64 KiB limits a connection with a 100 ms round-trip time to 5 Mbit/s. A large fixed
- * window would fill the queues of a slow link and delay heartbeats and keepalives by many seconds. grpc-js does not
- * expose its connections, so they are taken from Node's diagnostics channels. This function is idempotent.
+ * Lets the receive windows of this process's HTTP/2 connections grow with the measured throughput, like the Go and C
+ * implementations of gRPC. The default window of 64 KiB limits a connection with a 100 ms round-trip time to 5 Mbit/s.
+ * A large fixed window would fill the queues of a slow link, and delay heartbeats and keepalives by many seconds.
+ *
+ * grpc-js does not expose its connections, so this function finds them through Node's diagnostics channels. Calling the
+ * function again has no effect.
  */
 export function enableWindowScaling(): void {
   for (const channel of ["http2.client.stream.created", "http2.server.stream.created"]) {
@@ -57,8 +59,8 @@ function watchStream(message: unknown): void {
 }
 
 /**
- * Sizes the receive window of one connection, by measuring its throughput with pings while bulk data arrives. An idle
- * connection is not pinged.
+ * Adjusts the receive window of one connection. While bulk data arrives, this class sends pings to measure the
+ * throughput. It does not ping an idle connection.
  */
 class ReceiveWindow {
   readonly #session: Http2Session;

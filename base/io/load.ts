@@ -1,4 +1,6 @@
-/** Returns a function that reports the event loop utilization since its previous call. */
+/**
+ * Returns a function that measures event loop utilization. Each call reports the utilization since the previous call.
+ */
 export function createLoadMeter(): () => number {
   let before = performance.eventLoopUtilization();
   return () => {

@@ -37,8 +37,8 @@ export async function requestOutbound(method: string, url: string, post: Outboun
   const signal = post.signal === undefined ? deadline : AbortSignal.any([post.signal, deadline]);
   const length = method === "POST" || body !== "" ? { "content-length": Buffer.byteLength(body) } : {};
   const headers = { "user-agent": `Skein/${version}`, ...post.headers, ...length };
-  // Node.js ignores the signal while it waits for a proxy to respond to CONNECT, so also set `timeout`, which closes
-  // the socket in that case.
+  // Node.js ignores the signal while it waits for a proxy to respond to CONNECT. Set `timeout` as well, so that the
+  // socket is closed if the proxy never responds.
   const options = { method, headers, signal, timeout: timeoutMs };
   const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
   const getTlsOptions = (): tls.ConnectionOptions =>
@@ -56,7 +56,7 @@ export async function requestOutbound(method: string, url: string, post: Outboun
     if (!(error instanceof Error)) throw error;
     const reason = deadline.aborted ? `no response within ${timeoutMs / 1000} s` : error.message;
     if (proxy === undefined) throw deadline.aborted ? new Error(reason, { cause: error }) : error;
-    // Node's error includes the proxy URL and its password, so do not attach it as the cause.
+    // Do not attach Node's error as the cause, because it includes the proxy URL with the password.
     throw new Error(`request through proxy ${proxy.host} failed: ${reason.replaceAll(proxy.href, proxy.origin)}`);
   }
 }

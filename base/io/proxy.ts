@@ -4,8 +4,8 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
  * Returns the proxy URL for a request, based on `http_proxy`, `https_proxy` and `no_proxy` in lower or upper case.
- * Node's built-in matching supports neither CIDR ranges nor subdomains, and both are common in a `no_proxy` written for
- * Docker.
+ * Node's built-in matching is not used, because it does not support CIDR ranges or subdomains. Docker users often put
+ * both in `no_proxy`.
  */
 export function selectProxy(target: URL, environment: Environment): URL | undefined {
   const readVariable = (name: string): string => (environment[name] || environment[name.toUpperCase()] || "").trim();
@@ -31,7 +31,7 @@ const loopbackHosts: readonly string[] = ["localhost", "127.0.0.0/8", "::1"];
 function matchesExclusion(target: URL, entry: string): boolean {
   if (entry === "*") return true;
   const port = target.port || (target.protocol === "https:" ? "443" : "80");
-  // Strip the port, unless the entry is a bare IPv6 address, whose last group would look like a port.
+  // Strip the port from the entry. Leave a bare IPv6 address unchanged, because its last group only looks like a port.
   const pattern = withoutBrackets(isIP(entry) === 6 ? entry : entry.replace(new RegExp(`:${port}$`), ""));
   const host = withoutBrackets(target.hostname).replace(/\.$/, "");
   if (isIP(host) !== 0) return containsAddress(pattern, host);

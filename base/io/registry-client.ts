@@ -9,8 +9,8 @@ export class RegistryError extends Error {
   readonly status: number;
 
   constructor(status: number, host: string) {
-    // Omit the response body from the message. Users can specify any server as a registry, so the body would let them
-    // read responses from arbitrary servers.
+    // Omit the response body from the message. Users can specify any server as a registry, so including the body would
+    // let them read responses from arbitrary servers.
     super(`${host} responded with status ${status}${statusTexts[status] ?? ""}`);
     this.status = status;
   }
@@ -39,7 +39,7 @@ const manifestTypes = [
   "application/vnd.docker.distribution.manifest.v2+json",
 ];
 /**
- * The maximum size of a manifest or another JSON response. The OCI distribution specification requires clients to
+ * The maximum size of a JSON response, such as a manifest. The OCI distribution specification requires clients to
  * support this size.
  */
 const maxJsonResponseBytes = 4 * 1024 * 1024;

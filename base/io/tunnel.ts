@@ -1,6 +1,6 @@
 import { Duplex } from "node:stream";
 
-/** A chunk of tunneled data, sent as one gRPC message. */
+/** A chunk of tunneled data. Each chunk is sent as one gRPC message. */
 interface TunnelMessage {
   bytes?: Uint8Array | null;
   end?: boolean | null;

@@ -18,6 +18,6 @@ export function wait(ms: number, signal: AbortSignal): Promise<void> {
 export async function repeat(work: () => Promise<void>, delayMs: number, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await work();
-    await wait(delayMs, signal).catch(() => undefined); // Rejects only on abort, which ends the loop.
+    await wait(delayMs, signal).catch(() => undefined); // `wait` rejects only if the signal aborts. The loop then ends anyway, so ignore the error.
   }
 }

@@ -1,8 +1,8 @@
 import ipaddr from "ipaddr.js";
 import { limits } from "../limit.ts";
 
-// A strict decimal octet. ipaddr.js also accepts octal, hexadecimal and shortened IPv4 addresses, which Docker and
-// nftables reject.
+// Matches one decimal octet of an IPv4 address. This pattern is stricter than ipaddr.js, which also accepts octal,
+// hexadecimal and shortened addresses. Docker and nftables reject those forms.
 const octetPattern = "(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
 const ipv4Pattern = new RegExp(`^${octetPattern}\\.${octetPattern}\\.${octetPattern}\\.${octetPattern}$`);
 
@@ -17,8 +17,8 @@ export function isIpv4(text: string): boolean {
 export function isIpv6(text: string): boolean {
   if (text.length > limits.addressLengthMax) return false;
   const hex = toHexNotation(text);
-  // ipaddr.js accepts two invalid forms, which are rejected here: a group with more than four digits, and a "::" in an
-  // address that already has eight groups.
+  // Reject two invalid forms that ipaddr.js accepts: a group with more than four digits, and a "::" in an address that
+  // already has eight groups.
   const groups = hex.split(":").filter((group) => group !== "");
   if (groups.length > (hex.includes("::") ? 7 : 8) || !groups.every((group) => /^[\da-f]{1,4}$/i.test(group)))
     return false;
@@ -30,8 +30,8 @@ export function isIpAddress(text: string): boolean {
 }
 
 /**
- * Checks for a unicast address that can identify a node. An IPv6 address must be global or unique local, and in the
- * canonical form that the kernel reports.
+ * Returns true for a unicast address that can identify a node. An IPv6 address must be a global address or a unique
+ * local address (ULA). It must also be in canonical form, because the kernel reports addresses in that form.
  */
 export function isHostAddress(text: string): boolean {
   if (/^(?:[23].|f[cd])..:/.test(text)) return isIpv6(text) && canonicalAddress(text) === text;

@@ -8,7 +8,10 @@ export interface Subnet {
   readonly prefix: number;
 }
 
-/** Parses "10.0.1.0/24". Rejects host bits, because 10.0.1.5/24 is usually a typo. */
+/**
+ * Parses a subnet such as "10.0.1.0/24". Rejects a subnet with nonzero host bits, such as 10.0.1.5/24, because that is
+ * usually a typo.
+ */
 export function parseSubnet(text: string): Subnet {
   const subnet = parseInterface(text);
   const base = getNetworkAddress(parseAddress(text.slice(0, text.indexOf("/"))), subnet.prefix);
@@ -32,11 +35,11 @@ export function formatSubnet({ base, prefix }: Subnet): string {
   return `${formatAddress(base)}/${prefix}`;
 }
 
-/** Parses "10.0.1.3" to a number. Rejects leading zeros, which some tools read as octal. */
+/** Converts an address such as "10.0.1.3" to a number. Rejects leading zeros, because some tools read them as octal. */
 export function parseAddress(text: string): number {
   if (!isIpv4(text)) throw invalid(`"${text}" is not an IPv4 address such as 10.0.1.3`);
   let [highBytes, byte] = [0, 0];
-  // Parsed with a loop for speed, because the addresses of thousands of peers are parsed on every change.
+  // Use a plain loop for speed, because every change requires parsing the addresses of thousands of peers.
   for (let at = 0; at < text.length; at += 1) {
     const digit = text.charCodeAt(at) - 48;
     if (digit < 0) [highBytes, byte] = [highBytes * 256 + byte, 0];

@@ -3,7 +3,7 @@ import { isIpv4, isIpv6, parseIpv6Groups } from "./address.ts";
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
-/** A CIDR block of either family. A single address has the full prefix length. */
+/** An IPv4 or IPv6 CIDR block. A single address is represented as a /32 or /128 block. */
 export interface IpRange {
   readonly address: Address;
   readonly prefix: number;

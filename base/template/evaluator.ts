@@ -12,7 +12,7 @@ export interface Dialect<Value> {
   getEntries(value: Value): readonly (readonly [Value, Value])[];
   callFunction(name: string, args: readonly Argument<Value>[]): Value;
   /**
-   * Evaluates a field or variable that is the first term of a command. It may have arguments, as in `{{.Label "key"}}`.
+   * Evaluates a command that starts with a field or variable. The command may have arguments, as in `{{.Label "key"}}`.
    */
   callMethod(value: Value, args: readonly Value[]): Value;
   /** Converts the result of a pipeline to output. */

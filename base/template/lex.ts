@@ -16,7 +16,7 @@ export interface Token {
   readonly text: string;
 }
 
-/** The remaining number of actions and tokens that the lexer may read. */
+/** Tracks how many more actions and tokens the lexer may read. */
 export interface TokenBudget {
   words: number;
 }
@@ -44,7 +44,10 @@ export function lex(source: string, budget: TokenBudget): readonly Segment[] {
 
 const leadingSpace = /^[ \t\r\n]+/;
 
-/** Uses a loop, because /\s+$/ starts a match at every space and takes quadratic time. */
+/**
+ * Removes trailing whitespace with a loop. The regular expression /\s+$/ would take quadratic time, because it tries a
+ * match at every space.
+ */
 function trimTrailingSpace(text: string): string {
   let end = text.length;
   while (end > 0 && " \t\r\n".includes(text.charAt(end - 1))) end -= 1;

@@ -58,7 +58,7 @@ class Cursor<Item> {
     return this.#items[this.#at - 1];
   }
 
-  /** Reads a nested block or parenthesis, and limits the depth. */
+  /** Reads a nested block or parenthesized expression, and enforces the nesting limit. */
   nested<Result>(read: () => Result): Result {
     this.#depth += 1;
     if (this.#depth > limits.templateDepthMax) {
@@ -70,7 +70,10 @@ class Cursor<Item> {
   }
 }
 
-/** Reads until the end of the template, or until an {{end}} or {{else …}}, which is returned as `end`. */
+/**
+ * Reads nodes until the template ends or an {{end}} or {{else …}} action is reached. That action is returned in the
+ * `end` field.
+ */
 function readNodes(segments: Cursor<Segment>): { readonly nodes: readonly Part[]; readonly end?: readonly Token[] } {
   const nodes: Part[] = [];
   for (;;) {
@@ -106,7 +109,7 @@ function readBranch(
 function readElse(end: readonly Token[], kind: string, segments: Cursor<Segment>): readonly Part[] {
   const [token, next, ...rest] = end;
   if (token?.text === "end") return [];
-  // {{else if …}} shares the {{end}} of its {{if}}.
+  // An {{else if …}} has no {{end}} of its own. It ends together with the enclosing {{if}}.
   if (next?.kind === "name" && (next.text === "if" || next.text === "with")) {
     const { text } = next;
     return [segments.nested(() => readBranch(text, rest, segments))];

@@ -17,7 +17,7 @@ import type { ProxyCertificate } from "../proxy-state.ts";
 import { formatRouteMap, type RouteMap } from "../route-map.ts";
 import type { HaproxyProcessOptions } from "./haproxy-process.ts";
 
-/** A complete configuration of HAProxy. It contains no private keys. */
+/** A complete HAProxy configuration, without the private keys. */
 export interface Snapshot {
   readonly frontend: string;
   readonly layout: Layout;
@@ -32,9 +32,9 @@ export interface AppliedSnapshot extends Snapshot {
 }
 
 /**
- * Manages HAProxy's configuration files. They are updated even for changes that are made through the runtime API, so
- * that a reload never restores old routes. The directory should be on a memory-backed file system, because it contains
- * private keys.
+ * Manages HAProxy's configuration files. The files are updated even when a change is applied through the runtime API,
+ * so that a reload never restores old routes. The directory contains private keys, so it should be on a memory-backed
+ * file system.
  */
 export class ProxyFiles {
   readonly configDirectory: string;
@@ -79,7 +79,7 @@ export class ProxyFiles {
     this.#usedPaths = new Set(files.keys());
   }
 
-  /** Removes the files that the last `write` did not include. */
+  /** Removes all files that are not part of the most recently written configuration. */
   removeUnused(): void {
     for (const path of readdirSync(this.configDirectory).map((name) => `${this.configDirectory}/${name}`)) {
       if (this.#usedPaths.has(path)) continue;
@@ -88,7 +88,10 @@ export class ProxyFiles {
     }
   }
 
-  /** Returns undefined if no snapshot was saved, or if an update was interrupted. */
+  /**
+   * Loads the saved snapshot of the applied configuration. Returns undefined if no snapshot was saved, or if an update
+   * was interrupted.
+   */
   loadApplied(): AppliedSnapshot | undefined {
     try {
       return JSON.parse(readFileSync(`${this.#directory}/applied.json`, "utf8")) as AppliedSnapshot; // Written below.
@@ -124,7 +127,7 @@ export class ProxyFiles {
   #replace(path: string, content: string): void {
     const temporaryPath = `${path}.new`;
     writeFileSync(temporaryPath, content);
-    chmodSync(temporaryPath, 0o644); // Set the mode regardless of the umask. The directory's permissions restrict access.
+    chmodSync(temporaryPath, 0o644); // Set the mode explicitly, so that it does not depend on the umask. The file can be world-readable because the directory's permissions restrict access.
     renameSync(temporaryPath, path);
     this.#contents.set(path, content);
   }

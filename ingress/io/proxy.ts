@@ -21,7 +21,10 @@ import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
 export interface ProxyOptions
   extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket">,
     Pick<HaproxyProcessOptions, "binary" | "user"> {
-  /** The proxy's own directory, which should be in memory. HAProxy's user must be able to reach it. */
+  /**
+   * The directory for the proxy's files. It should be on a memory-backed file system, and HAProxy's user must have
+   * access to it.
+   */
   readonly directory: string;
   readonly log: (message: string) => void;
 }
@@ -35,11 +38,14 @@ export class IngressProxy {
   readonly #process: HaproxyProcess;
   #appliedSnapshot: AppliedSnapshot | undefined;
   /**
-   * The error for each route or certificate that HAProxy has rejected, keyed by its fingerprint. A rejected route or
+   * Maps the fingerprint of each rejected route or certificate to HAProxy's error message. A rejected route or
    * certificate is retried when it changes.
    */
   #rejectionReasons = new Map<string, string>();
-  /** The accumulated counters, by route, of the HAProxy workers that earlier reloads have replaced. */
+  /**
+   * The counter totals of each route from before the last reload. A reload starts a new HAProxy worker, whose counters
+   * begin at zero.
+   */
   #earlierCounters: ReadonlyMap<string, RouteCounters> = new Map();
   /**
    * The most recently read counters. A reload copies them to `#earlierCounters`, so they are preserved even if the
@@ -78,14 +84,17 @@ export class IngressProxy {
     ];
   }
 
-  /** Checks that HAProxy still runs with the applied state. If it does not, `apply` repairs it. */
+  /** Returns true if HAProxy is still running with the applied state. Otherwise, call `apply` to repair it. */
   async isHealthy(): Promise<boolean> {
     return (
       this.#appliedSnapshot !== undefined && (await this.#process.findWorker()) === this.#appliedSnapshot.workerPid
     );
   }
 
-  /** Returns the task addresses with a request in progress. Throws during a reload, when the master does not respond. */
+  /**
+   * Returns the addresses of the tasks that are handling a request. Throws during a reload, because the HAProxy master
+   * does not respond then.
+   */
   async listBusyAddresses(): Promise<ReadonlySet<string>> {
     if ((await this.#process.findMaster()) === undefined) return new Set();
     const outputs = await this.#process.sendToAllWorkers("show servers conn");
@@ -206,7 +215,7 @@ export class IngressProxy {
     );
     this.#rejectionReasons = new Map([...this.#rejectionReasons].filter(([fingerprint]) => current.has(fingerprint)));
     this.#files.saveApplied(undefined);
-    // Save the counters before the reload. This fails if the worker has died.
+    // Save the counters before the reload. Ignore errors, because the HAProxy worker may have died.
     await this.getStatistics().catch(() => undefined);
     // The running worker may have received only part of an update. Set an invalid PID, so that health checks fail until
     // the reload succeeds.
@@ -280,8 +289,8 @@ export class IngressProxy {
 }
 
 /**
- * Returns the fingerprint of a route or certificate. It excludes the route's tasks, so that a rejected route is not
- * rechecked every time its tasks change.
+ * Returns the fingerprint of a route or certificate. A route's fingerprint does not cover its tasks, so that a rejected
+ * route is not checked again whenever its tasks change.
  */
 function getFingerprint(item: RouteOrCertificate): string {
   return hash("sha256", JSON.stringify({ ...item, endpoints: undefined, replicas: undefined }));

@@ -29,7 +29,7 @@ export async function runCommands(socketPath: string, commands: readonly string[
   }
 }
 
-/** Runs a command that reports success with a message. Throws if the response does not match. */
+/** Runs a command that prints a message on success. Throws if the response does not match the `success` pattern. */
 export async function runCommand(socketPath: string, command: string, success: RegExp): Promise<void> {
   const output = await sendCommand(socketPath, command);
   if (!success.test(output)) throw new Error(`HAProxy rejected a runtime command: ${output.trim()}`);

@@ -6,8 +6,8 @@ import { WebSocket, WebSocketServer } from "ws";
 import { createCertificate, createProxy, createRoute, startTask } from "./test/harness.ts";
 
 /**
- * Serves the task over TLS. The returned `disturb` function renews the certificate, and then forces a reload by
- * changing another route.
+ * Serves the task over TLS. The returned `disturb` function renews the certificate, and then changes another route to
+ * force a reload.
  */
 async function serveOverTls(task) {
   const { apply, address, options, getWorkerPid } = createProxy();

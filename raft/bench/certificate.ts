@@ -8,8 +8,8 @@ export interface Certificate {
 }
 
 /**
- * Returns the TLS server name (SNI) that `dialer` sends when it connects. SNI is unencrypted, so the link proxy can use
- * it to identify the caller. The certificate is valid for all such names.
+ * Returns the TLS server name (SNI) that the member `dialer` sends when it connects. SNI is unencrypted, so the link
+ * proxy can use it to identify the caller. The benchmark's certificate is valid for every member's server name.
  */
 export function getServerName(dialer: string): string {
   return `${dialer}.raft.bench`;

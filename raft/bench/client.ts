@@ -50,7 +50,7 @@ const calls = {
     ended = true;
   },
 
-  /** Retries writes on all targets. Resolves with the monotonic time of the first successful write. */
+  /** Tries to write to each target until a write succeeds. Resolves with the monotonic time of that write. */
   firstWrite: async ({ path, targets }: { path: string; targets: readonly string[] }): Promise<string> => {
     const [request = Buffer.alloc(0)] = createPutRequests(256);
     let found: bigint | undefined;

@@ -121,7 +121,7 @@ function startMember(
   return child;
 }
 
-/** The IDs of a member and its leader, as decimal strings because etcd IDs have 64 bits. */
+/** The ID of a member and the ID of its leader. The IDs are decimal strings, because etcd IDs have 64 bits. */
 interface Status {
   readonly self: string;
   readonly leader: string;

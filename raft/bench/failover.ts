@@ -38,8 +38,8 @@ const failureModes: readonly LeaderFailure[] = [
 ];
 
 /**
- * Measures the time from a leader failure to the next successful write, with default timings and a client that keeps
- * retrying on all other members.
+ * Measures the time from a leader failure to the next successful write. The members use the default timeouts, and the
+ * client keeps retrying its write on all remaining members.
  */
 export async function measureFailover(bench: BenchContext): Promise<BenchResults> {
   const rows: Cell[][] = [];

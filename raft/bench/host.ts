@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { RunScope } from "../test/run-scope.ts";
 import { summarize } from "./load.ts";
 
-/** Describes the host, which is needed to interpret the results. */
+/** Describes the host, because the results can only be interpreted with that information. */
 export function describeMachine(scope: RunScope): string {
   const model = /^model name\s*: (.*)$/m.exec(readFileSync("/proc/cpuinfo", "latin1"))?.[1] ?? process.arch;
   const [load = ""] = readFileSync("/proc/loadavg", "latin1").split(" ");

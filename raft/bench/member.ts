@@ -22,7 +22,7 @@ export interface MemberSetup {
   readonly port: number;
   readonly address: string;
   readonly found: boolean;
-  /** Hex-encoded. Without a key, the log is not encrypted. */
+  /** The hex-encoded encryption key. Without a key, the log is not encrypted. */
   readonly encryptionKey?: string;
   readonly ballastBytes?: number;
   readonly snapshotEntries?: number;

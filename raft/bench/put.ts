@@ -28,7 +28,10 @@ export function createPutRequests(valueBytes: number): readonly Buffer[] {
   });
 }
 
-/** Returns the key of a request. The key is the first field, so the second byte of the request is its length. */
+/**
+ * Returns the key of an encoded request. The key is the first field, so the request's second byte holds the key's
+ * length.
+ */
 export function getKey(request: Uint8Array): string {
   return toBuffer(request).toString("latin1", 2, 2 + (request[1] ?? 0));
 }

@@ -21,7 +21,7 @@ export interface RaftSystemOptions {
   readonly between?: (id: number, address: string) => Promise<string>;
 }
 
-/** A member and its process. The setup is reused when the process restarts. */
+/** A cluster member and its process. A restarted process uses the same settings. */
 export class Member {
   readonly setup: MemberSetup;
   readonly #scope: RunScope;

@@ -26,7 +26,9 @@ const key = new Uint8Array(32).fill(3);
 interface ReplayResult {
   readonly entries: number;
   readonly seconds: number;
-  /** CPU time. The rest of `seconds` was spent waiting for I/O or for the scheduler. */
+  /**
+   * The CPU time in seconds. For the rest of the elapsed time, the process was waiting for I/O or for the scheduler.
+   */
   readonly busySeconds: number;
   readonly peakBytes: number;
   readonly keptBytes: number;
@@ -55,7 +57,7 @@ async function write(directory: string, current: Key): Promise<number> {
   for (let first = 1; first <= entryCount; first += batchEntries) {
     const length = Math.min(batchEntries, entryCount - first + 1);
     const entries = Array.from({ length }, (_, at) => createEntry(first + at, data));
-    // Mark the entry that adds the first member as committed, as a real bootstrap does.
+    // Mark the first entry as committed, like a real bootstrap. This entry adds the first member.
     const hard = first === 1 ? { term: 1, vote: 0, commit: 1 } : undefined;
     await new Promise<void>((done) => log.append({ hard, mark: undefined, entries, mustSync: true, done }));
   }

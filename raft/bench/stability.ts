@@ -8,7 +8,7 @@ import { type Cell, formatTable } from "./table.ts";
 interface Disturbance {
   readonly label: string;
   readonly seconds: number;
-  /** Starts the disturbance for a run of `seconds`. Returns a function that stops it. */
+  /** Starts disturbing the cluster for a run that lasts `seconds`. Returns a function that stops the disturbance. */
   readonly begin: (bench: BenchContext, system: RaftSystem, seconds: number) => Promise<() => void>;
 }
 

@@ -10,8 +10,8 @@ const config: ConfigState = { voters: [1, 2, 3], outgoing: [], learners: [], lea
 const compactEvery = 10_000;
 
 /**
- * Benchmarks RaftCore without I/O. Three in-memory members propose, replicate, commit and apply entries, and every save
- * completes instantly.
+ * Benchmarks RaftCore without I/O. Three in-memory members propose, replicate, commit and apply entries. Simulated disk
+ * writes complete instantly.
  */
 export async function measureSteps(bench: BenchContext): Promise<BenchResults> {
   const rows: Cell[][] = [];

@@ -37,7 +37,8 @@ export class Store implements StateMachine {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    // The values come first and take a few kilobytes. The filler bytes after them are read and discarded.
+    // The stored values are in the first few kilobytes of the snapshot. The remaining bytes are filler, and are read
+    // and discarded.
     const parts: Uint8Array[] = [];
     let bytes = 0;
     for await (const chunk of chunks) {

@@ -35,14 +35,14 @@ export async function measureWrites(bench: BenchContext): Promise<BenchResults> 
   for (const shape of listWorkloads(quick)) {
     if (shape.clients !== warmFor) await warmUp(bench, systems, shape.clients);
     warmFor = shape.clients;
-    // Also measure raft-ts without encryption, because etcd does not encrypt its log. Encryption has the most effect on
-    // single-client workloads, so only one multi-client workload gets an unencrypted run.
+    // Also measure raft-ts without encryption, because etcd does not encrypt its log. Encryption matters most for
+    // single-client workloads. Of the multi-client workloads, only one is repeated without encryption.
     const isPlainShown = shape.clients === 1 || (shape.clients === 32 && shape.valueBytes === 256);
     const compared = systems.filter((system) => system !== plain || isPlainShown);
     const found = new Map<string, Measurement[]>(compared.map(({ name }) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
       bench.progress(`writes: ${shape.clients} clients, ${shape.valueBytes} bytes, round ${round + 1} of ${rounds}`);
-      // Reverse the order in alternate rounds, so that a system does not always run after the same other system.
+      // Reverse the order in every other round, so that the order of the systems does not bias the results.
       const order = round % 2 === 0 ? compared : compared.toReversed();
       for (const system of order) found.get(system.name)?.push(await measure(bench, system, shape, seconds));
     }
@@ -90,8 +90,7 @@ export async function measureInProcess(bench: BenchContext): Promise<BenchResult
 
 /**
  * Warms up each system. Node optimizes a function only after tens of thousands of calls, whereas etcd is compiled ahead
- * of time. The single-client workload uses different code paths than the multi-client workloads, and takes longer to
- * reach that number of calls.
+ * of time. The single-client workload has its own code paths, and takes longer to make enough calls.
  */
 async function warmUp(bench: BenchContext, systems: readonly System[], clients: number): Promise<void> {
   const seconds = clients === 1 ? 45 : 10;

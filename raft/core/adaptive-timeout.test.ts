@@ -4,7 +4,7 @@ import { AdaptiveTimeout } from "./adaptive-timeout.ts";
 
 const threeVoters = { voters: [1, 2, 3] };
 
-/** Returns the timeout factor `later` ticks after a series of heartbeats with the given gaps. */
+/** Simulates heartbeats with the given gaps between them, waits `later` more ticks, and returns the timeout factor. */
 function getFactorAfter(gaps: readonly number[], later = 0): number {
   const slowness = new AdaptiveTimeout({ electionTicks: 10, heartbeatTicks: 1, factorMax: 10 });
   let now = 1_000;

@@ -1,6 +1,8 @@
 import { DelayTracker } from "./delay-tracker.ts";
 
-/** The safety margin. Timeouts are extended enough to tolerate this multiple of the recently observed delay. */
+/**
+ * The safety margin. Timeouts are extended so that they tolerate the recently observed delay multiplied by this factor.
+ */
 const safetyFactor = 5;
 
 export interface AdaptiveTimeoutOptions {
@@ -11,8 +13,8 @@ export interface AdaptiveTimeoutOptions {
 }
 
 /**
- * Extends timeouts based on observed delays. On CPU-starved hosts, heartbeats and responses arrive late. Treating that
- * as a failure would cause one election after another.
+ * Extends timeouts based on observed delays. On CPU-starved hosts, heartbeats and responses arrive late. If members
+ * treated these delays as failures, they would hold one election after another.
  */
 export class AdaptiveTimeout {
   readonly #options: AdaptiveTimeoutOptions;
@@ -35,7 +37,7 @@ export class AdaptiveTimeout {
     if (!isFirstContact && delay > 0) this.#delays.add(delay, at);
   }
 
-  /** Returns the factor, at least 1, by which to extend the timeout for a heartbeat or response. */
+  /** Returns the factor by which heartbeat and response timeouts are extended. The factor is at least 1. */
   factor(now: number): number {
     const { electionTicks, heartbeatTicks, factorMax } = this.#options;
     const waitTicks = heartbeatTicks + safetyFactor * this.#delays.getRecentDelay(now);

@@ -1,6 +1,9 @@
 import type { ConfigChange, ConfigState, MemberChange } from "./types.ts";
 
-/** Voters and learners. While `outgoing` is not empty, decisions need majorities of both `incoming` and `outgoing`. */
+/**
+ * The cluster's voters and learners. In a joint configuration, `outgoing` is not empty, and each decision needs a
+ * majority of `incoming` and a majority of `outgoing`.
+ */
 export interface Config {
   readonly incoming: ReadonlySet<number>;
   readonly outgoing: ReadonlySet<number>;

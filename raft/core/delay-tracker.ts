@@ -9,7 +9,7 @@ const decayFactor = 300;
  * may have been a network outage. Works with any time unit.
  */
 export class DelayTracker {
-  /** The two longest delays, as of the time `#updatedAt`. Decay since that time has not been subtracted yet. */
+  /** The two longest delays at the time `#updatedAt`. The values do not include any decay after that time. */
   #longestDelay = 0;
   #secondLongestDelay = 0;
   #updatedAt = 0;

@@ -11,7 +11,10 @@ import { type Message, nobody, type VoteReply, type VoteRequest } from "./types.
  */
 export type CampaignKind = "pre-election" | "election" | "transfer";
 
-/** Returns true if a message may be sent before the sender's state is saved. Pre-vote responses are non-binding. */
+/**
+ * Returns true if a message may be sent before the sender's state is saved. This applies to pre-vote responses, because
+ * they do not commit the sender to a vote.
+ */
 export function isNonBinding(message: Message): boolean {
   return message.kind === "pre-vote-reply";
 }
@@ -23,7 +26,8 @@ export function campaign(state: RaftState, kind: CampaignKind): void {
 }
 
 /**
- * Handles TimeoutNow from the leader: campaigns immediately, or as soon as committed membership changes are applied.
+ * Handles a TimeoutNow message from the leader by starting an election. If committed membership changes are not applied
+ * yet, the election starts once they are.
  */
 export function handleTimeoutNow(state: RaftState): void {
   state.timeoutNowPending = hasUnappliedChange(state);
@@ -112,7 +116,8 @@ function startCampaign(state: RaftState, kind: CampaignKind): void {
   const request = kind === "pre-election" ? "pre-vote" : "vote";
   for (const id of listVoters(state.tracker.config)) {
     if (id === state.id) {
-      // This member's vote for itself counts once it is saved, like any other vote.
+      // This member's vote for itself is treated like any other vote: it is counted only after it has been saved to
+      // disk.
       const reply = kind === "pre-election" ? "pre-vote-reply" : "vote-reply";
       send(state, { kind: reply, from: state.id, to: state.id, term, ...grantFields });
       continue;

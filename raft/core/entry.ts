@@ -4,8 +4,8 @@ import type { Entry, Proposal } from "./types.ts";
 const entryOverheadBytes = 24;
 
 /**
- * Returns the payload size that counts toward size limits. Configuration changes and no-op entries count as 0 bytes, so
- * they never exceed a limit.
+ * Returns the payload size of an entry, for checking size limits. Configuration changes and no-op entries have a size
+ * of 0, so they never exceed a limit.
  */
 export function payloadBytes(entry: Proposal): number {
   return entry.kind === "normal" ? entry.data.byteLength : 0;

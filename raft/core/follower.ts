@@ -44,7 +44,7 @@ export function handleSnapshot(state: RaftState, message: InstallSnapshot): void
 }
 
 /**
- * Notifies a stale leader of the newer term. The message is an acknowledgement of index 0, which has no effect on
+ * Notifies a stale leader of the newer term. The message is an acknowledgement of index 0, so it does not affect
  * replication.
  */
 export function notifyStaleLeader(state: RaftState, to: number): void {

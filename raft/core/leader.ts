@@ -70,9 +70,9 @@ export function requestLeaseRead(state: RaftState, id: number): void {
 }
 
 /**
- * Returns a read index for `member` without a round of heartbeats, if `member` and this leader together form a quorum.
- * This is safe because a newer leader would have needed a vote from one of the two, but both were still in this term
- * when `member` sent the request. No newer leader existed at that time, so this leader has every committed entry.
+ * Returns a read index for `member` without sending heartbeats. This works only if `member` and this leader together
+ * form a quorum. A newer leader would have needed a vote from one of these two members, but both were still in this
+ * term when `member` sent the request. No newer leader existed at that time, so this leader has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
@@ -88,8 +88,8 @@ export function transferLeadership(state: RaftState, to: number): void {
   const progress = state.tracker.progress.get(to);
   if (progress === undefined || progress.learner || to === state.transferee) return;
   if (to === state.id) {
-    // A transfer to the leader itself cancels a pending transfer. However, the previous target may already have
-    // received TimeoutNow.
+    // If the target is the leader itself, cancel the pending transfer. The previous target may already have received
+    // TimeoutNow, and may still campaign.
     state.transferee = nobody;
     return;
   }
@@ -102,7 +102,10 @@ export function transferLeadership(state: RaftState, to: number): void {
   }
 }
 
-/** Handles a delivery failure. Pipelined appends are probably lost, so the member goes back to the probe state. */
+/**
+ * Handles a failure to deliver messages to a member. The pipelined appends are probably lost, so replication to that
+ * member returns to the probe state.
+ */
 export function reportUnreachable(state: RaftState, id: number): void {
   const progress = state.tracker.progress.get(id);
   if (progress?.state === "replicate") progress.becomeProbe();
@@ -174,7 +177,8 @@ function checkQuorum(state: RaftState): void {
 }
 
 function handleRejection(state: RaftState, progress: Progress, reply: AppendReply): void {
-  // Skip indexes where this log has a higher term than the follower's hint, because the logs cannot match there.
+  // Skip the entries whose term is higher than the term in the follower's hint. The two logs cannot match at those
+  // entries.
   const hint =
     reply.hintTerm > 0 ? state.log.findConflictByTerm(reply.hintIndex, reply.hintTerm).index : reply.hintIndex;
   if (!progress.retreatTo(reply.index, hint)) return;
@@ -209,7 +213,10 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
   }
 }
 
-/** Returns true if a quorum granted the lease so recently that no other leader can have been elected. */
+/**
+ * Returns true if the leader's lease is valid. In that case a quorum granted the lease recently, so no other leader can
+ * have been elected.
+ */
 function hasLease(state: RaftState): boolean {
   const { lease, tracker, options } = state;
   if (options.leaseTicks === 0) return false;

@@ -6,8 +6,8 @@ const threeVoters = { voters: [1, 2, 3] };
 const leaseTicks = 7;
 
 /**
- * Creates a three-member cluster with leases enabled and member 1 as leader. The startup period, in which members do
- * not vote, has already passed.
+ * Creates a three-member cluster with leases enabled and member 1 as leader. Members do not vote right after startup,
+ * so the clock is advanced past that period.
  */
 function createLedCluster(): CoreNetwork {
   const net = new CoreNetwork([1, 2, 3], threeVoters, { leaseTicks });
@@ -21,10 +21,7 @@ function advanceTicks(core: { tick(randomizedTimeout: number): void }, ticks: nu
   for (let tick = 0; tick < ticks; tick += 1) core.tick(19);
 }
 
-/**
- * Requests a lease read at the time `now` on the leader's clock. That clock had already advanced 10 ticks before the
- * election.
- */
+/** Requests a lease read when the leader's clock shows `now`. The clock showed 10 ticks at the time of the election. */
 function leaseRead(net: CoreNetwork, now: number): readonly number[] {
   net.reads.length = 0;
   net.seen.length = 0;

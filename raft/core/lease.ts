@@ -9,13 +9,14 @@ const never = Number.MIN_SAFE_INTEGER;
  * do, so no other leader can exist during the lease. Times are in ticks of the leader's clock.
  */
 export class Lease {
-  /** When each heartbeat round was sent, oldest first. */
+  /** The send time of each heartbeat round, oldest first. */
   readonly #sentAt = new Map<number, number>();
   readonly #promisedAt = new Map<number, number>();
   #isRevoked = false;
 
   /**
-   * Records that heartbeat round number `mark` was sent at `now`, and drops rounds that were sent before `dropBefore`.
+   * Records that the heartbeat round with the number `mark` was sent at `now`. Discards the rounds that were sent
+   * before `dropBefore`.
    */
   recordHeartbeat(mark: number, now: number, dropBefore: number): void {
     for (const [old, at] of this.#sentAt) {
@@ -26,7 +27,8 @@ export class Lease {
   }
 
   /**
-   * Records that a member promised not to vote for another candidate, in its response to heartbeat round number `mark`.
+   * Records that a member responded to the heartbeat round with the number `mark`, and promised not to vote for another
+   * candidate.
    */
   recordPromise(member: number, mark: number): void {
     const at = this.#sentAt.get(mark);
@@ -34,8 +36,8 @@ export class Lease {
   }
 
   /**
-   * Revokes the lease. Call this when sending TimeoutNow. Members ignore their lease promises when the transfer target
-   * requests their vote, and the target may campaign at any later time.
+   * Revokes the lease. Call this when sending TimeoutNow. The lease is no longer safe after that: the transfer target
+   * may campaign at any later time, and members vote for it even if they have granted a lease.
    */
   revoke(): void {
     this.#isRevoked = true;

@@ -4,14 +4,17 @@ import type { Entry, SavedState, SnapshotMark } from "./types.ts";
 
 interface PendingSave {
   readonly sequence: number;
-  /** The index of the last entry in this save that has not been overwritten since the save started. */
+  /**
+   * The index of the last entry in this pending disk write. The index is lowered if entries are overwritten while the
+   * write is in progress.
+   */
   last: number;
   readonly snapshot: SnapshotMark | undefined;
 }
 
 /**
  * The in-memory log. Entries pass through five stages: saving, saved, committed, applying and applied. The log tracks
- * the last index that has reached each stage. Saves complete in the order in which they were issued.
+ * the last index that has reached each stage. Disk writes complete in the order in which they were issued.
  */
 export class Log {
   #entries: Entry[];
@@ -109,8 +112,8 @@ export class Log {
   }
 
   /**
-   * Appends the leader's entries after `previous`. Returns the last index that is now known to match the leader's log,
-   * or undefined if this log does not contain `previous`.
+   * Appends the leader's entries after the entry `previous`. Returns the last index that is now known to match the
+   * leader's log. Returns undefined if this log does not contain `previous`.
    */
   appendAfter(
     previous: { index: number; term: number },
@@ -151,8 +154,8 @@ export class Log {
   }
 
   /**
-   * Finds the highest index at or below `index` whose term is at most `term`, which is where the logs may still match.
-   * This skips whole terms. A returned term of 0 means that the term is unknown.
+   * Finds the last position where the two logs may still match: the highest index, up to `index`, whose term is at most
+   * `term`. This lets the caller skip whole terms. If the term at that position is unknown, the returned term is 0.
    */
   findConflictByTerm(index: number, term: number): { readonly index: number; readonly term: number } {
     for (let at = index; at > 0; at -= 1) {
@@ -175,7 +178,7 @@ export class Log {
     this.committed = snapshot.index;
   }
 
-  /** Discards entries up to `index`. They must be applied and covered by a snapshot. */
+  /** Discards entries up to `index`. These entries must already be applied and included in a snapshot. */
   compact(index: number): void {
     if (index <= this.#base.index) return;
     const term = this.term(index);
@@ -190,7 +193,10 @@ export class Log {
     return this.#lastSavingIndex < this.lastIndex || (this.#restoring !== undefined && !this.#isRestoreIssued);
   }
 
-  /** Returns the entries and snapshot that must be saved now. The caller confirms the save with `saved(sequence)`. */
+  /**
+   * Returns the entries and snapshot that must be written to disk now. After writing them, the caller must call
+   * `saved(sequence)`.
+   */
   takeUnsaved(sequence: number): { readonly entries: readonly Entry[]; readonly snapshot: SnapshotMark | undefined } {
     const entries = this.#entries.slice(this.#lastSavingIndex - this.#base.index);
     const snapshot = this.#isRestoreIssued ? undefined : this.#restoring;
@@ -200,7 +206,10 @@ export class Log {
     return { entries, snapshot };
   }
 
-  /** Marks all saves up to `sequence` as durable. If one of these saves restored a snapshot, returns that snapshot. */
+  /**
+   * Marks all disk writes up to `sequence` as durable. If one of these writes included a snapshot, returns that
+   * snapshot.
+   */
   saved(sequence: number): SnapshotMark | undefined {
     let restored: SnapshotMark | undefined;
     for (
@@ -226,8 +235,8 @@ export class Log {
   }
 
   /**
-   * Returns the next entries to apply. The total size of entries that were returned but not yet applied stays within
-   * `maxBytes`.
+   * Returns the next entries to apply. `maxBytes` limits the total size of all entries that have been returned but not
+   * yet applied.
    */
   takeApplicable(applyUnsaved: boolean, maxBytes: number): readonly Entry[] {
     if (!this.hasApplicable(applyUnsaved)) return [];
@@ -268,8 +277,8 @@ export class Log {
     this.#entries.length = index - this.#base.index - 1;
     this.#lastSavedIndex = Math.min(this.#lastSavedIndex, index - 1);
     this.#lastSavingIndex = Math.min(this.#lastSavingIndex, index - 1);
-    // A save that is already in progress still writes the truncated entries to disk. That is harmless, because the
-    // replacement entries are written afterwards and supersede the truncated entries.
+    // A disk write that is already in progress still includes the truncated entries. That is harmless, because the
+    // replacement entries are written later and take precedence.
     for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, index - 1);
   }
 }

@@ -16,8 +16,8 @@ export function propose(state: RaftState, proposals: readonly Proposal[]): Propo
     return toRejection("too-large", `the maximum proposal size is ${maxProposalBytes} bytes`);
   }
   const bytes = totalPayloadBytes(proposals);
-  // Accept any size while no entries are uncommitted. Otherwise a proposal larger than `maxUncommittedBytes` could
-  // never succeed.
+  // If all entries are committed, accept a proposal of any size. Otherwise a proposal larger than `maxUncommittedBytes`
+  // could never succeed.
   if (state.uncommittedBytes > 0 && bytes > 0 && state.uncommittedBytes + bytes > maxUncommittedBytes) {
     return toRejection("full", `${state.uncommittedBytes} of ${maxUncommittedBytes} bytes are uncommitted`);
   }

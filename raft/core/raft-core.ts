@@ -51,8 +51,8 @@ export class RaftCore {
   #soft: SoftState;
   #hard: HardState;
   /**
-   * The votes and acknowledgements that this member sends to itself. Each takes effect once the Ready batch that
-   * produced it has been saved.
+   * The votes and acknowledgements that this member sends to itself. Each message takes effect only after its Ready
+   * batch has been saved to disk.
    */
   #selfMessages: { readonly sequence: number; readonly messages: readonly Message[] }[] = [];
 
@@ -98,7 +98,10 @@ export class RaftCore {
     return "stepped";
   }
 
-  /** Starts an election immediately, if this member is eligible and not bound by a leader's lease. */
+  /**
+   * Starts an election immediately. Does nothing if this member is not eligible, or has granted a lease that is still
+   * valid.
+   */
   campaign(): void {
     if (isBoundByLease(this.#state) && !this.#state.tracker.singleton) return;
     campaign(this.#state, this.#state.options.preVote ? "pre-election" : "election");
@@ -110,9 +113,9 @@ export class RaftCore {
   }
 
   /**
-   * Requests a read index, identified by `id`. Returns false and does nothing if this member is not the leader. If
-   * `lease` is given and the leader lease is valid at `lease.now` (in ticks), the result is in the next Ready.
-   * Otherwise a quorum must confirm the read first.
+   * Requests a read index, identified by `id`. Returns false and does nothing if this member is not the leader. If the
+   * `lease` argument is given and the leader's lease is valid at `lease.now` (in ticks), the next Ready batch contains
+   * the result. Otherwise a quorum must confirm the read first.
    */
   read(id: number, lease?: { readonly lease: true; readonly now: number }): boolean {
     const state = this.#state;
@@ -127,9 +130,8 @@ export class RaftCore {
   }
 
   /**
-   * Returns a read index for a request that `member` sent in `term`, if the request itself is enough to confirm this
-   * member's leadership. Returns undefined if this member is not the leader or needs confirmation from more members.
-   * Use `read` in that case.
+   * Returns a read index for a request that `member` sent in `term`. This succeeds only if the request alone confirms
+   * that this member is still the leader. Otherwise the result is undefined, and the caller should use `read` instead.
    */
   readIndexFor(member: number, term: number): number | undefined {
     return this.#state.role === "leader" ? readIndexFor(this.#state, member, term) : undefined;
@@ -153,8 +155,8 @@ export class RaftCore {
 
   /**
    * Call this when the leader's process is known to have exited. This member then starts or restarts a campaign within
-   * `ticks` + 1 ticks. The call is ignored when leases are enabled, because the leader may still be alive and relying
-   * on its lease.
+   * `ticks` + 1 ticks. The call is ignored when leases are enabled, because a leader that is in fact alive could still
+   * be serving reads under its lease.
    */
   suspectLeader(ticks: number): void {
     const state = this.#state;
@@ -282,8 +284,8 @@ export class RaftCore {
   }
 
   /**
-   * The current leader and role. This getter and the getters below may reflect changes that `ready` has not returned
-   * yet.
+   * The current leader and role. This getter and the following getters may already show changes that `ready` has not
+   * returned yet.
    */
   get soft(): SoftState {
     return getSoftState(this.#state);

@@ -16,8 +16,8 @@ export class ReadIndexTracker {
   readonly #acknowledgedSequences = new Map<number, number>();
 
   /**
-   * The sequence number of the newest pending read or heartbeat round (see `mark`), or 0. Every heartbeat carries this
-   * number.
+   * The sequence number of the newest pending read or heartbeat round (see `mark`), or 0 if there is none. Every
+   * heartbeat carries this number.
    */
   get newest(): number {
     return Math.max(this.#pendingReads.at(-1)?.sequence ?? 0, this.#lastSequence);
@@ -51,7 +51,7 @@ export class ReadIndexTracker {
     return this.#acknowledgedSequences.get(member) ?? 0;
   }
 
-  /** Removes and returns the reads up to `sequence`, which a quorum has confirmed. */
+  /** Removes and returns all reads up to `sequence`. Call this once a quorum has confirmed that sequence number. */
   takeUpTo(sequence: number): readonly { readonly id: number; readonly index: number }[] {
     const confirmed = this.#pendingReads.filter((read) => read.sequence <= sequence);
     if (confirmed.length > 0) this.#pendingReads = this.#pendingReads.filter((read) => read.sequence > sequence);

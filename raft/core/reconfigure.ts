@@ -27,8 +27,8 @@ export function appliedTo(state: RaftState, index: number, payloadBytes: number)
   if (state.timeoutNowPending && state.role === "follower") handleTimeoutNow(state);
   const { autoLeave } = state.tracker.config;
   if (state.role === "leader" && autoLeave && state.log.applied >= state.pendingChangeIndex) {
-    // Leave the joint configuration. This proposal only fails during a leadership transfer, and is then retried when
-    // the next entry is applied.
+    // Propose leaving the joint configuration. The proposal can fail only during a leadership transfer. In that case it
+    // is retried when the next entry is applied.
     propose(state, [{ kind: "change", change: { transition: "auto", changes: [] } }]);
   }
 }

@@ -23,7 +23,10 @@ export function appendAsLeader(state: RaftState, proposals: readonly Proposal[])
   });
 }
 
-/** Sends every other member the entries that it lacks, or an empty append that carries the commit index. */
+/**
+ * Sends each of the other members its missing entries. A member that has all entries receives an empty append with the
+ * commit index.
+ */
 export function broadcastAppend(state: RaftState): void {
   forEachPeer(state, (id, progress) => {
     sendAppend(state, { to: id, progress, evenIfEmpty: true });
@@ -47,8 +50,8 @@ export function sendAppend(
   const previousIndex = progress.next - 1;
   const previousTerm = state.log.term(previousIndex);
   if (previousTerm === undefined) return sendSnapshot(state, to, progress);
-  // When the in-flight window is full, send only empty appends. Their responses reveal whether the in-flight messages
-  // were lost.
+  // When the in-flight window is full, send only empty appends. The responses to these appends show whether the
+  // in-flight messages were lost.
   const isWindowFull = progress.state === "replicate" && progress.inflights.full;
   const { maxMessageBytes } = state.options;
   const entries = isWindowFull ? [] : state.log.slice(progress.next, state.log.lastIndex, maxMessageBytes);

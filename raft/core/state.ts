@@ -44,9 +44,8 @@ export interface RaftState {
   /** True on a leader that is no longer a voter. Such a leader steps down as soon as a successor has caught up. */
   isLeaving: boolean;
   /**
-   * Used only by a leader that has been removed from the cluster. This is the number of the heartbeat round that a
-   * successor must acknowledge, to prove that it has the latest commit index. The value is 0 until a successor has all
-   * entries.
+   * Used only by a leader that has been removed from the cluster. A successor must acknowledge the heartbeat round with
+   * this number, which proves that it has the latest commit index. The value is 0 until a successor has all entries.
    */
   leaveMark: number;
   /** Set if this member received TimeoutNow but must first apply a committed configuration change. */
@@ -161,8 +160,8 @@ export function getSoftState(state: RaftState): SoftState {
 }
 
 /**
- * Sends TimeoutNow to a member. This revokes the leader lease, because members vote for a transfer target even while
- * they have granted a lease.
+ * Sends TimeoutNow to a member, and revokes the leader lease. The lease is no longer safe, because members vote for a
+ * transfer target even if they have granted a lease.
  */
 export function sendTimeoutNow(state: RaftState, to: number): void {
   state.lease.revoke();
@@ -170,7 +169,8 @@ export function sendTimeoutNow(state: RaftState, to: number): void {
 }
 
 /**
- * Returns true if this member must deny votes because of a lease that it granted, or may have granted before a restart.
+ * Returns true if this member must deny votes because it has granted a lease. After a restart, the member assumes that
+ * it granted a lease just before it stopped.
  */
 export function isBoundByLease(state: RaftState): boolean {
   const { leaseTicks, electionTicks } = state.options;

@@ -5,7 +5,10 @@ import { handleAppendReply, handleHeartbeatReply } from "./leader.ts";
 import { becomeFollower, getElectionTimeout, isBoundByLease, isPromotable, type RaftState } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, type Message, nobody } from "./types.ts";
 
-/** Processes a message from another member, or this member's own vote or acknowledgement once it is durable. */
+/**
+ * Processes a message from another member. Also processes this member's own votes and acknowledgements, once they are
+ * durable.
+ */
 export function step(state: RaftState, message: Message): void {
   const isVoteRequest = message.kind === "vote" || message.kind === "pre-vote";
   // Ignore the vote request regardless of its term, because the leader may still be serving reads under a lease that
@@ -46,8 +49,8 @@ export function step(state: RaftState, message: Message): void {
 }
 
 /**
- * Moves to the higher term of the message, unless the message type does not change the term. Returns false if the
- * message needs no further handling.
+ * Handles a message with a higher term. This member adopts that term, except for message types that do not change the
+ * term. Returns false if the message needs no further handling.
  */
 function enterTerm(state: RaftState, message: Message): boolean {
   switch (message.kind) {
@@ -93,7 +96,7 @@ function handleStaleMessage(state: RaftState, message: Message): void {
   }
 }
 
-/** Handles a message that only the leader of this term sends. */
+/** Handles the message types that only the current term's leader can send. */
 function handleLeaderMessage(state: RaftState, message: Append | Heartbeat | InstallSnapshot): void {
   // A term has at most one leader, so a leader ignores a message that claims to come from another leader.
   if (state.role === "leader") return;

@@ -5,7 +5,8 @@ export const nobody = 0;
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
 /**
- * The part of a configuration change that affects one member. The core ignores `address`, which only the caller uses.
+ * The part of a configuration change that affects one member. The `address` field is for the caller, and the core
+ * ignores it.
  */
 export interface MemberChange {
   readonly kind: "add-voter" | "add-learner" | "remove" | "update";
@@ -34,8 +35,8 @@ export type Proposal =
 export type Entry = Proposal & { readonly index: number; readonly term: number };
 
 /**
- * The state that must survive a crash, in addition to the entries. Term and vote are saved before any message that
- * depends on them is sent.
+ * The state, other than log entries, that must survive a crash. The term and the vote are saved before this member
+ * sends any message that depends on them.
  */
 export interface HardState {
   readonly term: number;
@@ -179,9 +180,9 @@ export interface Ready {
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadPoint[];
   /**
-   * All messages that depend on this save, in order: `messagesAfterSave`, plus the votes and acknowledgements that this
-   * member sends to itself. The caller must not send messages from this list. `saved` delivers the self-addressed
-   * messages.
+   * All messages that must wait until this batch is saved, in order: `messagesAfterSave`, plus the votes and
+   * acknowledgements that this member sends to itself. The caller must not send messages from this list. Calling
+   * `saved` delivers the self-addressed messages.
    */
   readonly promises: readonly Message[];
 }
@@ -219,8 +220,8 @@ export interface CoreOptions {
    */
   readonly preVote: boolean;
   /**
-   * Enables CheckQuorum: a leader steps down without responses from a quorum, and members deny votes while their leader
-   * is active.
+   * Enables CheckQuorum: a leader steps down if a quorum stops responding, and members deny votes while their leader is
+   * active.
    */
   readonly checkQuorum: boolean;
   /**
@@ -242,8 +243,8 @@ export interface CoreOptions {
    */
   readonly checkChanges: boolean;
   /**
-   * Whether a Ready batch may list an entry as `committed` although the same batch has yet to save that entry. Set this
-   * to true only if the caller saves each batch before applying it.
+   * If true, a Ready batch may list an entry as `committed` before that entry has been saved. Set this to true only if
+   * the caller always saves a batch before applying it.
    */
   readonly applyUnsaved: boolean;
   /** Maximum size of the entries in one append. At least one entry is always sent, regardless of its size. */

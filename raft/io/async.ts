@@ -5,8 +5,8 @@ export interface WaitOptions {
 }
 
 /**
- * Settles like the promise, or rejects if the signal aborts or `ms` elapse first. The underlying operation is not
- * cancelled.
+ * Returns the promise's result. Rejects early if the signal aborts or the timeout expires. The underlying operation is
+ * not cancelled.
  */
 export function withDeadline<Value>(promise: Promise<Value>, { ms, signal }: WaitOptions): Promise<Value> {
   return new Promise((resolve, reject) => {

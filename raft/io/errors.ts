@@ -19,7 +19,7 @@ export class OptionInvalidError extends RaftError {
   }
 }
 
-/** This member is not the leader. Nothing was written, so retry on the leader. */
+/** This member is not the leader. Nothing was written, so send the request to the leader instead. */
 export class NotLeaderError extends RaftError {
   readonly leaderId: number;
   readonly leaderAddress: string | undefined;
@@ -152,15 +152,16 @@ export class DamagedError extends RaftError {
 }
 
 /**
- * The recovery advice in a DamagedError. It warns against restoring an older copy of the data directory, because that
- * copy lacks votes and entries that this member has already acknowledged. Starting from it could elect a second leader.
+ * The recovery advice in a DamagedError. The advice warns against restoring an older copy of the data directory. An
+ * older copy lacks votes and entries that this member has already acknowledged, so starting from it could result in two
+ * leaders.
  */
 const recoveryAdvice =
   "Do not repair the file or replace it with an older copy. Remove this member from the cluster, empty its " +
   "directory and rejoin it with a new ID; the other members have all acknowledged entries. If they are permanently " +
   "lost, use the state machine content of a backup to bootstrap a new cluster, in a new directory and with new IDs.";
 
-/** A file was written with a key that was not provided. The file itself may be intact. */
+/** A file is encrypted with a key that the caller did not provide. The file itself may be intact. */
 export class KeyMissingError extends RaftError {
   readonly file: string;
   readonly keyName: string;

@@ -34,7 +34,7 @@ export interface FileLayer {
   list(directory: string): Promise<readonly string[]>;
   /** Creates a directory and any missing parents. */
   makeDirectory(directory: string): Promise<void>;
-  /** Makes the creation, renaming and removal of a directory's entries durable. */
+  /** Syncs a directory, so that files that were created, renamed or removed in it stay that way after a power loss. */
   syncDirectory(directory: string): Promise<void>;
 }
 
@@ -96,8 +96,8 @@ export async function writeAll(files: FileLayer, file: number, bytes: Uint8Array
 }
 
 /**
- * Fills `into` starting at the file offset `position`. Returns the filled part, which is shorter only at the end of the
- * file.
+ * Reads from the file offset `position` until the buffer `into` is full. Returns the bytes that were read. The result
+ * is shorter than the buffer only at the end of the file.
  */
 export async function readExactly(files: FileLayer, file: number, into: Buffer, position: number): Promise<Buffer> {
   let done = 0;
@@ -109,7 +109,10 @@ export async function readExactly(files: FileLayer, file: number, into: Buffer, 
   return into.subarray(0, done);
 }
 
-/** Reads a whole file. Uses the `reuse` buffer instead of allocating a new buffer if it is large enough. */
+/**
+ * Reads a whole file. If the `reuse` buffer is large enough, the data is read into it. Otherwise a new buffer is
+ * allocated.
+ */
 export async function readWhole(files: FileLayer, path: string, reuse: Buffer): Promise<Buffer> {
   const file = await files.open(path, "r");
   try {

@@ -120,8 +120,8 @@ test("rejects a key that is not 32 bytes long, and honors the abort signal", asy
 });
 
 /**
- * Simulates a killed process. Once armed, it allows `limit` file system calls that modify data, and blocks all later
- * calls.
+ * Simulates a killed process. Once enabled, the injector lets `limit` file system modifications succeed, and blocks all
+ * later calls.
  */
 class CrashInjector {
   armed = false;

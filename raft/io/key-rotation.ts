@@ -34,8 +34,8 @@ export function keysInUse({ disk, snapshots }: EncryptedStorage): readonly strin
 }
 
 /**
- * Returns the next step toward removing files with older keys. "replace": take a new snapshot. "remove": delete log
- * segments that the snapshot already covers. "none": nothing can be done right now.
+ * Returns the next step for getting rid of files that use older keys. "replace": take a new snapshot. "remove": delete
+ * log segments that the snapshot already covers. "none": nothing can be done right now.
  */
 export function getRekeyAction(
   { disk, snapshots }: EncryptedStorage,

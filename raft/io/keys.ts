@@ -10,11 +10,15 @@ export type Key = Uint8Array | undefined;
 /** The key name used for unencrypted files. */
 export const plain = "plain";
 
-/** A key that older files may be encrypted with, or "plain" if some files are unencrypted. */
+/**
+ * A previous encryption key that is needed to read older files. The value "plain" means that some files are
+ * unencrypted.
+ */
 export type OlderKey = Uint8Array | typeof plain;
 
 /**
- * The keys for one data directory. New files use the current key, and each existing file names its key in its header.
+ * The keys for one data directory. New files use the current key. The header of each file identifies the key that the
+ * file was written with.
  */
 export class KeyRing {
   #current: Key;
@@ -60,8 +64,8 @@ export class KeyRing {
 }
 
 /**
- * Returns the key ID stored in file headers, which does not reveal the key. Eight zero bytes mean that the file is
- * unencrypted.
+ * Returns the key ID that is stored in file headers. The key cannot be derived from the ID. An ID of eight zero bytes
+ * means that the file is unencrypted.
  */
 export function computeKeyId(key: Key): Buffer {
   if (key === undefined) return Buffer.alloc(8);
@@ -87,8 +91,10 @@ export function keyName(id: Buffer): string {
 
 /**
  * Derives a per-file key from the encryption key and the file's salt. Because each file has its own key, the frame
- * number is safe to use as the nonce. Returns a KeyObject for speed: given raw bytes, each cipher would create its own
- * KeyObject, which takes three times as long as encrypting a small record.
+ * number is safe to use as the nonce.
+ *
+ * Returns a KeyObject for speed. If the key were passed as raw bytes, each cipher would create its own KeyObject. That
+ * takes three times as long as encrypting a small record.
  */
 export function deriveFileKey(key: Key, salt: Buffer): KeyObject | undefined {
   if (key === undefined) return undefined;

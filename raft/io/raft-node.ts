@@ -47,7 +47,8 @@ export async function startRaft(options: RaftOptions): Promise<RaftNode> {
 }
 
 /**
- * Registers the peer service on a gRPC server. The service responds with UNAVAILABLE while `current` returns no member.
+ * Registers the peer service on a gRPC server. While the `current` callback returns undefined, the service responds
+ * with UNAVAILABLE.
  */
 export function addRaftService(server: grpc.Server, current: () => RaftNode | undefined): void {
   server.addService(

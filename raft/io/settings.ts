@@ -77,8 +77,8 @@ const minimums = {
 } as const;
 
 /**
- * The maximum segment size. It is limited because a whole segment is written when it is preallocated, and is read into
- * memory at startup.
+ * The maximum segment size. A limit is needed because preallocation writes a whole segment at once, and startup reads a
+ * whole segment into memory.
  */
 const maxSegmentBytes = 1024 * mebibyte;
 

@@ -53,8 +53,8 @@ export async function load(options: LoadOptions): Promise<LoadedStorage> {
 }
 
 /**
- * Combines the log with the newest snapshot. After a crash, either the log or the snapshot may be the more recent of
- * the two.
+ * Combines the log with the newest snapshot. After a crash, the log may be ahead of the snapshot, or the snapshot may
+ * be ahead of the log.
  */
 export function combineLogAndSnapshot(
   recovered: Pick<ReplayedLog, "hard" | "entries" | "mark">,
@@ -69,8 +69,8 @@ export function combineLogAndSnapshot(
   const behind = hard.term < lastTerm;
   return {
     hard: {
-      // If the saved term is behind, the member crashed after saving a snapshot or entry from a newer term, but before
-      // saving the hard state. It cannot have voted in the newer term yet.
+      // The saved term can be older than the term of the last snapshot or entry. This happens if the member crashed
+      // before it saved the hard state. In that case, the member cannot have voted in the newer term yet.
       term: behind ? lastTerm : hard.term,
       vote: behind ? 0 : hard.vote,
       commit: Math.min(Math.max(hard.commit, header.index), lastIndex),
@@ -84,8 +84,8 @@ export function combineLogAndSnapshot(
 }
 
 /**
- * Returns the snapshot marker that is missing from the log, if any. This happens if the member crashed after publishing
- * a snapshot but before writing its marker to the log. Without the marker, entries after the snapshot would appear to
+ * Returns the snapshot's marker if it is missing from the log. The marker is missing if the member crashed after
+ * publishing the snapshot but before writing the marker. Without the marker, entries after the snapshot would appear to
  * follow older entries, and the next startup would reject or drop them.
  */
 export function findMissingMark(

@@ -31,13 +31,13 @@ export interface AppliedEntry {
  */
 export interface StateMachine {
   /**
-   * Applies committed entries synchronously and in order. Throwing stops the member, because stopping is safer than
-   * diverging.
+   * Applies committed entries synchronously and in order. If this method throws, the member stops, because continuing
+   * could make its state differ from the other members' state.
    */
   apply(entries: readonly AppliedEntry[]): void;
   /**
-   * Captures the state as of the last applied entry, and then streams it. If this throws, the error is logged, the log
-   * is not compacted, and `snapshot` is retried after some more entries.
+   * Captures the state as of the last applied entry, and then streams it. If this method throws, the error is logged
+   * and the log is not compacted. The method is called again after more entries have been applied.
    */
   snapshot(): AsyncIterable<Uint8Array>;
   /**
@@ -47,9 +47,9 @@ export interface StateMachine {
    */
   verifySnapshot?(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void>;
   /**
-   * Replaces the state with a snapshot that includes all entries up to `index`. Throwing stops the member, because a
-   * partially restored state is unusable. If the member stops during a restore, reading the chunks throws, and `stop()`
-   * waits for `restore` to return.
+   * Replaces the state with a snapshot that includes all entries up to `index`. If this method throws, the member
+   * stops, because a partially restored state is unusable. If the member stops during a restore, the `chunks` iterator
+   * throws, and `stop()` waits for `restore` to return.
    */
   restore(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void>;
 }
@@ -59,7 +59,7 @@ export type LogLevel = "debug" | "info" | "warn" | "error";
 /** Receives the log messages of a member. Must not throw. */
 export type Log = (level: LogLevel, message: string, fields: Record<string, unknown>) => void;
 
-/** The server side of a peer's call, with the certificate and metadata that `authorize` needs. */
+/** The server side of a peer's call. It provides the certificate and metadata for the `authorize` callback. */
 export type PeerCall = Pick<grpc.ServerReadableStream<unknown, unknown>, "metadata" | "getPeer" | "getAuthContext">;
 
 /** The options of `startRaft`. The defaults suit a local network. */
@@ -73,8 +73,8 @@ export interface RaftOptions {
   /** A 32-byte key. The log and the snapshots are encrypted with keys derived from this key. */
   readonly encryptionKey?: Uint8Array;
   /**
-   * Keys that existing files may be encrypted with. "plain" allows unencrypted files. A file that needs any other key
-   * causes a KeyMissingError. `keysInUse` reports which keys are still needed.
+   * Previous keys that are needed to read existing files. Include "plain" to allow unencrypted files. If a file needs a
+   * key that is not listed, a KeyMissingError is thrown. `keysInUse` reports which keys are still needed.
    */
   readonly olderKeys?: readonly OlderKey[];
   /**
@@ -93,9 +93,11 @@ export interface RaftOptions {
   readonly stateMachine: StateMachine;
   /** Called for every connection to a peer, because certificates are renewed while the process runs. */
   readonly channelCredentials: () => grpc.ChannelCredentials;
-  /** The name expected in a peer's certificate, if it is not the host in the peer's address. */
+  /** Returns the name that a peer's certificate must contain. The default is the host in the peer's address. */
   readonly peerName?: (id: number) => string | undefined;
-  /** Throw to reject a peer's call. `from` is the member ID that the peer claims. */
+  /**
+   * Authorizes a peer's call. Throw an error to reject the call. `from` is the member ID that the peer claims to have.
+   */
   readonly authorize?: (call: PeerCall, from: number) => void;
   /**
    * The duration of a tick, which is the unit for election timeouts and heartbeats. Must be the same on all members.
@@ -109,9 +111,9 @@ export interface RaftOptions {
   /** The heartbeat interval in ticks. Must be less than `electionTicks`. */
   readonly heartbeatTicks?: number;
   /**
-   * Lets `readIndex` use the leader's lease instead of contacting a quorum. Only members with this option grant a
-   * lease. Such a member does not vote for one election timeout after its last leader contact, or after its own
-   * startup.
+   * Lets `readIndex` use the leader's lease instead of contacting a quorum. A member grants leases only if it has this
+   * option enabled. It then does not vote for one election timeout after each contact with the leader, and after its
+   * own startup.
    */
   readonly leaseReads?: boolean;
   /**
@@ -124,11 +126,14 @@ export interface RaftOptions {
    */
   readonly keepEntries?: number;
   /**
-   * Called before every snapshot, to support changing limits at run time. The result overrides `snapshotEntries` and
-   * `keepEntries`, unless it is undefined.
+   * Called before every snapshot, so that the limits can change at run time. If the callback returns a value, that
+   * value overrides `snapshotEntries` and `keepEntries`.
    */
   readonly logLimits?: () => LogLimits | undefined;
-  /** The maximum size of the entries that a leader keeps beyond `keepEntries` for a slow but reachable member. */
+  /**
+   * In addition to `keepEntries`, a leader keeps up to this many bytes of entries for members that are slow but
+   * reachable.
+   */
   readonly keepBytes?: number;
   /**
    * The maximum size of a proposal. Entries are never split, so the peers' gRPC servers must accept messages of this
@@ -144,7 +149,8 @@ export interface RaftOptions {
   /** Overrides the file system, for tests and benchmarks. */
   readonly files?: FileLayer;
   /**
-   * Called when the member must stop because the disk failed or the state machine threw. The process should then exit.
+   * Called when the member must stop because the disk failed or the state machine threw an error. The process should
+   * then exit.
    */
   readonly onFatal: (error: Error) => void;
 }
@@ -198,8 +204,8 @@ export interface RaftStatus {
 /** Options for all asynchronous calls. */
 export interface CallOptions {
   /**
-   * Aborts the wait, so that the call rejects with the signal's reason. An entry that was already written may still
-   * take effect.
+   * Stops waiting for the result. The call then rejects with the signal's reason. An entry that was already written may
+   * still take effect.
    */
   readonly signal?: AbortSignal;
 }
@@ -218,15 +224,15 @@ export type MembershipChange =
 /** The options of `readIndex`. */
 export interface ReadOptions extends CallOptions {
   /**
-   * "quorum" (the default) confirms leadership with a majority and does not depend on clocks. "lease" avoids the round
-   * trip while the leader's lease is valid, and is correct if the members' monotonic clocks drift by less than 10%.
-   * Without `leaseReads`, it behaves like "quorum".
+   * "quorum" (the default) confirms leadership with a majority and does not depend on clocks. "lease" avoids that round
+   * trip while the leader's lease is valid. It is correct as long as the members' monotonic clocks drift by less than
+   * 10%. If `leaseReads` is disabled, "lease" behaves like "quorum".
    */
   readonly consistency?: "quorum" | "lease";
   /**
-   * Set for a read on a follower: the follower's ID, and its term when it sent the request. The request itself proves
-   * that the follower still accepts this leader, so a three-member cluster needs no further round trip. The leader may
-   * not have applied the returned index yet.
+   * Set this when a follower has requested the read. It holds the follower's ID and the term in which the follower sent
+   * the request. The request itself proves that the follower still accepts this leader, so a three-member cluster needs
+   * no further round trip. The leader may not have applied the returned index yet.
    */
   readonly reader?: { readonly id: number; readonly term: number };
 }
@@ -242,16 +248,19 @@ export interface RaftNode {
    */
   propose(data: Uint8Array, options?: CallOptions): Promise<number>;
   /**
-   * For linearizable reads. Resolves once every entry committed before the call has been applied on this member. Leader
-   * only.
+   * Prepares a linearizable read. Resolves once this member has applied every entry that was committed before the call.
+   * Only the leader supports this call.
    */
   readIndex(options?: ReadOptions): Promise<number>;
   /**
-   * Resolves once this member has applied all entries up to `index`. A follower can serve a linearizable read after
-   * waiting for an index from the leader's `readIndex`.
+   * Resolves once this member has applied all entries up to `index`. To serve a linearizable read on a follower, get an
+   * index from the leader's `readIndex`, and wait for it with this method.
    */
   applied(index: number, options?: CallOptions): Promise<void>;
-  /** Adds a learner, waits until it has caught up, and promotes it to voter. Idempotent for the same address. */
+  /**
+   * Adds a learner, waits until it has caught up, and promotes it to a voter. Repeating the call with the same address
+   * is safe.
+   */
   addMember(member: { readonly id: number; readonly address: string }, options?: MembershipOptions): Promise<void>;
   /**
    * Removes a member. Resolves immediately if the member does not exist. If the leader removes itself, the call
@@ -275,8 +284,8 @@ export interface RaftNode {
    */
   transferLeadership(to?: number, options?: CallOptions): Promise<void>;
   /**
-   * Rotates the encryption key. Persist the new key before calling this, because every new file is encrypted with it
-   * once the call resolves. Files with older keys are replaced as soon as their entries are applied.
+   * Rotates the encryption key. Store the new key durably before calling this method, because all new files use that
+   * key once the call resolves. Files that use older keys are replaced as soon as their entries are applied.
    */
   rotateKey(newKey: Uint8Array, options?: CallOptions): Promise<void>;
   /**

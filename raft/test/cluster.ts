@@ -30,7 +30,7 @@ export class Recorder implements StateMachine {
 
 export type Overrides = Partial<Omit<RaftOptions, "address" | "stateMachine">>;
 
-/** One member with its gRPC server. The server outlives restarts of the member, as it does in a daemon. */
+/** One member and its gRPC server. As in a daemon, the server keeps running when the member restarts. */
 export class TestMember {
   readonly id: number;
   readonly address: string;
@@ -81,7 +81,7 @@ export class TestMember {
   }
 }
 
-/** Returns the address at which the other members reach a member that listens at `address`. */
+/** Maps a member's listen address to the address that the other members use to reach it. */
 export type AddressResolver = (id: number, address: string) => Promise<string>;
 
 /** An in-process cluster whose members communicate over gRPC on loopback. */

@@ -28,13 +28,16 @@ export function createCore(id: number, config: Partial<ConfigState>, options: Pa
   );
 }
 
-/** A set of in-memory RaftCore instances that save and apply instantly, and exchange messages until they are idle. */
+/**
+ * A set of in-memory RaftCore instances. They save and apply entries instantly, and exchange messages until no messages
+ * are left.
+ */
 export class CoreNetwork {
   readonly cores: ReadonlyMap<number, RaftCore>;
   readonly applied = new Map<number, Entry[]>();
   readonly reads: { readonly member: number; readonly id: number; readonly index: number }[] = [];
   readonly seen: Message[] = [];
-  /** Messages for which this returns false are dropped. */
+  /** Returns whether a message is delivered. Other messages are dropped. */
   passes: (message: Message) => boolean = () => true;
 
   constructor(ids: readonly number[], config: Partial<ConfigState>, options: Partial<CoreOptions> = {}) {

@@ -7,8 +7,8 @@ export interface FileCall {
 }
 
 /**
- * Wraps the real file system and calls `before` ahead of each operation. The hook may throw, delay the operation, or
- * return a byte limit for a read or write.
+ * Wraps the real file system, and calls the `before` hook ahead of each operation. The hook may throw an error, delay
+ * the operation, or return a byte limit for a read or write.
  */
 export function faultyFiles(before: (call: FileCall) => Promise<number | undefined> | number | undefined): FileLayer {
   const paths = new Map<number, string>();
@@ -51,7 +51,7 @@ export function faultyFiles(before: (call: FileCall) => Promise<number | undefin
     rename: async (from, to) => {
       await before({ name: "rename", path: to });
       await realFiles.rename(from, to);
-      // Track open files under their new name.
+      // If the renamed file is open, update its recorded path.
       for (const [file, name] of paths) if (name === from) paths.set(file, to);
     },
     unlink: async (name) => {

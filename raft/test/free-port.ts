@@ -4,15 +4,16 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 
 /**
- * This port range is below the ephemeral ports, which the kernel may assign to outgoing connections and to `listen(0)`
- * at any time.
+ * This port range is below the ephemeral port range. The kernel may assign ephemeral ports to outgoing connections and
+ * to `listen(0)` at any time.
  */
 const ports = { first: 20_000, end: 30_000 };
 const attemptsMax = 100;
 
 /**
  * Returns a free TCP port on loopback and reserves it until this process exits. A test can therefore restart a server
- * on that port while other tests run in parallel. The reservation is a UDP socket with the same port number.
+ * on that port while other tests run in parallel. To reserve the port, this function binds a UDP socket to the same
+ * port number.
  */
 export async function freePort(): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {

@@ -21,7 +21,7 @@ const banned = [
   /\bPromise\b/,
 ];
 
-/** All sources except io, tests, benchmarks and generated files. */
+/** All sources except the io directory, tests, benchmarks and generated files. */
 const pure = readdirSync(packageDirectory, { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !impure.has(entry.name))
   .flatMap(({ name }) =>

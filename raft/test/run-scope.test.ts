@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 import { eventually } from "./cluster.ts";
 
-/** A script that creates a RunScope with a stopped child process (SIGSTOP). */
+/** A script that creates a RunScope, and suspends one of its child processes with SIGSTOP. */
 const command = `
 import { spawn } from "node:child_process";
 const { exitOnSignals, RunScope } = await import(${JSON.stringify(new URL("./run-scope.ts", import.meta.url).href)});

@@ -32,7 +32,9 @@ export class RunScope {
   }
 }
 
-/** Turns termination signals into a normal exit, so that a command's RunScope is cleaned up. */
+/**
+ * Turns termination signals into a normal exit, so that the RunScope is still cleaned up when a command is interrupted.
+ */
 export function exitOnSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(130));
 }

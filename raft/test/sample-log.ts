@@ -14,7 +14,7 @@ export interface Content {
 
 export interface LogBytes {
   readonly segments: readonly Buffer[];
-  /** The content after each save, starting with the empty log. */
+  /** The log content after each write, starting with the empty log. */
   readonly contents: readonly Content[];
   /** The offset up to which the last segment is provably durable. */
   readonly provenTo: number;
@@ -28,7 +28,7 @@ const preallocatedBytes = 48;
 
 const emptyContent: Content = { hard: { term: 0, vote: 0, commit: 0 }, entries: [], mark: undefined };
 
-/** Writes one segment per group of saves, as DiskLog would, and records the content after each save. */
+/** Writes one segment per group of `Save` objects, like DiskLog. Records the log content after each write. */
 export function writeLog(
   groups: readonly (readonly Save[])[],
   options: { readonly key: Key; readonly random: Random; readonly idleAtEnd: boolean },
@@ -61,7 +61,7 @@ export function writeLog(
   return { segments, contents, provenTo };
 }
 
-/** Writes one more save in a new segment after a replayed log, as a restarted member would. */
+/** Simulates a restarted member that has replayed its log and then writes more data to a new segment. */
 export function continueLog(replayed: ReplayedLog, save: Save, options: { key: Key; random: Random }): Buffer {
   const writer = new LogWriter(replayed);
   const { bytes } = writer.next({ key: options.key, salt: createSalt(options.random) });
@@ -102,7 +102,10 @@ export function frameOffsets(segment: Buffer): readonly number[] {
   return [...offsets, at];
 }
 
-/** Returns the log content after one more save, computed independently of the replay code. */
+/**
+ * Returns the expected log content after one more write. This function does not use the replay code, so that it can
+ * serve as a reference.
+ */
 export function applySave(content: Content, { hard, mark, entries }: Save): Content {
   let kept = content.entries;
   if (mark !== undefined) {

@@ -9,7 +9,7 @@ interface LinkSpeed {
 const unlimited: LinkSpeed = { megabitsPerSecond: Number.POSITIVE_INFINITY, rttMs: 0 };
 
 /**
- * A TCP proxy that simulates a slow link with an unbounded queue, which is the worst case for heartbeats. All
+ * A TCP proxy that simulates a slow link. Its queue is unbounded, which is the worst case for heartbeats. All
  * connections share the bandwidth in each direction. Data is forwarded in chunks of arbitrary size.
  */
 export class SlowLink {

@@ -1,6 +1,9 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 
-/** One direction of a connection. `inward` is from the caller (identified by `callerOf`, if set) to the target. */
+/**
+ * One direction of a connection. `inward` is true for traffic from the caller to the target. The caller is identified
+ * by the `callerOf` option, if that option is set.
+ */
 export interface Flow {
   readonly caller: number | undefined;
   readonly inward: boolean;
@@ -69,15 +72,15 @@ export class TcpProxy {
   }
 
   /**
-   * Breaks all connections repeatedly. Each number in the list is the number of bytes to forward to the target before
-   * the next break. This method modifies the list.
+   * Breaks all connections repeatedly. Each list item specifies how many bytes are forwarded to the target before the
+   * next break. This method modifies the list.
    */
   cutAfter(forwardedBytes: number[]): void {
     this.#cuts = forwardedBytes;
     this.#sinceCut = 0;
   }
 
-  /** Allows new connections, but keeps existing connections frozen until `thaw`. */
+  /** Allows new connections. Existing connections stay frozen until `thaw` is called. */
   allowNewConnections(): void {
     this.#held = () => false;
   }
@@ -137,7 +140,9 @@ export class TcpProxy {
   }
 }
 
-/** Forwards one direction of a connection, pausing while it is blocked or the receiver is slow. */
+/**
+ * Forwards one direction of a connection. Forwarding pauses while that direction is blocked or the receiver is slow.
+ */
 class Pipe {
   readonly flow: Flow;
   readonly #from: Socket;

@@ -2,7 +2,7 @@ import { volumeStoreLabel } from "../../model/cluster/volume.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { EngineInfo } from "./engine.ts";
 
-/** Builds the node description for the managers from the engine's info. */
+/** Converts the engine's info to the node description that is reported to the managers. */
 export function toNodeDescription(info: EngineInfo, hostname: string): NodeDescription {
   const { unsupportedLimits = [] } = info;
   return {

@@ -20,19 +20,20 @@ export interface Engine {
   /** Returns the ID of the local image with this name, or undefined if there is none. */
   imageId(image: string): Promise<string | undefined>;
   /**
-   * Returns the digest with which this image was pulled or pushed, or undefined if it was only built or loaded locally.
+   * Returns the image's registry digest, which is known if the image was pulled or pushed. Returns undefined if the
+   * image was only built or loaded locally.
    */
   registryDigest(image: string): Promise<string | undefined>;
   /** Pulls an image. The call has no time limit once the registry has responded. */
   pull(image: string, request: PullRequest): Promise<void>;
   /**
-   * Throws "conflict" while a container uses the image, or if the image has another tag. Does nothing if it does not
-   * exist.
+   * Removes an image. Throws "conflict" if a container uses the image, or if the image has another tag. Does nothing if
+   * the image does not exist.
    */
   removeImage(idOrName: string): Promise<void>;
   /** Returns the tags and the digest references of a local image. The list is empty if the image does not exist. */
   imageNames(idOrName: string): Promise<readonly string[]>;
-  /** Gives a local image another name, which must have a tag. */
+  /** Adds another name to a local image. The name must include a tag. */
   tagImage(idOrName: string, name: string): Promise<void>;
   /**
    * Removes a name from an image, if the name exists. Removing the last name also removes the image, and throws
@@ -40,24 +41,24 @@ export interface Engine {
    */
   untagImage(name: string): Promise<void>;
   /**
-   * Creates the container on its first network, and returns its ID. Use `connect` to add the other networks before
-   * starting the container. Creation can be slow if a new volume must be populated. Pass `waitSignal` to keep waiting
-   * until that signal aborts or the engine stops responding to pings.
+   * Creates the container on its first network, and returns the container ID. Use `connect` to add the other networks
+   * before starting the container. Creation can be slow if a new volume must be populated. With `waitSignal`, the call
+   * keeps waiting until that signal aborts or the engine stops responding to pings.
    */
   create(plan: ContainerPlan, waitSignal?: AbortSignal): Promise<string>;
-  /** Applies the container's SELinux label to files that it mounts. */
+  /** Applies the container's SELinux label to the given files, which are mounted in the container. */
   relabel?(containerId: string, paths: readonly string[]): Promise<void>;
   connect(containerId: string, attachment: EngineAttachment): Promise<void>;
   /**
-   * Starts the container, or does nothing if it is already running. `waitSignal` works as in `create`, because the file
-   * server of a remote volume may be slow or down.
+   * Starts the container, or does nothing if it is already running. Starting can be slow if the file server of a remote
+   * volume is slow or down, so this method accepts `waitSignal` like `create`.
    */
   start(containerId: string, waitSignal?: AbortSignal): Promise<void>;
   /** Sends a signal. Does nothing if the container is not running or does not exist. */
   signal(containerId: string, signal: string): Promise<void>;
   /**
-   * Pauses the container. It is unpaused after `maxMs` or when this process exits, even if the process is killed. Throws
-   * "conflict" if the engine rejects the request, for example because the container is already paused.
+   * Pauses the container. The container is unpaused after `maxMs`, or when skeind exits or is killed. Throws "conflict"
+   * if the engine rejects the request, for example because the container is already paused.
    */
   pause(containerId: string, maxMs: number): Promise<Pause>;
   /** Returns false if the container was not paused or does not exist. */
@@ -67,7 +68,7 @@ export interface Engine {
    * are rethrown.
    */
   exec(containerId: string, request: ExecRequest): Promise<ExecResult>;
-  /** Force-removes the container and its anonymous volumes. Does nothing if it does not exist. */
+  /** Force-removes the container and its anonymous volumes. Does nothing if the container does not exist. */
   remove(containerId: string): Promise<void>;
   /** Like `events`, but for a single container that has no Skein labels. */
   containerEvents?(containerId: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
@@ -75,25 +76,31 @@ export interface Engine {
   /** Lists all containers with the label, in any state. */
   list(label: string): Promise<readonly ContainerListing[]>;
   /**
-   * Streams the events of containers with the label until the signal aborts. Throws when the engine becomes
-   * unavailable.
+   * Streams the events of all containers that have the given label, until the signal aborts. Throws when the engine
+   * becomes unavailable.
    */
   events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
   logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine>;
-  /** Returns the volume and the containers that mount it, in any state. Returns undefined if it does not exist. */
+  /**
+   * Returns the volume and all containers that mount it, including stopped containers. Returns undefined if the volume
+   * does not exist.
+   */
   volume(name: string): Promise<EngineVolume | undefined>;
   /** Creates a volume of the `local` driver. An existing volume is not changed. */
   createVolume(name: string, labels: Labels): Promise<void>;
-  /** Throws "conflict" while a container in any state mounts the volume. Does nothing if the volume does not exist. */
+  /**
+   * Removes a volume. Throws "conflict" if any container mounts it, even a stopped container. Does nothing if the
+   * volume does not exist.
+   */
   removeVolume(name: string): Promise<void>;
   networks(label: string): Promise<readonly NetworkListing[]>;
   hasNetwork(name: string): Promise<boolean>;
   /**
-   * Creates the network with `ownerLabel` added to its labels, unless it already exists. Throws "conflict" if a
-   * different network with the same name exists and cannot be replaced.
+   * Creates the network if it does not exist, and adds `ownerLabel` to its labels. Throws "conflict" if a different
+   * network has the same name and cannot be replaced.
    */
   ensureNetwork(network: EngineNetwork, ownerLabel: string): Promise<void>;
-  /** Throws "conflict" while containers use the network. Does nothing if it does not exist. */
+  /** Removes a network. Throws "conflict" if containers use it. Does nothing if the network does not exist. */
   removeNetwork(name: string): Promise<void>;
   /** Closes the connections to the engine. */
   close(): void;
@@ -120,7 +127,7 @@ export interface ExecRequest {
 
 export interface ExecResult {
   readonly exitCode: number;
-  /** The last lines of standard error, and of standard output if the request has no `onOutput`. */
+  /** The last lines of standard error. If the request has no `onOutput`, standard output is included too. */
   readonly messages: string;
 }
 
@@ -162,7 +169,7 @@ export interface EngineInfo {
    * engine.
    */
   readonly registries?: RegistrySettings | undefined;
-  /** With userns-remap, the host UID and GID of root in containers. */
+  /** With userns-remap, the host UID and GID of the containers' root user. */
   readonly remappedRoot?: FileOwner;
 }
 
@@ -191,7 +198,7 @@ export interface EngineVolume {
 
 export interface VolumeUser extends ContainerListing {
   readonly name: string;
-  /** Set if all of the container's mounts of the volume are read-only. */
+  /** Set if the container mounts the volume only in read-only mode. */
   readonly isReadOnly?: true;
 }
 
@@ -232,7 +239,10 @@ export function respondsToPing(engine: Pick<Engine, "ping">): Promise<boolean> {
   );
 }
 
-/** Access to an engine's named volumes, which is used to report them to the leader. The methods throw EngineError. */
+/**
+ * Provides access to an engine's named volumes, so that the worker can report them to the leader. The methods throw
+ * EngineError.
+ */
 export interface VolumeStore {
   /** See `VolumeInventory.storeId`. */
   id(): Promise<string>;

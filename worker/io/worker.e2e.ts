@@ -78,7 +78,7 @@ test("reports exit codes", async () => {
 });
 
 test("reports an OOM kill with the memory limit", async () => {
-  // dd allocates a buffer of one block, which exceeds the limit even with swap.
+  // dd allocates a buffer as large as its block size. That buffer exceeds the memory limit, even with swap.
   const hog = task("hog", 1, { Command: ["/bin/sh", "-c", "sleep 0.5; dd if=/dev/zero of=/dev/null bs=128M count=1"] });
   leader.change([{ ...hog, spec: { ...hog.spec, Resources: { Limits: { MemoryBytes: 16 * 2 ** 20 } } } }]);
   await harness.untilState("hog", "failed");

@@ -108,7 +108,7 @@ test.each([-3_600_000, 3_600_000])(
     harness.leader.change([{ ...stubborn, desiredState: "shutdown" }]);
     await until("the stop signal", () => engine.calls.includes("signal web.1.t1 SIGTERM"));
     harness.clock.setByMs = ms;
-    engine.setHealth("web.1.t1", "none"); // Makes the worker inspect the container again.
+    engine.setHealth("web.1.t1", "none"); // This event makes the worker inspect the container again.
     engine.exit("web.2.t2", 0);
     await harness.untilState("t2", "complete");
     expect(engine.calls).not.toContain("signal web.1.t1 SIGKILL");

@@ -49,7 +49,9 @@ import { VolumeReporter } from "./volumes/reporter.ts";
 export interface WorkerOptions {
   readonly nodeId: NodeId;
   readonly stateDir: string;
-  /** skeind's top-level state directory, whose free space is monitored. Defaults to `stateDir`. */
+  /**
+   * skeind's top-level state directory. The worker monitors the free space in this directory. Defaults to `stateDir`.
+   */
   readonly daemonStateDir?: string;
   /**
    * The directory in which this node stores images for the cluster's image store. Unlike `stateDir`, it is always on
@@ -57,12 +59,12 @@ export interface WorkerOptions {
    */
   readonly imageStoreDirectory: string;
   readonly engine: Engine;
-  /** The engine's Unix socket, through which managers reach its containers. */
+  /** The engine's Unix socket. Managers access this node's containers through this socket. */
   readonly engineSocket: string;
   /** Skein's API socket on this node. */
   readonly socket: string;
   readonly dataplane: DataPlane;
-  /** Without a proxy, the node does not announce support for HTTP routes. */
+  /** Loads the ingress proxy. If this option is omitted, the node does not announce support for HTTP routes. */
   readonly proxy?: ProxyLoader | undefined;
   /** A memory-backed directory for the ingress proxy's keys. */
   readonly proxyFileDirectory?: string;
@@ -85,7 +87,10 @@ export interface WorkerOptions {
   credentials(): grpc.ChannelCredentials;
   readonly connectChannel?: ChannelsOptions["connect"];
   describe(): Promise<NodeDescription>;
-  /** Called with the full assignments after each update from the leader. They include the node's desired role. */
+  /**
+   * Called with the complete assignments after each update from the leader. The assignments include the node's desired
+   * role.
+   */
   onAssignments?(assignments: Assignments): void;
   /** Called when a manager rejects this node's certificate. */
   onCertificateRejected?(): void;
@@ -94,8 +99,8 @@ export interface WorkerOptions {
 }
 
 /**
- * How long `docker stop` and similar commands wait for the leader to commit the container's new state. The commands
- * also succeed without a leader.
+ * How long `docker stop` and similar commands wait for the leader to commit the container's new state. If there is no
+ * leader, the commands still succeed after this time.
  */
 const reportWaitMs = 3_000;
 
@@ -105,32 +110,35 @@ export interface Worker {
   leader(): string | undefined;
   managers(): readonly string[];
   /**
-   * Returns the network settings for the standalone container that this task represents. Waits until the container's
-   * networks are ready. If `awaited` is given, also waits until this node has received that change to the task. Throws
-   * the signal's abort reason.
+   * Returns the network settings for the standalone container that the given task represents. Waits until the
+   * container's networks are ready. If `awaited` describes a change to the task, also waits until this node has
+   * received that change. If the signal aborts, throws the signal's reason.
    */
   attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask>;
   /** Like `attachedTask`, but finds the task by its container. Returns undefined if there is none. */
   attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
-  /** Reports the current state of a standalone container, and waits briefly for the leader's commit. Never rejects. */
+  /**
+   * Reports the current state of a standalone container, and waits briefly for the leader to commit the report. Never
+   * rejects.
+   */
   reportContainer(container: StandaloneContainer): Promise<void>;
   /** Returns the host-mode ports of running containers, by container ID. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
   /** See `NodeImageStore.keepCopy`. */
   keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
-  /** Moves the session to `leader` immediately. */
+  /** Immediately opens a session with the given leader. */
   switchLeader(leader: string): void;
   /** Closes the session and stops all watchers. Containers are not affected. */
   stop(): Promise<void>;
   /**
    * Stops the worker, and removes the swarm's containers, secrets and configs from this host. The data plane removes
-   * the networks. Throws if a container cannot be removed, for example while the engine is unavailable. The node has
-   * not left in that case.
+   * the networks. Throws if a container cannot be removed, for example because the engine is unavailable. In that case,
+   * the node has not left the swarm.
    */
   leave(): Promise<void>;
 }
 
-/** Starts a node's worker. It resumes its saved tasks immediately, with or without a manager. */
+/** Starts a node's worker. The worker resumes its saved tasks immediately, even if no manager is reachable. */
 export async function createWorker(options: WorkerOptions): Promise<Worker> {
   const store = new StateStore(options.stateDir, options.nodeId, options.proxyFileDirectory);
   const saved = await store.load();
@@ -175,7 +183,8 @@ class WorkerImpl implements Worker {
   #description: Promise<NodeDescription> | undefined;
   #saveTimer: NodeJS.Timeout | undefined;
   /**
-   * Resolves on the next task report, assignment update or data plane change, and is then replaced by a new promise.
+   * This promise resolves on the next task report, assignment update or data plane change. It is then replaced by a new
+   * promise.
    */
   #changeSignal = Promise.withResolvers<void>();
   /** The error of the last failed cleanup. */
@@ -406,8 +415,8 @@ class WorkerImpl implements Worker {
     try {
       record.containerId ??= container.id;
       await abortable(this.#executor.inspectAndAdvance(record), signal);
-      // Send the report even if nothing has changed, because the leader keeps a starting container's addresses and
-      // ports reserved until the next report.
+      // Send the report even if nothing has changed. While a container is starting, the leader keeps its addresses and
+      // ports reserved until the next report arrives.
       if (record.context.report !== undefined) this.#session.report(record.context.report);
       await this.#session.untilCommitted(record.id, signal);
     } catch (error) {
@@ -460,7 +469,7 @@ class WorkerImpl implements Worker {
     // so that the leader marks the node as down sooner.
     if (this.#stopped === undefined && !(options.containersStay && this.#watcher.isWaiting))
       this.#session.announceShutdown(options);
-    // Stop only once. By the time of a second call, another worker may be using the state directory.
+    // Stop only once. If `stop` is called again later, another worker may already be using the state directory.
     this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#store.close()));
     return this.#stopped;
   }
@@ -512,11 +521,12 @@ class WorkerImpl implements Worker {
   #applyAssignments(assignments: Assignments): readonly AssignmentItem[] {
     const before = this.#assignments;
     const { after, changed, dropped } = diffAssignments(before, assignments);
-    // Nothing has changed, which is typical after a reconnect. The data plane retries automatically.
+    // Skip the update if nothing has changed, which is typical after a reconnect. If the data plane failed earlier, it
+    // retries on its own.
     if (changed.length === 0 && dropped.length === 0) return [];
     this.#assignments = after;
     this.#version += 1;
-    // Terminated tasks are omitted, because a running task may have reused their address.
+    // Omit terminated tasks, because their addresses may have been reassigned to running tasks.
     this.#dataPlaneSync.set(this.#activeAssignments(), this.#version);
     for (const item of changed) if (item.kind === "task") this.#onTaskChanged(item);
     for (const item of dropped) if (item.kind === "task") this.#onTaskDropped(item);
@@ -526,8 +536,8 @@ class WorkerImpl implements Worker {
   }
 
   /**
-   * Returns whether the item is a running task of a service with an HTTP route. If the task was created before the
-   * route, it does not have a mesh address yet.
+   * Returns true if the item is a running task and its service has an HTTP route. A task that was created before the
+   * route does not have a mesh address yet.
    */
   #isRoutedAndRunning(item: AssignmentItem | undefined): boolean {
     if (item?.kind !== "task" || item.desiredState !== "running" || !hasRoutePort(item)) return false;
@@ -588,7 +598,7 @@ class WorkerImpl implements Worker {
   /** Removes networks and files that no task needs. */
   async #cleanUp(): Promise<void> {
     if (!this.#hasCompleteAssignments) return;
-    await this.#openPorts(); // Retries connecting containers to the gateway network, in case that failed when their ports were published.
+    await this.#openPorts(); // Connect containers to the gateway network again, in case the attempt failed when their ports were published.
     await this.#actions.taskFiles.keepOnly(new Set([...this.#executor.records.keys(), ...this.backups.scratchTaskIds]));
     const needed = (): ReadonlySet<string> | undefined => this.#actions.neededNetworks(this.#activeAssignments());
     if (needed() !== undefined) await this.#actions.networks.removeUnused((name) => needed()?.has(name) ?? true);
@@ -643,8 +653,9 @@ class WorkerImpl implements Worker {
   }
 
   /**
-   * Returns the node description for template expansion. It is fetched only once, because the request costs the engine
-   * more than creating a container. The fields that templates use never change while the node is up.
+   * Returns the node description for expanding templates. The description is fetched only once, because the request is
+   * more expensive for the engine than creating a container. Caching is safe, because the fields that templates use
+   * never change while the node is up.
    */
   #describeOnce(): Promise<NodeDescription> {
     this.#description ??= this.#options.describe().catch((error: unknown) => {
@@ -655,8 +666,8 @@ class WorkerImpl implements Worker {
   }
 
   /**
-   * Schedules a save after `saveDelayMs`. Saves are batched because ten tasks that start together go through dozens of state
-   * changes.
+   * Schedules writing the state to disk after `saveDelayMs`. The delay batches writes, because ten tasks that start
+   * together go through dozens of state changes.
    */
   #save(): void {
     this.#saveTimer ??= setTimeout(() => {
@@ -667,28 +678,29 @@ class WorkerImpl implements Worker {
 
   async #logSaveFailure(saving: Promise<void>): Promise<void> {
     await saving.catch((error: unknown) => {
-      // A full disk must not block traffic, a restart or a leave. The next change retries the save.
+      // Only log the error, because a full disk must not prevent the node from serving traffic, restarting or leaving
+      // the swarm. The state is saved again on the next change.
       this.#options.log("error", "failed to save worker state", { reason: getErrorMessage(error) });
     });
   }
 
-  /** Runs work in the background and only logs its errors, because it is repeated later anyway. */
+  /** Runs work in the background. Errors are only logged, because the work is repeated later anyway. */
   #runInBackground(work: Promise<void>): void {
     work.catch((error: unknown) => {
       const reason = getErrorMessage(error);
       if (isEngineError(error, "away") || reason === this.#lastCleanupError) return;
-      this.#lastCleanupError = reason; // Logged only once, because the cleanup runs several times a minute.
+      this.#lastCleanupError = reason; // Log each error only once, because the cleanup runs several times a minute.
       this.#options.log("warn", "cleanup failed", { reason });
     });
   }
 }
 
 /**
- * The delay before a save. A crash loses the changes made in this time, but they can be recovered from the engine and
- * the leader.
+ * The delay before the state is written to disk. A crash loses the changes from this period, but they can be recovered
+ * from the engine and the leader.
  */
 const saveDelayMs = 1_000;
-/** The default fraction of the engine's disk above which unused images are removed. */
+/** By default, unused images are removed when usage of the engine's disk exceeds this fraction. */
 const imageLimit = 0.85;
 
 interface AssignmentDiff {

@@ -100,7 +100,7 @@ export interface Task extends Endpoint {
   readonly server: Server;
 }
 
-/** Starts an HTTP server that responds with its name and the request's URL, unless a handler is given. */
+/** Starts an HTTP server. Unless a handler is given, the server responds with its own name and the request URL. */
 export async function startTask(name: string, handler?: RequestListener): Promise<Task> {
   const address = nextLoopbackAddress();
   const server = createServer(handler ?? ((incoming, response) => response.end(`${name} ${incoming.url}`)));

@@ -74,8 +74,9 @@ export class Progress {
   }
 
   /**
-   * Returns true if sending `commit` could advance the member's commit index. That requires `commit` to be higher than
-   * the last commit index that was sent, and the member to have been sent entries beyond that index.
+   * Returns true if sending `commit` could advance the member's commit index. Two conditions must hold: `commit` is
+   * higher than the last commit index sent to the member, and the leader has already sent entries beyond that earlier
+   * commit index.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;

@@ -1,8 +1,8 @@
 export type VoteResult = "won" | "lost" | "pending";
 
 /**
- * Returns the highest index that a majority of `voters` has reached. An empty set yields Infinity, so it does not
- * constrain a joint quorum.
+ * Returns the highest index that a majority of `voters` has reached. Returns Infinity if there are no voters, so that
+ * an empty voter set does not affect a joint quorum.
  */
 export function majorityIndex(voters: ReadonlySet<number>, indexOf: (id: number) => number): number {
   if (voters.size === 0) return Number.POSITIVE_INFINITY;
@@ -11,8 +11,8 @@ export function majorityIndex(voters: ReadonlySet<number>, indexOf: (id: number)
 }
 
 /**
- * Tallies an election among `voters`. Voters missing from `votes` have not responded yet. An empty set of voters always
- * wins.
+ * Counts the votes of `voters`. A voter that is missing from `votes` has not responded yet. If there are no voters, the
+ * election is won.
  */
 export function majorityVote(voters: ReadonlySet<number>, votes: ReadonlyMap<number, boolean>): VoteResult {
   if (voters.size === 0) return "won";

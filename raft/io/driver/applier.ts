@@ -10,7 +10,10 @@ export interface ApplierOptions {
   readonly members: Members;
   readonly proposals: ProposalQueue;
   readonly stateMachine: StateMachine;
-  /** Called when a configuration change took effect. `left` lists members that are no longer voters or learners. */
+  /**
+   * Called when a configuration change takes effect. The `left` parameter lists the members that are no longer voters
+   * or learners.
+   */
   readonly onChange: (change: ConfigChange, left: readonly number[]) => void;
 }
 

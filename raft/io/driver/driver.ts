@@ -270,9 +270,9 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Returns true if the member `id`, which is requesting votes, was removed from the cluster while it was offline. This
-   * check requires a leader whose leadership was just confirmed by a quorum. A stale leader could mistake a newly added
-   * member for a removed member.
+   * Returns true if the member `id` was removed from the cluster while it was offline. Called when that member requests
+   * votes. Only a leader can answer, and a quorum must confirm its leadership first, because a stale leader could
+   * mistake a newly added member for a removed member.
    */
   async isRemovedMember(id: number): Promise<boolean> {
     const isUnknownToLeader = (): boolean => this.#core.soft.role === "leader" && !this.#core.progress.has(id);
@@ -377,7 +377,7 @@ export class Driver implements RaftNode {
 
   #save(ready: Ready, mark?: { readonly index: number; readonly term: number }): void {
     const { hard, entries, mustSync, sequence, messagesAfterSave } = ready;
-    // Send pre-vote responses before the save, so that an election does not wait for a large write.
+    // Send pre-vote responses before writing to disk, so that a large write does not delay an election.
     for (const message of messagesAfterSave) if (isNonBinding(message)) this.#send(message);
     this.#peers.flush();
     const done = (): void => {
@@ -445,7 +445,7 @@ export class Driver implements RaftNode {
     return new NotLeaderError({ id, address: this.#peers.getAddress(id) });
   }
 
-  /** Returns the error for proposals that this member cannot accept. */
+  /** Creates the error that explains why this member cannot accept proposals. */
   #createRejection(): RaftError {
     const leader = this.#createNotLeaderError();
     return this.#disk.full ? new DiskFullError(this.settings.directory, leader) : leader;

@@ -3,7 +3,7 @@ import type { Log } from "../types.ts";
 
 /** A member campaigns within this many ticks after the leader's process exits. */
 const maxJitterTicks = 4;
-/** The number of ticks that a campaign is given to finish, which allows for slow disks. */
+/** The number of ticks to wait for a campaign to finish. The value includes extra time for slow disks. */
 const campaignTicks = 2;
 
 /** Triggers an early election when the leader's process has exited. */
@@ -24,8 +24,8 @@ export class FastElection {
       log("info", "the leader's process has exited", { leader: id });
       core.suspectLeader(jitter);
     } else if (id === this.#suspectedLeader && (role === "pre-candidate" || role === "candidate")) {
-      // The campaign has not reached a quorum yet, because the other members had not detected the exit or campaigned at
-      // the same time. Schedule a retry.
+      // The campaign has not won a quorum yet, so schedule a retry. The other members may not have detected the
+      // leader's exit, or may have campaigned at the same time.
       core.suspectLeader(campaignTicks + jitter);
     }
   }

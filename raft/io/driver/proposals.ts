@@ -19,8 +19,8 @@ const maxBatchProposals = 1_024;
 const maxBatchBytes = 4 * 1024 * 1024;
 
 /**
- * Pending proposals. A proposal is queued until it is appended to the log, and is then tracked by its index until it is
- * applied.
+ * Tracks pending proposals. A proposal waits in a queue until it is appended to the log. After that, it is tracked by
+ * its log index until it is applied.
  */
 export class ProposalQueue {
   #queue: Waiter[] = [];
@@ -46,8 +46,8 @@ export class ProposalQueue {
   }
 
   /**
-   * Returns the next batch to append. A membership change is always alone in its batch, so that its rejection affects
-   * no other proposals.
+   * Returns the next batch to append. A membership change always gets a batch of its own, so that rejecting the change
+   * does not affect other proposals.
    */
   nextBatch(): readonly Proposal[] {
     if (this.#queue.some((waiter) => waiter.isAborted)) {

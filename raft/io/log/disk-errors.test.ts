@@ -27,7 +27,7 @@ interface OpenedLog {
   readonly log: DiskLog;
   readonly recovered: ReplayedLog;
   readonly errors: Error[];
-  /** "full" for each call of `onFull`, "space" for each call of `onSpace`. */
+  /** Records "full" for each call to `onFull`, and "space" for each call to `onSpace`. */
   readonly events: string[];
 }
 
@@ -62,7 +62,7 @@ function upTo(last: number): readonly number[] {
   return Array.from({ length: last }, (_, at) => at + 1);
 }
 
-/** Appends each entry in a separate save, and records which saves have completed. */
+/** Appends each entry with a separate `append` call, and records which calls have completed. */
 class Appender {
   readonly #log: DiskLog;
   readonly saved: number[] = [];

@@ -31,7 +31,10 @@ function save(parts: Partial<Save>): Save {
   return { hard: undefined, mark: undefined, entries: [], mustSync: true, ...parts };
 }
 
-/** Saves for three segments, covering votes, terms, overwritten entries, membership changes and a received snapshot. */
+/**
+ * The log writes for three segments. They include votes, terms, overwritten entries, membership changes and a received
+ * snapshot.
+ */
 const groups: readonly (readonly Save[])[] = [
   [
     save({ hard: hard(1, 2, 0) }),
@@ -64,7 +67,7 @@ const variants: readonly Variant[] = [
   { name: "unencrypted, with a new segment", key: undefined, idleAtEnd: false, groups: [...groups.slice(0, 2), []] },
 ];
 
-/** Returns the expected log content if the last segment is truncated after this many complete saves. */
+/** Returns the expected log content if the last segment is truncated after the given number of complete writes. */
 function contentAfter(log: LogBytes, variant: Variant, saves: number): string {
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const content = log.contents.at(-1 - inLastFile + Math.min(saves, inLastFile));
@@ -90,9 +93,9 @@ test.each(variants)("keeps all complete saves when the last segment is truncated
     const { replayed, cut } = replayBytes([...earlier, whole.subarray(0, size)], keys);
     const validEnd = ends.findLast((offset) => offset <= size) ?? 0;
     expect(cut?.offset, `cut at ${size}`).toBe(validEnd);
-    // A reason is reported whenever the truncation removes more than unused preallocated space.
+    // Recovery must report a reason unless it truncated only unused, preallocated space.
     expect(cut?.reason === undefined, `cut at ${size}`).toBe(ends.includes(size) || size > end);
-    // The first frame of a segment repeats the hard state and does not count as a save.
+    // Do not count the first frame of a segment, because it only repeats the hard state.
     const saves = Math.max(0, ends.indexOf(validEnd));
     expect(serializeContent(replayed), `cut at ${size}`).toBe(contentAfter(log, variant, saves));
     const next = save({ hard: hard(9, 1, 0), entries: [entry((replayed.entries.at(-1)?.index ?? 10) + 1, 9)] });
@@ -186,8 +189,8 @@ test.each(variants)("detects or tolerates every single-bit flip ($name)", (varia
   console.info(`bit flips, ${variant.name}: ${JSON.stringify(Object.fromEntries(counts))}`);
   expect(wrong).toEqual([]);
   expect(counts.get("refused")).toBeGreaterThan(5_000);
-  // Corruption can be mistaken for a torn write only if it is in the last save. Once the log has gone idle and written
-  // a frame that proves that the last save was durable, corruption in that save is detected too.
+  // Corruption can be mistaken for a torn write only in the last write. When the log becomes idle, it adds a frame that
+  // proves that the last write was durable. After that, corruption in the last write is detected too.
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const lastIsUnproven = inLastFile > 0 && !variant.idleAtEnd;
   expect([...losses]).toEqual(lastIsUnproven ? [contentAfter(log, variant, inLastFile - 1)] : []);

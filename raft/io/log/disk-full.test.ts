@@ -183,7 +183,8 @@ test("resends a snapshot when the new member's disk was full", async () => {
   const second = await cluster.join({ files });
   expect(left()).toBe(0);
   await eventually(() => second.recorder.values.length === 30, "the new member to catch up");
-  // The leader can take another snapshot during the transfer, and then sends that one too.
+  // There may be more than one restore. If the leader takes another snapshot during the transfer, it sends the newer
+  // snapshot too.
   expect(second.recorder.restores).toBeGreaterThan(0);
   expect(second.fatal).toEqual([]);
 });

@@ -170,8 +170,8 @@ test("detects corruption of the last entry after a clean shutdown", async () => 
   const { log } = await open();
   await append(log, [entry(1)]);
   const [name = ""] = await segments(directory);
-  // The offset where the entry ends. On a busy host, the log may already have gone idle and written a durability proof
-  // after the entry.
+  // Find the offset where the entry ends. The entry may not be the last frame: on a busy host, the log may already have
+  // become idle and appended a durability proof.
   const end = frameOffsets(await readFile(join(directory, name)))[2] ?? 0;
   await log.close();
   await flip(join(directory, name), end - 20);

@@ -21,30 +21,30 @@ export interface DiskLogOptions {
   readonly keepFrom: number;
   readonly segmentBytes: number;
   readonly log: Log;
-  /** Called once if the log fails. No save completes after that. */
+  /** Called once if the log fails. After a failure, no write completes. */
   readonly onError: (error: Error) => void;
-  /** Called when the disk is full. Saves stay pending until there is free space. */
+  /** Called when the disk is full. Writes stay pending until there is free space. */
   readonly onFull: () => void;
   /** Called when a write succeeds again after `onFull`. */
   readonly onSpace: () => void;
 }
 
-/** A queued save. */
+/** Data that is waiting to be written to the log. */
 export interface QueuedSave extends Save {
   readonly done: () => void;
 }
 
 /**
- * When to write a save to disk. "after-sending" waits for the next event loop iteration, so that queued messages reach
- * the kernel before the write blocks the loop. "with-next" is for saves that no caller is waiting for. These are
- * written together with the next save, or after an idle timeout.
+ * Controls when queued data is written to disk. "after-sending" waits for the next event loop iteration, so that queued
+ * messages reach the kernel before the write blocks the loop. "with-next" is for data that no caller is waiting for.
+ * Such data is included in the next write, or is written after an idle timeout.
  */
 export type SaveStart = "now" | "after-sending" | "with-next";
 
-/** Maximum size of the saves in one write, which bounds memory usage. */
+/** The maximum amount of queued data in one write. The limit bounds memory usage. */
 const writeBytesMax = 8 * 1024 * 1024;
 /**
- * After the log has been idle for this long, an extra frame is written to prove that the last save was durable (see
+ * After the log has been idle for this long, an extra frame is written to prove that the last write was durable (see
  * `LogWriter.addProof`).
  */
 const idleMs = 50;
@@ -52,8 +52,8 @@ const firstRetryMs = 100;
 const maxRetryMs = 2_000;
 
 /**
- * The write-ahead log. Segments are append-only. All queued saves share one write and one fdatasync, and saves that
- * arrive in the meantime form the next batch. Any error is fatal, because the disk state is unknown after a failed
+ * The write-ahead log. Segments are append-only. All queued data is stored with one write and one fdatasync. Data that
+ * arrives in the meantime forms the next batch. Any error is fatal, because the disk state is unknown after a failed
  * fdatasync. The only exception is a full disk, in which case the write is retried.
  */
 export class DiskLog {
@@ -116,7 +116,7 @@ export class DiskLog {
     return { log, recovered };
   }
 
-  /** True while saves are waiting for free disk space. */
+  /** True while writes are waiting for free disk space. */
   get full(): boolean {
     return this.#full;
   }
@@ -127,14 +127,16 @@ export class DiskLog {
   }
 
   /**
-   * The index of the last entry that is stored in a segment with an older encryption key, or undefined if there is no
-   * such segment.
+   * The index of the last entry that is still encrypted with an older key. Undefined if no segment uses an older key.
    */
   get olderKeysUpTo(): number | undefined {
     return this.#segments.otherKeysUpTo(this.#options.keys.currentName);
   }
 
-  /** Queues a save. `done` is called once this save and all earlier saves are written, and synced if required. */
+  /**
+   * Queues data to be written to the log. The `done` callback runs once this data and all earlier data has been
+   * written, and also synced if that is required.
+   */
   append(save: QueuedSave, start: SaveStart = "now"): void {
     this.#queue.push(save);
     if (start === "now") this.#wake();
@@ -150,7 +152,10 @@ export class DiskLog {
     return rotation.promise;
   }
 
-  /** Removes segments whose entries are all at or before `index`. A durable snapshot must cover them. */
+  /**
+   * Removes the segments that contain no entries after `index`. A durable snapshot must already cover the removed
+   * entries.
+   */
   async compact(index: number): Promise<void> {
     const { directory, files } = this.#options;
     for (
@@ -165,7 +170,7 @@ export class DiskLog {
     }
   }
 
-  /** Flushes the queued saves if there is space, writes a clean-shutdown marker and closes the file. */
+  /** Writes the queued data if the disk has space, writes a clean-shutdown marker and closes the file. */
   async close(): Promise<void> {
     this.#closing.abort();
     clearTimeout(this.#idle);
@@ -206,14 +211,15 @@ export class DiskLog {
       this.#idle.refresh();
       this.#drainPromise = undefined;
     } catch (cause) {
-      // Closing on a full disk is not a failure, because the pending saves were never confirmed.
+      // Closing the log while the disk is full is not a failure, because the pending writes were never reported as
+      // complete.
       if (!this.#closing.signal.aborted || !this.#full) this.#fail(cause);
     }
   }
 
   /**
-   * Called when the log becomes idle. Schedules a frame that proves that the last save was durable (see
-   * `LogWriter.addProof`). The frame is only useful if that save was synced.
+   * Called when the log becomes idle. Schedules an extra frame to prove that the last write was durable (see
+   * `LogWriter.addProof`). The frame is only useful if the last write was synced.
    */
   #onIdle(): void {
     if (this.#closing.signal.aborted) return;

@@ -3,7 +3,8 @@ import { crc32 } from "node:zlib";
 import { computeKeyId, deriveFileKey, type Key, type KeyRing, keyName } from "../keys.ts";
 
 /**
- * The types of frames, and of records within a batch frame. These numbers are stored on disk, so never reuse a number.
+ * The type codes of frames, and of the records inside a batch frame. These codes are stored on disk, so never reuse a
+ * code.
  */
 export const frameKind = {
   entry: 1,
@@ -114,7 +115,7 @@ export function decodeFileHeader(
   return { kind: "sealing", sealing };
 }
 
-/** A position between two frames: the checksum chain value and the frame count up to that point. */
+/** A position between two frames. It consists of the running checksum and the number of frames up to that position. */
 export interface FramePosition {
   readonly chain: number;
   readonly count: number;
@@ -164,7 +165,9 @@ export class FrameWriter {
     this.#length += total;
   }
 
-  /** Returns the bytes buffered since the last call. They are valid until the next frame is added. */
+  /**
+   * Returns the bytes buffered since the last call. The returned buffer is valid only until the next frame is added.
+   */
   take(): Buffer {
     const bytes = this.#buffer.subarray(0, this.#length);
     this.#length = 0;
@@ -240,8 +243,8 @@ export class FrameReader {
 }
 
 /**
- * Returns true if a later intact frame proves that the file was durable beyond `at`. In that case the bad bytes at `at`
- * are corruption and not a torn write.
+ * Returns true if a later, intact frame proves that the data at offset `at` had been synced to disk. Invalid data at
+ * that offset must then be corruption, and cannot be a torn write.
  */
 export function provesDurable(bytes: Buffer, at: number, salt: Buffer): boolean {
   for (let found = bytes.indexOf(magic, at); found >= 0; found = bytes.indexOf(magic, found + 1)) {
@@ -251,13 +254,16 @@ export function provesDurable(bytes: Buffer, at: number, salt: Buffer): boolean 
   return false;
 }
 
-/** Returns the unverified length in the frame header at `at`, or undefined if there is no header. */
+/**
+ * Returns the length field of the frame header at offset `at`, without verifying it. Returns undefined if there is no
+ * header.
+ */
 export function peekLength(bytes: Buffer, at: number): number | undefined {
   if (at + headerBytes > bytes.length || !bytes.subarray(at, at + 4).equals(magic)) return undefined;
   return alignTo8(headerBytes + bytes.readUInt32LE(at + 8));
 }
 
-/** Returns the unverified checksum chain value in the frame header at `at`. */
+/** Returns the running checksum from the frame header at offset `at`, without verifying it. */
 export function peekChain(bytes: Buffer, at: number): number {
   return bytes.readUInt32LE(at + 16);
 }
@@ -280,7 +286,7 @@ function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
   const checksum = bytes.readUInt32LE(at + 12);
   const actual = frameChecksum(bytes.subarray(at, at + total), length, salt);
   if (checksum !== actual) return { kind: "bad", reason: "checksum mismatch" };
-  // The checksum does not cover the padding, so check separately that it is all zeros.
+  // The checksum does not cover the padding, so check separately that the padding is all zeros.
   for (let pad = at + headerBytes + length; pad < at + total; pad += 1) {
     if (bytes[pad] !== 0) return { kind: "bad", reason: "non-zero padding after a frame" };
   }
@@ -344,7 +350,8 @@ function decrypt(frame: Buffer, length: number, secret: CipherParams): Buffer | 
 }
 
 /**
- * Returns the additional authenticated data: the header without its checksum, which is computed over the ciphertext.
+ * Returns the additional authenticated data, which is the header without the checksum. The checksum must be left out
+ * because it is computed from the ciphertext.
  */
 function getAuthenticatedData(frame: Buffer): Buffer {
   return Buffer.concat([frame.subarray(0, 12), frame.subarray(16, headerBytes)]);

@@ -45,7 +45,7 @@ export class RecordBuffer {
   }
 }
 
-/** The records in the payload of a batch frame. Their payloads are views into `bytes`. */
+/** Decodes the records in a batch frame. The payload of each record is a view into `bytes`, not a copy. */
 export function* decodeRecords(bytes: Buffer): Generator<LogRecord & { readonly payload: Buffer }> {
   for (let at = 0; at < bytes.length; ) {
     const start = at + recordOverheadBytes;

@@ -31,13 +31,13 @@ export interface SegmentBytes {
  */
 export interface Truncation {
   readonly offset: number;
-  /** The problem at that offset, or undefined if only preallocated space is truncated. */
+  /** Describes the invalid data that is being truncated. Undefined if only preallocated space is truncated. */
   readonly reason: string | undefined;
 }
 
 /**
- * The replayed log. The entries are contiguous. `mark` is the index and term of the last snapshot that replaced earlier
- * entries.
+ * The replayed log. The entries are contiguous. If a snapshot replaced earlier entries, `mark` holds the index and term
+ * of the last such snapshot.
  */
 export interface ReplayedLog {
   readonly hard: HardState;
@@ -69,7 +69,7 @@ export class LogReplay {
     this.#content = new LogContent(options.keepFrom);
   }
 
-  /** Replays the next segment. For the newest segment, returns where to truncate it. */
+  /** Replays the next segment. If it is the newest segment, returns the offset at which to truncate it. */
   take(read: SegmentBytes): Truncation | undefined {
     const { file, sequence, bytes, last } = read;
     const previous = this.#segments.newest;

@@ -43,12 +43,15 @@ test.each([
 });
 
 /**
- * The payload is large, so that the missing entries do not fit in one append. A single append could stay queued and
- * reach the follower when it reconnects.
+ * Use a large payload, so that the missing entries do not fit into one append. Otherwise that append could stay queued,
+ * and deliver all entries when the follower reconnects.
  */
 const large = Buffer.alloc(100_000, "x");
 
-/** Partitions member 3 until it is 60 entries behind. Returns the number of snapshots that it restored. */
+/**
+ * Disconnects member 3 until it is 60 entries behind. Returns the number of snapshots that the member restored to catch
+ * up.
+ */
 async function catchUp(options: { readonly keepBytes: number }): Promise<number> {
   const proxies: TcpProxy[] = [];
   let snapshotIndex = 0;

@@ -12,13 +12,13 @@ export interface RetentionInput {
   readonly keepBytes: number;
   /** The match index of each member that may still need entries. */
   readonly matches: readonly number[];
-  /** The entries in memory, up to `snapshotIndex` or beyond. */
+  /** The entries in memory. They extend at least to `snapshotIndex`. */
   readonly entries: readonly Entry[];
 }
 
 /**
- * Returns the index up to which the log can be compacted. Entries that a slow but reachable member needs are kept, up
- * to `keepBytes`. If a member is further behind, a snapshot is cheaper, so no entries are kept for that member.
+ * Returns the index up to which the log can be compacted. Up to `keepBytes` of entries are kept for members that are
+ * slow but reachable. If a member is further behind, no entries are kept for it, because sending a snapshot is cheaper.
  */
 export function getCompactionIndex(input: RetentionInput): number {
   const { snapshotIndex, keepEntries, keepBytes, matches } = input;
@@ -39,8 +39,8 @@ export function getCompactionIndex(input: RetentionInput): number {
 const keptBytesMax = 32 * 1024 * 1024;
 
 /**
- * Returns the lowest index such that the entries from that index to the snapshot index take at most `bytes` bytes. The
- * result is never below `lowest`.
+ * Searches backward from the snapshot index, and returns the lowest index at which the entries still fit into `bytes`.
+ * The result is never below `lowest`.
  */
 function findLowestIndexWithin(
   { snapshotIndex, entries }: RetentionInput,

@@ -8,8 +8,8 @@ export interface SegmentFile {
 /** The log segments, oldest first. The newest segment is the one being written. */
 export class Segments {
   /**
-   * `maxIndex` is the highest valid entry index in this segment or any earlier segment, so it never decreases along the
-   * list.
+   * The segment files. `maxIndex` is the highest valid entry index in a segment or in any earlier segment, so it never
+   * decreases from one segment to the next.
    */
   readonly #list: (SegmentFile & { maxIndex: number })[] = [];
 
@@ -23,8 +23,8 @@ export class Segments {
   }
 
   /**
-   * Records that entries `first` to `last` were written to the newest segment. They supersede all older entries from
-   * `first` on.
+   * Records that entries `first` to `last` were written to the newest segment. They replace all older entries with an
+   * index of `first` or higher.
    */
   recordEntries(first: number, last: number): void {
     for (let at = this.#list.length - 1; at >= 0; at -= 1) {
@@ -60,8 +60,8 @@ export class Segments {
   }
 
   /**
-   * Returns the index of the last entry that is stored in a segment with an encryption key other than `keyName`, or
-   * undefined if there is no such segment.
+   * Returns the index of the last entry that is not encrypted with the key `keyName`. Returns undefined if all segments
+   * use that key.
    */
   otherKeysUpTo(keyName: string): number | undefined {
     return this.#list.findLast((segment) => segment.keyName !== keyName)?.maxIndex;

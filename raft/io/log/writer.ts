@@ -7,16 +7,19 @@ import { RecordBuffer, recordOverheadBytes } from "./records.ts";
 
 export const segmentMagic = "RAFTLOG1";
 
-/** The data to persist for one Ready, in this order: hard state, snapshot marker, entries. */
+/**
+ * The data from one Ready batch that must be written to disk. It is written in this order: hard state, snapshot marker,
+ * entries.
+ */
 export interface Save {
   readonly hard: HardState | undefined;
   readonly mark: { readonly index: number; readonly term: number } | undefined;
   readonly entries: readonly Entry[];
-  /** False if losing this save in a crash is harmless, for example because it only updates the commit index. */
+  /** False if it is harmless to lose this data in a crash, for example because only the commit index changed. */
   readonly mustSync: boolean;
 }
 
-/** The state that log replay recovered. A new segment continues the log from this state. */
+/** The state that was recovered by replaying the log. A new segment continues the log from this state. */
 export interface LogStart {
   readonly hard: HardState;
   readonly chain: number;
@@ -36,15 +39,18 @@ export interface StartedSegment {
 
 const noBytes = new Uint8Array(0);
 
-/** Encodes saves into log segments. The caller writes the resulting bytes to disk. */
+/**
+ * Encodes hard states, snapshot markers and entries in the log segment format. The caller writes the resulting bytes to
+ * disk.
+ */
 export class LogWriter {
   #frames: FrameWriter | undefined;
   #chain: number;
   #nextSequence: number;
   #hard: HardState;
   /**
-   * True while the hard state has a new commit index that is not written yet. It is written with the next save that
-   * requires a sync.
+   * True if the commit index in the hard state has changed but has not been written yet. The new index is included in
+   * the next write that requires a sync.
    */
   #isHardStatePending = false;
   #synced = 0;
@@ -72,7 +78,7 @@ export class LogWriter {
     return { sequence, sealing, bytes: Buffer.concat([encodeFileHeader(sealing), frames.take()]) };
   }
 
-  /** Adds saves to the next write. The current file is durable up to the offset `synced`. */
+  /** Adds the given data to the next write. `synced` is the offset up to which the current file is durable. */
   add(saves: readonly Save[], synced: number): void {
     this.#synced = synced;
     for (const save of saves) this.#add(save);
@@ -80,9 +86,9 @@ export class LogWriter {
   }
 
   /**
-   * Adds a durability proof, which is a frame that repeats the hard state and is not synced. If this frame survives a
-   * crash, it proves that the file was durable up to `synced`. Invalid data before that offset is then corruption, not
-   * a torn write.
+   * Adds a durability proof: an extra frame that repeats the hard state and is not synced. If this frame survives a
+   * crash, it proves that the file was durable up to the offset `synced`. Invalid data before that offset must then be
+   * corruption, and cannot be a torn write.
    */
   addProof(synced: number): void {
     this.#synced = synced;
@@ -98,8 +104,8 @@ export class LogWriter {
   }
 
   /**
-   * Returns the next bytes to write as a single frame, so that a crash keeps either all records or none. The bytes are
-   * valid until more data is added.
+   * Returns the buffered records as a single frame, so that either all of them or none of them survive a crash. The
+   * returned buffer is valid only until more data is added.
    */
   take(): Buffer {
     assert(this.#frames !== undefined, "a segment must be started before records are added");
@@ -109,7 +115,7 @@ export class LogWriter {
     return this.#frames.take();
   }
 
-  /** Creates the cipher for the next frame. Call this while otherwise idle. */
+  /** Creates the cipher for the next frame. Call this when there is no other work to do. */
   prepare(): void {
     this.#frames?.prepare();
   }
@@ -137,12 +143,15 @@ export class LogWriter {
   }
 }
 
-/** Returns true if the save must be synced before it completes, because other members will rely on it. */
+/**
+ * Returns true if the data must be synced to disk before the write is reported as complete. This is required whenever
+ * other members will rely on the data.
+ */
 export function requiresSync(save: Save): boolean {
   return save.mustSync || save.mark !== undefined;
 }
 
-/** Returns an upper bound for the encoded size of a save. */
+/** Returns an upper bound for the encoded size of the data to save. */
 export function estimateSaveBytes(save: Save): number {
   const fixedOverheadBytes = 3 * (recordOverheadBytes + 24);
   return save.entries.reduce(
@@ -167,7 +176,10 @@ function encodeHardState(hard: HardState): Buffer {
   return bytes;
 }
 
-/** Overestimates the size of a configuration change, to avoid encoding it twice. */
+/**
+ * Estimates an entry's payload size. The size of a configuration change is overestimated, to avoid encoding the change
+ * twice.
+ */
 function estimatePayloadBytes(entry: Entry): number {
   return entry.kind === "normal" ? entry.data.byteLength : 64 + entry.change.changes.length * 512;
 }

@@ -24,14 +24,15 @@ export interface MembershipPort {
   until(condition: () => boolean, signal: AbortSignal | undefined): Promise<void>;
   /** Serializes membership changes, so that each change sees the result of the previous change. */
   exclusive(work: () => Promise<void>): Promise<void>;
-  /** Returns the error for changes that this member cannot accept. */
+  /** Creates the error that explains why this member cannot accept membership changes. */
   createRejection(): RaftError;
   isReachable(id: number): boolean;
 }
 
 /**
- * A learner is promoted once it is at most this many entries behind, and also has every entry that existed when it
- * started catching up. The second condition is needed because even a few large entries can take minutes on a slow link.
+ * A learner is promoted when two conditions hold: it is at most this many entries behind, and it has every entry that
+ * existed when it started catching up. The second condition is needed because even a few large entries can take minutes
+ * on a slow link.
  */
 const maxPromotionLag = 64;
 const defaultCatchUpMs = 60_000;
@@ -43,8 +44,8 @@ export interface MemberAddress {
 }
 
 /**
- * Adds a member as a learner and promotes it once it has caught up. A voter with an empty log would make the quorum
- * harder to reach.
+ * Adds a member as a learner, and promotes it to a voter once it has caught up. Adding it as a voter right away would
+ * make a quorum harder to reach, because its log is still empty.
  */
 export async function addMember(
   port: MembershipPort,
@@ -98,7 +99,10 @@ export function updateMember(port: MembershipPort, member: MemberAddress, signal
   });
 }
 
-/** Resolves once `to` is the leader. The default target is the most up-to-date reachable voter. */
+/**
+ * Transfers leadership to the member `to`, and resolves once that member is the leader. The default target is the most
+ * up-to-date reachable voter.
+ */
 export async function transferLeadership(port: MembershipPort, to?: number, signal?: AbortSignal): Promise<void> {
   requireLeader(port);
   const { core } = port;

@@ -10,9 +10,9 @@ export interface Survivor {
 }
 
 /**
- * Returns the log records that make the surviving member the only member of its cluster: a hard state that commits the
- * survivor's whole log, and entries that remove all other members. Returns undefined if the survivor's new ID is
- * already a member, or if `formerIds` matches no member.
+ * Returns the log records that turn the surviving member into a single-member cluster. The records are a hard state
+ * that commits the survivor's whole log, and entries that remove all other members. Returns undefined if the survivor's
+ * new ID is already a member, or if `formerIds` matches no member.
  */
 export function planForcedCluster(
   saved: SavedState,

@@ -45,7 +45,7 @@ test("replaces two of three members in one step and notifies the removed members
     [5, false],
   ]);
   // Members 4 and 5 join as learners, one at a time. Then members 2 and 3 are removed in a single step, so no
-  // configuration contains only one of them.
+  // configuration contains member 2 without member 3, or the reverse.
   expect([...new Set(seen)]).toEqual(["1,2,3,4", "1,2,3,4,5", "1,4,5"]);
   expect([...addresses].sort()).toEqual(cluster.members.map(({ address }) => address).sort());
   await eventually(() => removed.length === 2, "both members to be notified of their removal");

@@ -73,7 +73,7 @@ function validateChanges(changes: readonly MembershipChange[]): void {
   for (const item of changes) if (item.kind === "add") validateMember(item);
 }
 
-/** Returns the members that the changes add and that are not voters yet. */
+/** Returns the members to be added, except for members that are already voters. */
 function listNewMembers(port: MembershipPort, changes: readonly MembershipChange[]): readonly Addition[] {
   return changes
     .filter((item) => item.kind === "add")

@@ -9,14 +9,17 @@ export class Members {
     this.#addresses = addresses;
   }
 
-  /** The map is copy-on-write, so that an in-progress snapshot keeps the addresses from when it started. */
+  /**
+   * The address of each member. The map is copied on every change, so that a snapshot in progress is not affected by
+   * later changes.
+   */
   get addresses(): ReadonlyMap<number, string> {
     return this.#addresses;
   }
 
   /**
-   * Stores the addresses in the change. Removes the members that are not in the resulting `config`, and returns their
-   * IDs.
+   * Stores the addresses from a configuration change. Removes the members that are not in the resulting `config`, and
+   * returns their IDs.
    */
   apply(change: ConfigChange, config: ConfigState): readonly number[] {
     const addresses = new Map(this.#addresses);
@@ -24,7 +27,7 @@ export class Members {
       // A change that promotes a learner may omit the address.
       if (kind !== "remove" && address !== "") addresses.set(id, address);
     }
-    // Members removed by a joint change keep participating until the cluster leaves the joint configuration.
+    // Members that are removed by a joint change keep participating until the cluster leaves the joint configuration.
     const remainingIds = getParticipants(config);
     const left = [...addresses.keys()].filter((id) => !remainingIds.has(id));
     for (const id of left) addresses.delete(id);

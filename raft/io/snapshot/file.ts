@@ -4,7 +4,7 @@ import { type SnapshotStore, snapshotChunkBytes, wrapDiskError } from "./frames.
 import { SnapshotReader } from "./reader.ts";
 import { SnapshotWriter } from "./writer.ts";
 
-/** A complete snapshot on disk, durable under this path. */
+/** A complete snapshot that is durably stored in the file at `path`. */
 export interface SnapshotFile {
   readonly header: SnapshotHeader;
   readonly path: string;
@@ -16,8 +16,8 @@ export interface SnapshotFile {
 
 /**
  * Writes and syncs a snapshot under a temporary name. The snapshot is not used until `publishSnapshot` is called. On
- * failure, removes the file and rejects. An error from `chunks` and a disk-full error are passed through, and any other
- * disk error becomes a DiskError.
+ * failure, this function removes the file and rejects. Errors from `chunks` and disk-full errors are rethrown
+ * unchanged. Any other disk error is wrapped in a DiskError.
  */
 export async function writeSnapshot(
   store: SnapshotStore,
@@ -42,8 +42,8 @@ export async function writeSnapshot(
 }
 
 /**
- * Renames a snapshot to its final name. Keeps `keep` older snapshots and removes the rest. Also removes partially
- * received snapshots, unless they are newer than this snapshot.
+ * Renames a snapshot to its final name, and removes old snapshots. The `keep` parameter is the number of older
+ * snapshots to retain. Partially received snapshots are removed too, unless they are newer than this snapshot.
  */
 export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile, keep = 0): Promise<SnapshotFile> {
   const { files, directory } = store;
@@ -63,8 +63,8 @@ export async function publishSnapshot(store: SnapshotStore, written: SnapshotFil
 }
 
 /**
- * Returns true if the snapshot uses the current key, and false if it uses an older key or is unreadable. An older key
- * may be compromised, so files that use it must not be kept.
+ * Returns true if the snapshot is encrypted with the current key. Returns false if it uses an older key or is
+ * unreadable. Snapshots that use an older key must not be kept, because that key may be compromised.
  */
 async function hasCurrentKey(store: SnapshotStore, path: string): Promise<boolean> {
   const reader = await SnapshotReader.open(store, path).catch(() => undefined);
@@ -115,7 +115,7 @@ export function partialPath(
   );
 }
 
-/** Removes all partial snapshots except the file at `except`. */
+/** Removes all partially received snapshots, but keeps the file whose path is given in `except`. */
 export async function removePartialFiles(store: SnapshotStore, except: string | undefined): Promise<void> {
   for (const name of await listPartialNames(store)) {
     const path = join(store.directory, name);
@@ -125,7 +125,7 @@ export async function removePartialFiles(store: SnapshotStore, except: string | 
 
 /**
  * Splits a byte stream into fixed-size chunks, because a state machine may yield anything from ten bytes to ten
- * megabytes at a time. Each chunk is valid until the next chunk is requested.
+ * megabytes at a time. The caller may use a chunk only until it requests the next chunk.
  */
 async function* splitIntoChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const piece = Buffer.allocUnsafe(snapshotChunkBytes);

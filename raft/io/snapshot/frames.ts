@@ -19,8 +19,8 @@ export interface SnapshotStore {
 
 export const snapshotMagic = "RAFTSNP1";
 /**
- * The size of every snapshot chunk except the last. A fixed size allows seeking to any offset, fits in one message, and
- * keeps memory usage low on both sides.
+ * The size of every snapshot chunk except the last. Because the size is fixed, a reader can seek directly to any chunk.
+ * The size is small enough for one message, and keeps memory usage low on the sender and the receiver.
  */
 export const snapshotChunkBytes = 256 * 1024;
 const maxFrameBytes = snapshotChunkBytes + 1024 * 1024;
@@ -61,7 +61,7 @@ export function allocateFrameBuffer({ sealing }: OpenSnapshot): Buffer | undefin
   return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, snapshotChunkBytes));
 }
 
-/** Reads the frame at `at`, reusing `frameBuffer` if it is large enough. */
+/** Reads the frame at offset `at`. Reuses `frameBuffer` if that buffer is large enough. */
 export async function readFrame(
   open: OpenSnapshot,
   reader: FrameReader,
@@ -100,7 +100,7 @@ export async function wrapDiskError<Result>(work: Promise<Result>): Promise<Resu
   }
 }
 
-/** Creates the error for a snapshot that was corrupted or truncated after it was completed. */
+/** Creates the error for a snapshot that was written completely, but was later corrupted or truncated. */
 export function createDamagedError(file: string, offset: number, reason: string): DamagedError {
   return new DamagedError({ file, offset, why: reason });
 }

@@ -10,7 +10,7 @@ const mebibyte = 1024 * 1024;
 let cluster: TestCluster;
 let proxies: Map<number, TcpProxy>;
 let logged: { readonly member: number; readonly level: string; readonly message: string }[];
-/** Resolved after each test to unblock hanging snapshots. */
+/** This promise is resolved after each test, to unblock any snapshot that is still hanging. */
 let release: PromiseWithResolvers<void>;
 
 beforeEach(async () => {
@@ -96,7 +96,7 @@ async function proposeMany(member: TestMember, count: number): Promise<void> {
   for (let at = 0; at < count; at += 1) await member.running.propose(bytes(`value ${at}`));
 }
 
-/** Starts a leader with a large snapshot, and a new member that needs it. */
+/** Starts a leader that has a large snapshot, and a new member that needs this snapshot. */
 async function startTransfer(): Promise<{ readonly leader: TestMember; readonly newcomer: TestMember }> {
   const leader = await cluster.prepare();
   leader.makeRecorder = () => new PaddedRecorder();
@@ -212,7 +212,7 @@ test("finishes an interrupted snapshot installation on the next start", async ()
     override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
       for await (const _ of chunks) {
         begun = true;
-        // Simulates a slow restore that lasts until the member stops and the stream closes.
+        // Simulate a slow restore. It finishes only when the member stops and the stream closes.
         await new Promise(setImmediate);
       }
       this.restores += 1;

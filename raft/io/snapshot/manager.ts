@@ -28,14 +28,14 @@ export interface SnapshotPort {
   readonly stopping: AbortSignal;
   readonly isReachable: (id: number) => boolean;
   readonly input: (action: () => void) => void;
-  /** Passes a message to the core and performs the effects. */
+  /** Passes a message to the core, and performs the resulting actions. */
   readonly deliver: (message: InstallSnapshot) => void;
   readonly fail: (error: unknown) => void;
   readonly save: (ready: Ready, mark?: { readonly index: number; readonly term: number }) => void;
   readonly onInstalled: () => void;
 }
 
-/** Take a snapshot after this many applied bytes, regardless of the entry count. */
+/** A snapshot is taken once this many bytes have been applied, regardless of the number of entries. */
 const snapshotThresholdBytes = 64 * 1024 * 1024;
 
 /**
@@ -64,8 +64,8 @@ export class SnapshotManager {
   readonly #port: SnapshotPort;
   readonly #sender: SnapshotSender;
   /**
-   * The Ready batches that are deferred until the current snapshot has been installed. Undefined if no snapshot is
-   * being installed.
+   * The Ready batches that must wait until the current snapshot has been installed. Undefined if no snapshot is being
+   * installed.
    */
   #deferredReadyBatches: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
@@ -89,8 +89,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Resolves when no snapshot is being received, sent, taken or installed. This happens promptly after the member
-   * stops.
+   * Resolves when no snapshot is being received, sent, taken or installed. If the member has stopped, the promise
+   * resolves promptly.
    */
   async idle(): Promise<void> {
     await this.#port.snapshots.receiver.idle();
@@ -98,14 +98,17 @@ export class SnapshotManager {
     await this.#work;
   }
 
-  /** Saves Ready batches in order. If a batch contains a snapshot, the snapshot is first published and restored. */
+  /**
+   * Writes Ready batches to the log in order. If a batch contains a snapshot, the snapshot is published and restored
+   * before the batch is written.
+   */
   save(ready: Ready): void {
     if (ready.snapshot !== undefined) this.#installSnapshot(ready, ready.snapshot);
     else if (this.#deferredReadyBatches !== undefined) this.#deferredReadyBatches.push(ready);
     else this.#port.save(ready);
   }
 
-  /** Sends the newest snapshot to a member. It may be newer than the snapshot that the core requested. */
+  /** Sends the newest snapshot to a member, even if the core requested an older snapshot. */
   send(to: number, term: number): void {
     this.#outgoingTransfers.get(to)?.abort.abort(new Error("superseded by a new snapshot request"));
     const { core, settings, input, stopping } = this.#port;
@@ -143,7 +146,7 @@ export class SnapshotManager {
       abort.abort(new Error("this member is no longer the leader"));
   }
 
-  /** Receives a snapshot from the leader. Resolves once it is on disk and the core has received it. */
+  /** Receives a snapshot from the leader. Resolves once the snapshot is on disk and has been passed to the core. */
   async receive(from: number, incoming: IncomingTransfer): Promise<void> {
     const { settings, stopping, deliver } = this.#port;
     const signal = AbortSignal.any([incoming.signal, stopping]);
@@ -160,7 +163,7 @@ export class SnapshotManager {
     await receiver.discardReceived();
   }
 
-  /** Takes a snapshot if it is due, and then compacts the entries that no member is likely to need. */
+  /** Takes a snapshot if one is due. Then removes the log entries that no member is likely to need. */
   takeIfDue(): void {
     const { core, snapshots } = this.#port;
     if (snapshots.busy || this.#deferredReadyBatches !== undefined || performance.now() < this.#retryAt) return;
@@ -179,8 +182,8 @@ export class SnapshotManager {
   #isSnapshotDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
-    // The threshold grows with the snapshot size. With a fixed threshold, a growing state would be snapshotted just as
-    // often, so the average snapshot cost per write would keep rising.
+    // The threshold grows with the snapshot size. With a fixed threshold, snapshots would become larger but not less
+    // frequent, so the average snapshot cost per write would keep rising.
     const exceedsSizeThreshold =
       applier.bytesSinceSnapshot >= Math.max(snapshotThresholdBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((exceedsSizeThreshold || this.#isCorrupt) && index > last);
@@ -193,7 +196,7 @@ export class SnapshotManager {
     this.#isCorrupt = false;
     const header = { index, term: core.termAt(index) ?? 0, config: core.config, addresses: members.addresses };
     const pendingSnapshot = snapshots.take(header, settings.stateMachine);
-    // The queued task below handles a failure later. Prevent an unhandled rejection until then.
+    // Prevent an unhandled rejection. If the snapshot fails, the task that is queued below handles the error later.
     pendingSnapshot.catch(() => undefined);
     this.#queue(async () => {
       const takenSnapshot = await pendingSnapshot.catch((error: unknown) => {
@@ -211,7 +214,10 @@ export class SnapshotManager {
     });
   }
 
-  /** Schedules a retry after taking a snapshot failed. The delay is harmless, because the log still has all entries. */
+  /**
+   * Schedules a retry after a failed attempt to take a snapshot. The delay is harmless, because the log still has all
+   * entries.
+   */
   #scheduleRetry(index: number, error: unknown): void {
     const { settings } = this.#port;
     if (isNoSpace(error)) {

@@ -31,12 +31,12 @@ interface SnapshotLayout {
 }
 
 /**
- * Reads a complete snapshot, starting at any chunk. An open reader keeps working after a newer snapshot replaces the
+ * Reads a complete snapshot, starting at any chunk. An open reader keeps working even if a newer snapshot replaces the
  * file.
  */
 export class SnapshotReader {
   readonly path: string;
-  /** Uniquely identifies this file, even among files with the same content. */
+  /** The unique ID of this file. Two files with the same content have different IDs. */
   readonly id: Buffer;
   readonly keyName: string;
   readonly header: SnapshotHeader;
@@ -70,7 +70,10 @@ export class SnapshotReader {
     }
   }
 
-  /** Streams the bytes starting at `from`, which must be a chunk boundary or the end. Throws on corruption. */
+  /**
+   * Streams the bytes starting at the offset `from`, which must be a chunk boundary or the end of the snapshot. Throws
+   * if the data is corrupt.
+   */
   async *pieces(from: number): AsyncGenerator<Buffer> {
     if (from >= this.totalBytes) return;
     const full = Math.floor(from / snapshotChunkBytes);
@@ -91,9 +94,9 @@ export class SnapshotReader {
   }
 
   /**
-   * Returns a frame reader positioned at `at`. In the middle of the file, the running checksum of the earlier frames is
-   * unknown. The reader therefore trusts the value stored in the frame at `at`, and verifies all later frames against
-   * that value.
+   * Returns a frame reader that starts at the offset `at`. In the middle of the file, the running checksum of the
+   * earlier frames is unknown. The reader therefore trusts the checksum stored in the first frame that it reads, and
+   * verifies all later frames against that checksum.
    */
   async #createReaderAt(pieces: number, at: number): Promise<FrameReader> {
     const { sealing, path } = this.#openSnapshot;

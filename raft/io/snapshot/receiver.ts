@@ -32,7 +32,7 @@ interface SnapshotOffer {
   readonly totalBytes: number;
 }
 
-/** After this long without data, the transfer fails and another sender may start. */
+/** If no data arrives for this long, the transfer fails. Another sender may then start a transfer. */
 const stallTimeoutMs = 10_000;
 
 /**
@@ -44,7 +44,7 @@ export class SnapshotReceiver {
     | { readonly term: number; readonly abort: AbortController; readonly ended: Promise<void> }
     | undefined;
   #receivedSnapshot: { readonly file: SnapshotFile; readonly id: Buffer } | undefined;
-  /** The snapshot that the core has accepted, until it is installed. */
+  /** The snapshot that the core has accepted. This field is cleared once the snapshot is installed. */
   #claimedFile: SnapshotFile | undefined;
   /** The ID of the snapshot that the core accepted most recently. */
   #claimedId: Buffer | undefined;
@@ -90,7 +90,7 @@ export class SnapshotReceiver {
     return received.file;
   }
 
-  /** Called once the accepted snapshot is published and restored, which allows receiving the next snapshot. */
+  /** Called once the accepted snapshot has been published and restored. The next snapshot can then be received. */
   markInstalled(): void {
     this.#claimedFile = undefined;
   }
@@ -114,8 +114,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Aborts the active transfer so that a new transfer can start, unless the active transfer is from the leader of a
-   * later term. This is safe because a new transfer implies that the previous transfer has failed, even if this member
+   * Aborts the active transfer so that a new transfer can start. A transfer from the leader of a later term is never
+   * aborted. Aborting is safe, because a new transfer means that the previous transfer has failed, even if this member
    * has not detected the failure yet.
    */
   async #preemptActiveTransfer(term: number): Promise<void> {
@@ -193,8 +193,8 @@ function parseOffer(step: IteratorResult<Part>): SnapshotOffer {
 }
 
 /**
- * Returns the chunk in a received message. Throws if its offset or size does not match the file that the sender
- * announced.
+ * Returns the chunk from a received message. Throws if the chunk's offset or size does not match the file that the
+ * sender announced.
  */
 function validateChunk(part: Part, expected: { readonly at: number; readonly totalBytes: number }): Uint8Array {
   const data = part.chunk?.data ?? noBytes;

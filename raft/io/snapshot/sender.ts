@@ -5,7 +5,10 @@ import type { Log } from "../types.ts";
 import type { SnapshotReader } from "./reader.ts";
 import { sendSnapshot } from "./transfer.ts";
 
-/** Maximum number of concurrent snapshot transfers. More would compete with the log for disk and network bandwidth. */
+/**
+ * Maximum number of concurrent snapshot transfers. Additional transfers would compete with the log for disk and network
+ * bandwidth.
+ */
 const maxConcurrentSends = 2;
 /** After this many consecutive attempts without progress, stop sending until the member responds again. */
 const maxFailedAttempts = 5;

@@ -7,8 +7,8 @@ import { SnapshotReceiver } from "./receiver.ts";
 import { type SnapshotSource, verifySnapshot } from "./verification.ts";
 
 /**
- * The snapshots of one member: the newest snapshot on disk, at most one snapshot being taken, and at most one snapshot
- * being received.
+ * Manages the snapshots of one member. It tracks the newest snapshot on disk. In addition, at most one snapshot is
+ * being taken and at most one is being received.
  */
 export class Snapshots {
   readonly store: SnapshotStore;
@@ -38,7 +38,8 @@ export class Snapshots {
   }
 
   /**
-   * The names of the encryption keys used by the newest snapshot, and by snapshots that are being taken or received.
+   * The names of the encryption keys that snapshots need. This includes the newest snapshot and any snapshot that is
+   * being taken or received.
    */
   get keyNames(): readonly string[] {
     return [this.current?.keyName, this.#activeKeyName].flatMap((name) => name ?? []).concat(this.receiver.keyNames);
@@ -56,13 +57,13 @@ export class Snapshots {
     });
   }
 
-  /** Renames a written or received snapshot to its final name and makes it the current snapshot. */
+  /** Renames a snapshot that was just written or received to its final name, and makes it the current snapshot. */
   async publish(file: SnapshotFile): Promise<SnapshotFile> {
     this.current = await publishSnapshot(this.store, file, this.#getKeepCount());
     return this.current;
   }
 
-  /** Streams a snapshot in chunks. Throws once the member stops. */
+  /** Streams a snapshot in chunks. Throws if the member stops in the meantime. */
   read(file: SnapshotFile): AsyncIterable<Uint8Array> {
     return readSnapshot(this.store, file.path, this.#stopping);
   }
@@ -87,8 +88,8 @@ export class Snapshots {
     source: SnapshotSource,
   ): Promise<SnapshotFile | undefined> {
     const snapshotFile = await writeSnapshot(this.store, { header, chunks, name: "taken" });
-    // Verify the snapshot before publishing it. Publishing removes the previous snapshot and leads to log compaction,
-    // so a corrupt snapshot would lose data.
+    // Verify the snapshot before publishing it. Publishing removes the previous snapshot and allows the log to be
+    // compacted, so data would be lost if the new snapshot were corrupt.
     await verifySnapshot(this.store, snapshotFile, { source, signal: this.#stopping });
     const index = this.current?.header.index ?? 0;
     // A snapshot may replace another snapshot with the same index only if it uses a different encryption key.
@@ -101,8 +102,8 @@ export class Snapshots {
 }
 
 /**
- * Wraps `source` and requests its first chunk immediately. The signal aborts the wait for a chunk, even if the state
- * machine hangs.
+ * Wraps `source` and requests its first chunk immediately. If the state machine hangs, the signal can still abort the
+ * wait for a chunk.
  */
 function startEagerly(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<Uint8Array> {
   let first: Promise<IteratorResult<Uint8Array>>;

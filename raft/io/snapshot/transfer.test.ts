@@ -29,7 +29,7 @@ let receiver: SnapshotReceiver;
 let stopping: AbortController;
 let installed: SnapshotFile[];
 let logged: string[];
-/** The readers opened by the current test, which are closed afterwards. */
+/** The readers that the current test has opened. They are closed after the test. */
 let readers: SnapshotReader[];
 const rings = { sender: new KeyRing(randomBytes(32)), receiver: new KeyRing(randomBytes(32)) };
 
@@ -187,7 +187,7 @@ test("resumes after an interruption instead of starting over", async () => {
   expect(proxy.forwardedBytes).toBeLessThan(content.length * 1.01 + windowBytes);
 });
 
-/** Sends the snapshot until the receiver has `enough` bytes, then breaks the connection. */
+/** Sends the snapshot until the receiver has the given number of bytes, and then breaks the connection. */
 async function attemptUpTo(snapshot: SnapshotReader, enough: number): Promise<void> {
   let cut = false;
   const onProgress = (bytes: number): void => {
@@ -218,7 +218,7 @@ test("starts over and removes the partial file when a different file is offered"
   const first = await createSnapshot(content, 7);
   await attemptUpTo(first, 3 * mebibyte);
   expect(await partials()).toHaveLength(1);
-  // The same bytes at the same index, but written by another leader.
+  // Create a snapshot with the same content and index, as if another leader had written it.
   const second = await createSnapshot(content, 7);
   expect(second.id.equals(first.id)).toBe(false);
   const from: number[] = [];

@@ -7,8 +7,8 @@ import { raftService } from "../transport/wire.ts";
 import type { SnapshotReader } from "./reader.ts";
 
 /**
- * Maximum number of unacknowledged bytes. This bounds memory usage on both sides, and the amount resent after a failed
- * call.
+ * Maximum number of unacknowledged bytes. This limits memory usage on the sender and the receiver. It also limits how
+ * much data is sent again after a failed call.
  */
 export const windowBytes = 4 * 1024 * 1024;
 /**

@@ -19,8 +19,8 @@ export async function verifySnapshot(
   { source, signal }: { readonly source: SnapshotSource; readonly signal: AbortSignal },
 ): Promise<void> {
   const pieces = readSnapshot(store, path, signal);
-  // This iterator has no `return` method, so the state machine cannot close it. If the state machine stops reading
-  // early, the rest of the file can still be verified.
+  // This iterator has no `return` method, so the state machine cannot close it. That way, the rest of the file can
+  // still be verified if the state machine stops reading early.
   const chunks = { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) };
   try {
     await withDeadline(source.verifySnapshot?.(chunks, header.index) ?? Promise.resolve(), { signal });

@@ -24,7 +24,10 @@ import {
   wrapDiskError,
 } from "./frames.ts";
 
-/** Sync after this many bytes, because one large fsync at the end would stall the log's fdatasync. */
+/**
+ * The file is synced every time this many bytes have been written. A single large fsync at the end would stall the
+ * log's fdatasync calls.
+ */
 const syncIntervalBytes = 2 * 1024 * 1024;
 
 interface Target {
@@ -83,8 +86,8 @@ export class SnapshotWriter {
   }
 
   /**
-   * Reopens a partially received snapshot, to append after its last valid chunk. Returns undefined if the file is
-   * unusable.
+   * Reopens a partially received snapshot, so that writing can continue after its last valid chunk. Returns undefined
+   * if the file is unusable.
    */
   static async reopen(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter | undefined> {
     const open = await openSnapshotFile(store, path, "r+").catch(ignoreUnusableFile);
@@ -108,7 +111,7 @@ export class SnapshotWriter {
     return this.#bytes;
   }
 
-  /** Adds a chunk. Every chunk except the last must have exactly `snapshotChunkBytes`. */
+  /** Adds a chunk. Every chunk except the last must be exactly `snapshotChunkBytes` long. */
   async add(chunk: Uint8Array): Promise<void> {
     assert(
       chunk.byteLength <= snapshotChunkBytes && this.#bytes % snapshotChunkBytes === 0,

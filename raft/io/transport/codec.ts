@@ -12,7 +12,7 @@ import type {
 import { raft } from "../../proto/gen/raft.js";
 import { NumberReader } from "./number-reader.ts";
 
-/** Index, term and configuration of a snapshot, with the members' addresses as of that index. */
+/** A snapshot's index, term and configuration, and the members' addresses at that index. */
 export interface SnapshotHeader extends SnapshotMark {
   readonly addresses: ReadonlyMap<number, string>;
 }
@@ -26,7 +26,7 @@ export interface Route {
   readonly to: number;
 }
 
-/** The messages that are sent on the Deliver stream. Snapshots have their own call, Install. */
+/** The messages that are sent on the Deliver stream. Snapshots are sent with the separate Install call. */
 export type OutgoingMessage = Exclude<Message, { readonly kind: "snapshot" }> & {
   /** The sender's data directory. Set only while its disk is full. */
   readonly fullDirectory?: string;
@@ -153,8 +153,8 @@ export function toBuffer(bytes: Uint8Array): Buffer {
 }
 
 /**
- * If the `long` package is installed, protobufjs decodes absent 64-bit fields as a Long zero, despite the declared
- * types.
+ * Converts a decoded 64-bit field to a number. If the `long` package is installed, protobufjs decodes an absent field
+ * as a Long object with the value 0, although the declared type is a number.
  */
 export function toNumber(value: number | null | undefined): number {
   return typeof value === "number" ? value : Number(value ?? 0);
@@ -193,7 +193,8 @@ function changeFromWire(wire: raft.ConfigChange.$Shape): ConfigChange {
 }
 
 /**
- * Throws on an unknown enum value, which comes from a newer version. Misinterpreting the value would split the cluster.
+ * Throws on an unknown enum value. Such a value comes from a newer version, and misinterpreting it would split the
+ * cluster.
  */
 function decodeEnum<Name>(names: readonly Name[], number: number): Name {
   const name = names[number];

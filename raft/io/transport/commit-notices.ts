@@ -1,8 +1,8 @@
 import type { Append, Message } from "../../core/types.ts";
 
 /**
- * How long to delay a commit notice (an append that only carries the commit index). Under load, an append with new
- * entries makes the notice unnecessary within this time. The delay adds no latency, because no caller waits for a
+ * How long to delay a commit notice (an append that only carries the commit index). Under load, a regular append is
+ * sent within this time, so the notice becomes unnecessary. The delay adds no latency, because no caller waits for a
  * notice.
  */
 const delayMs = 5;
@@ -14,8 +14,8 @@ export interface CommitNoticeOptions {
 }
 
 /**
- * Delays commit notices, which are appends without entries. A notice only carries the commit index, which the next
- * regular append carries too. Sending notices immediately would double the number of messages under load.
+ * Delays commit notices, which are appends without entries. A notice only carries the commit index, and the next
+ * regular append carries that index anyway. Sending notices immediately would double the number of messages under load.
  */
 export class CommitNoticeBuffer {
   readonly #options: CommitNoticeOptions;
@@ -27,8 +27,8 @@ export class CommitNoticeBuffer {
   }
 
   /**
-   * If the message is a commit notice, delays it and returns true. Any earlier delayed notice to the same member is
-   * discarded, both in that case and if the message is an append with entries.
+   * If the message is a commit notice, delays it and returns true. Every append, with or without entries, replaces any
+   * delayed notice for the same member.
    */
   tryDelay(message: Message): boolean {
     if (message.kind !== "append") return false;

@@ -8,7 +8,7 @@ export interface Peer {
   readonly address: string;
   readonly credentials: () => grpc.ChannelCredentials;
   readonly peerName: string | undefined;
-  /** Returns the factor, at least 1, by which timeouts are extended on CPU-starved hosts. */
+  /** Returns the factor by which timeouts are extended on CPU-starved hosts. The factor is at least 1. */
   readonly slowness: () => number;
 }
 
@@ -34,14 +34,14 @@ function channelOptions({ peerName, slowness }: Peer): grpc.ChannelOptions {
     "grpc.keepalive_timeout_ms": 5_000 * slowness(),
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 1_000,
-    // By default gRPC clients share connections, and a shared connection would outlive its credentials.
+    // Do not share connections with other gRPC clients. A shared connection would stay open with outdated credentials.
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,
     "grpc.enable_retries": 0,
     // Limit the retry buffer. By default, grpc-js reports up to a megabyte as written before actually sending it, even
     // if retries are disabled. That would hide the backpressure from a slow link.
     "grpc.per_rpc_retry_buffer_size": 16 * 1024,
-    // channelz collects statistics for every message, which raft-ts does not use.
+    // Disable channelz. It collects statistics for every message, and raft-ts does not use them.
     "grpc.enable_channelz": 0,
     "grpc.service_config_disable_resolution": 1,
     ...(peerName === undefined

@@ -1,19 +1,19 @@
-/** Tracks the peers that have reported a full disk. Every message from a peer either renews or clears its report. */
+/** Tracks which peers have reported a full disk. Every message from a peer states whether its disk is still full. */
 export class DiskFullReports {
   readonly #reports = new Map<number, { readonly directory: string; readonly at: number }>();
   readonly #reportTtlMs: number;
 
   /**
-   * A report expires after `validMs`. Expiry is needed because followers do not send messages to each other while they
-   * have a leader, so the message that clears a report may never arrive.
+   * A report expires after `validMs`. Followers do not send messages to each other while they have a leader, so without
+   * expiry a follower might keep an outdated report forever.
    */
   constructor(validMs: number) {
     this.#reportTtlMs = validMs;
   }
 
   /**
-   * Records the disk-full report in a peer's message. `directory` is "" if the peer has free space. Returns true if the
-   * report changed.
+   * Records whether a peer's message reports a full disk. `directory` is the peer's data directory, or "" if the peer
+   * has free space. Returns true if the peer's status changed.
    */
   record(id: number, directory: string): boolean {
     const before = this.getDirectory(id) ?? "";

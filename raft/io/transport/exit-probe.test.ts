@@ -37,7 +37,8 @@ afterEach(async () => {
   for (const proxy of proxies.values()) proxy.close();
 });
 
-// These options make the election timeout two minutes, so it cannot be the cause of a leader change.
+// These options set the election timeout to two minutes, so a leader change in these tests cannot be caused by that
+// timeout.
 const slow = { tickMs: 200, electionTicks: 600 } as const;
 
 async function threeMembers(): Promise<{ readonly leader: TestMember; readonly others: readonly TestMember[] }> {

@@ -1,8 +1,9 @@
 import protobuf from "protobufjs/minimal.js";
 
 /**
- * Decodes 64-bit integers as numbers. If the `long` package is installed, protobufjs returns Long objects despite the
- * generated types. All integers in raft-ts messages are below 2^53.
+ * Decodes 64-bit integers as plain numbers. If the `long` package is installed, protobufjs would otherwise return Long
+ * objects, although the generated types say `number`. No precision is lost, because all integers in raft-ts messages
+ * are below 2^53.
  */
 export class NumberReader extends protobuf.BufferReader {
   // The return type is `never`, because the base class declares a Long and this method returns a number.

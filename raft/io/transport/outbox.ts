@@ -3,12 +3,15 @@ import type { OutgoingMessage } from "./codec.ts";
 
 /** The maximum batch size, well below the 4 MiB that gRPC servers accept by default. */
 const batchBytes = 1024 * 1024;
-/** Queue limits for a peer that is not reading. Raft retransmits dropped messages when needed. */
+/**
+ * Limits the queue for a peer that does not read its messages. Excess messages are dropped, and Raft retransmits them
+ * when needed.
+ */
 export const outboxLimits = { appendBytes: 32 * 1024 * 1024, appends: 4096, others: 4096 } as const;
 
 /**
- * The send queue for one peer. Messages that do not fit are dropped, as on a network. Appends, including empty appends,
- * stay in order, because the peer would reject an append that arrives out of order.
+ * The send queue for one peer. Messages are dropped when the queue is full, as they would be on a congested network.
+ * All appends stay in order, even empty appends, because the peer would reject an append that arrives out of order.
  */
 export class Outbox {
   #appends: OutgoingMessage[] = [];
@@ -41,7 +44,7 @@ export class Outbox {
     const bytes = estimateBytes(message);
     const full = this.#appendBytes + bytes > outboxLimits.appendBytes || this.#appends.length >= outboxLimits.appends;
     if (full && this.#appends.length > 0) {
-      // Drop the new append too, because the peer would reject it without the dropped appends that precede it.
+      // Drop the new append too. The peer would reject it, because the preceding appends were dropped.
       this.#appends = [];
       this.#appendBytes = 0;
       return false;

@@ -58,7 +58,7 @@ test("serves lease reads without contacting peers while the lease is valid", asy
   }
   const leader = await cluster.leader();
   const written = await leader.running.propose(bytes("before"));
-  // The first lease read has no lease yet, so it contacts a quorum, whose responses establish the lease.
+  // No lease exists yet, so the first read contacts a quorum. The responses establish the lease.
   await leader.running.readIndex({ consistency: "lease" });
   for (const proxy of proxies.values()) proxy.freeze();
   await expect(leader.running.readIndex({ consistency: "lease" })).resolves.toBe(written);

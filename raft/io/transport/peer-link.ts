@@ -18,18 +18,21 @@ export interface LinkOptions extends Peer {
   readonly onRemoved: () => void;
 }
 
-/** When a stream holds this many unsent bytes, further messages wait in the outbox, which is bounded. */
+/** When a stream holds this many unsent bytes, further messages wait in the size-limited outbox. */
 const maxStreamBytes = 512 * 1024;
 /**
- * Status codes that indicate a connection failure. Other codes are deliberate rejections and are logged as warnings.
+ * The status codes that indicate a connection failure. Any other code means that the peer deliberately rejected the
+ * call, and is logged as a warning.
  */
 const connectionErrorCodes = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.status.DEADLINE_EXCEEDED]);
 
 /**
- * Sends messages to one peer. Messages are dropped when the queue is full. Appends use a separate connection, so that
- * they do not delay heartbeats, votes or responses: a megabyte of entries takes about twenty round trips, which is
- * seconds on busy hosts. Reordering between the two connections is safe. A heartbeat's commit index never exceeds the
- * peer's match index, and votes and responses do not depend on appends.
+ * Sends messages to one peer. Messages are dropped when the queue is full.
+ *
+ * Appends use a separate connection, so that they do not delay heartbeats, votes or responses. Sending a megabyte of
+ * entries takes about twenty round trips, which can be several seconds on busy hosts. Messages on the two connections
+ * may overtake each other. That is safe, because a heartbeat's commit index never exceeds the peer's match index, and
+ * votes and responses do not depend on appends.
  */
 export class PeerLink {
   readonly options: LinkOptions;
@@ -38,8 +41,8 @@ export class PeerLink {
   readonly #appendStream: PeerStream;
   readonly #controlStream: PeerStream;
   /**
-   * Cancels the probe that checks whether the peer's process has exited. Aborted when the peer reconnects or this link
-   * is closed.
+   * Controls the probe that checks whether the peer's process has exited. The probe is aborted when the peer reconnects
+   * or this link is closed.
    */
   #exitProbe: AbortController | undefined;
   #lastRejection = "";
@@ -56,8 +59,8 @@ export class PeerLink {
       onSent: () => this.flush(),
       onFailed: (failure) => {
         this.#outbox.takeControl();
-        // Only a failure of the control connection starts the probe. That is enough, because both the control and the
-        // append connection break when the peer exits.
+        // Start the probe only when the control connection fails. If the peer exits, both of its connections break, so
+        // watching one is enough.
         if (failure.broken) this.#probeForExit(failure.error);
         this.#report(failure);
       },

@@ -16,7 +16,9 @@ export interface StreamOptions extends Peer {
 
 export interface Failure {
   readonly error: Error | grpc.ServiceError;
-  /** True if an open stream broke, so that messages may be lost. False if connecting failed. */
+  /**
+   * True if an open stream broke, in which case messages may have been lost. False if the connection attempt failed.
+   */
   readonly broken: boolean;
   /**
    * True if the stream had been open for a while. The failure of such a stream is logged even if the same warning was
@@ -72,8 +74,8 @@ export class PeerStream {
     clearTimeout(this.#retry);
     this.#stream?.end();
     const client = this.#client;
-    // Wait one second before closing the connection, so that the last messages are delivered. These may include the
-    // commit index that informs a member of its removal.
+    // Wait one second before closing the connection, so that the last messages are delivered. A removed member may need
+    // these messages to learn that its removal was committed.
     if (client !== undefined) setTimeout(() => client.close(), 1_000).unref();
     this.#stream = undefined;
     this.#client = undefined;

@@ -9,7 +9,7 @@ export interface PeersOptions {
   readonly self: { readonly id: number; readonly address: string };
   readonly credentials: () => grpc.ChannelCredentials;
   readonly peerName: (id: number) => string | undefined;
-  /** Returns the factor, at least 1, by which timeouts are extended on CPU-starved hosts. */
+  /** Returns the factor by which timeouts are extended on CPU-starved hosts. The factor is at least 1. */
   readonly slowness: () => number;
   readonly log: Log;
   readonly onLost: (id: number) => void;
@@ -19,7 +19,7 @@ export interface PeersOptions {
 }
 
 /**
- * Holds the member addresses and one link per peer. The address that a peer advertises is used until a configuration
+ * Stores the member addresses and one link per peer. A peer's self-advertised address is used until a configuration
  * change sets another address.
  */
 export class Peers {
@@ -44,8 +44,8 @@ export class Peers {
   /** Updates the addresses from the configuration. Links to removed members are flushed and closed. */
   setMembers(members: ReadonlyMap<number, string>): void {
     for (const [id, address] of this.#members) {
-      // Keep the addresses of removed members, because a leader that removed itself needs responses to transfer
-      // leadership.
+      // Keep the addresses of removed members. A leader that has removed itself still needs responses from this member
+      // to transfer leadership.
       if (!members.has(id) && !this.#addressHints.has(id)) this.#addressHints.set(id, address);
     }
     for (const [id, address] of members) {
@@ -78,7 +78,10 @@ export class Peers {
     for (const link of this.#links.values()) link.flush();
   }
 
-  /** Returns the connection parameters for a member, or undefined for this member or an unknown address. */
+  /**
+   * Returns the connection parameters for a member. Returns undefined if the ID is this member's own ID, or if the
+   * address is unknown.
+   */
   peer(id: number): Peer | undefined {
     const { self, credentials, peerName, slowness } = this.#options;
     const address = this.getAddress(id);

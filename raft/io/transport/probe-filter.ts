@@ -4,15 +4,15 @@ import type { OutgoingMessage } from "./codec.ts";
 /** Smaller appends are not filtered, because they cross even a slow link within one heartbeat interval. */
 const largeProbeBytes = 16 * 1024;
 /**
- * The minimum time to wait for a reply. An append that has been flushed to the stream still has to cross the network,
- * and the peer has to sync it to disk.
+ * The minimum time to wait for a reply. After an append has been flushed to the stream, it still has to cross the
+ * network, and the peer has to sync it to disk.
  */
 const replyTimeoutMs = 1_000;
 
 /**
- * Drops retransmissions of a large append that is still in transit. A leader that probes a member resends its append
- * after every heartbeat. A megabyte takes eight seconds at 1 Mbit/s, so the copies would pile up and delay newer
- * entries for minutes.
+ * Drops retransmissions of a large append that is still in transit. While the leader is probing a member, it resends
+ * the same append after every heartbeat. Sending a megabyte takes eight seconds at 1 Mbit/s, so the retransmissions
+ * would pile up and delay newer entries for minutes.
  */
 export class ProbeFilter {
   #lastProbe:

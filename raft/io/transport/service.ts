@@ -27,7 +27,9 @@ export interface RaftHandlers extends grpc.UntypedServiceImplementation {
   install: (call: InstallCall) => void;
 }
 
-/** The server-side service definition. Undecodable bytes are deserialized to a MalformedMessageError. */
+/**
+ * The server-side service definition. If a message cannot be decoded, the deserializer returns a MalformedMessageError.
+ */
 export const serverDefinition = {
   ...raftService,
   deliver: { ...raftService.deliver, requestDeserialize: catchDecodeErrors(raftService.deliver.requestDeserialize) },
@@ -41,7 +43,7 @@ export function createRaftHandlers(current: () => Receiver | undefined): RaftHan
     },
     install: (call) => {
       const fail = (error: grpc.ServerErrorResponse): void => {
-        // For a bidirectional stream, grpc-js sends the status of the error that is emitted on the call.
+        // To send an error status on a bidirectional stream, grpc-js requires emitting the error on the call.
         call.emit("error", error);
       };
       catchRejection(fail, () => install(call, fail, authorizeCall(call, current())));
@@ -55,8 +57,8 @@ interface AuthorizedCall {
 }
 
 /**
- * The result of deserializing undecodable bytes. It is returned instead of thrown, because grpc-js would swallow the
- * error. The handler throws it later, where it can be logged.
+ * The deserializer returns this error for a message that cannot be decoded. It does not throw the error, because
+ * grpc-js would swallow it. The handler throws the error later, so that it can be logged.
  */
 class MalformedMessageError extends Error {}
 
@@ -78,8 +80,9 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
   if (!Number.isSafeInteger(from) || from < 1)
     throw new CallRejectedError(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
-  // After a new cluster was forced, send the "removed" response only to members of the old cluster. A member that
-  // joined later also connects to the old IDs while it replays the log, but it has not been removed.
+  // If this cluster was created by forcing a new cluster, send the "removed" response only to members of the old
+  // cluster. A member that joined later also connects to the old IDs while it replays the log, but that member has not
+  // been removed.
   const isFromOldCluster = formerIds.includes(to) && formerIds.includes(from);
   if (to !== id && !isFromOldCluster) {
     throw new CallRejectedError(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);

@@ -127,7 +127,7 @@ test("does not queue heartbeats behind entries", async () => {
   link.flush();
   proxy.thaw();
   await eventually(() => received.length === 18, "all messages");
-  // Heartbeats use a separate connection, so they overtake even appends that are already in transit.
+  // Heartbeats use a separate connection, so they can arrive before appends that were sent earlier.
   expect(received.findIndex((message) => message.heartbeat === 2)).toBeLessThan(2);
   const appends = received.flatMap((message) => message.append ?? []);
   expect(appends).toEqual(appends.toSorted((left, right) => left - right));

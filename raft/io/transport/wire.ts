@@ -3,7 +3,7 @@ import { raft } from "../../proto/gen/raft.js";
 import { toBuffer } from "./codec.ts";
 import { NumberReader } from "./number-reader.ts";
 
-/** The two gRPC calls between members, in the form that grpc-js needs. */
+/** Defines the two gRPC methods that members call on each other, in the format that grpc-js requires. */
 export const raftService = {
   deliver: {
     path: "/raft.Raft/Deliver",
@@ -31,11 +31,11 @@ export const raftService = {
 /** The metadata keys of every call: the caller's ID, the target member's ID and the caller's address. */
 export const metadataKey = { from: "raft-from", to: "raft-to", address: "raft-address" } as const;
 
-/** The gRPC status details that notify a member of its removal. Peers match this text, so it must not change. */
+/** This text in a gRPC status notifies a member that it was removed. Peers match the text, so it must not change. */
 export const removedDetails = "raft: this member was removed from the cluster";
 
 /**
- * The gRPC status details that a process returns when it is alive but not running a Raft member. Peers match this text,
+ * A process returns this text in a gRPC status when it is alive but is not running a Raft member. Peers match the text,
  * so it must not change.
  */
 export const notRunningDetails = "raft: no member runs here";

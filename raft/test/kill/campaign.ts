@@ -27,7 +27,10 @@ export interface Report {
   readonly operations: { readonly ok: number; readonly failed: number; readonly unknown: number };
   readonly leaderChanges: number;
   readonly longestGapMs: number;
-  /** The longest time from the end of a round, when all faults are repaired, to the next successful write. */
+  /**
+   * The longest recovery time. It is measured from the end of a round, when all faults are repaired, until the next
+   * write succeeds.
+   */
   readonly slowestRecoveryMs: number;
   readonly verdict: string;
   /** Empty if no guarantee was violated. */
@@ -43,8 +46,8 @@ const progressDeadlineMs = 60_000;
 const roundsPerChange = 6;
 
 /**
- * Kills, pauses and partitions members under load until the kill count is reached. Each round ends by repairing all
- * faults. Finally, the client history is checked.
+ * Kills, pauses and partitions members under load, until the requested number of kills is reached. All faults are
+ * repaired at the end of each round. At the end of the run, the client history is checked.
  */
 export async function campaign(options: CampaignOptions): Promise<Report> {
   const cluster = await ProcessCluster.create(options.members, options.leases);

@@ -15,8 +15,8 @@ export async function createCa(directory: string): Promise<void> {
 }
 
 /**
- * Issues a member's certificate. The common name identifies the member as a client, and the DNS name matches every
- * `callName` that peers use for it.
+ * Issues a member's certificate. The common name identifies the member when it acts as a client. The DNS name matches
+ * every server name that peers use for the member (see `callName`).
  */
 export async function issueCertificate(directory: string, id: number): Promise<void> {
   const authority = ["-CA", join(directory, "ca.pem"), "-CAkey", join(directory, "ca.key")];
@@ -37,7 +37,10 @@ export function commonName(id: number): string {
   return `member-${id}`;
 }
 
-/** Returns the TLS server name that member `from` uses for member `to`. The proxy reads it from the ClientHello. */
+/**
+ * Returns the TLS server name that one member uses to connect to another. The proxy reads this name from the
+ * ClientHello.
+ */
 export function callName(from: number, to: number): string {
   return `from-${from}.to-${to}.raft.test`;
 }

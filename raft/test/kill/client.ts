@@ -19,7 +19,9 @@ export interface ClientOptions {
   readonly tally: { requests: number };
 }
 
-/** A client that sends sequential requests, usually to the last known leader and sometimes to a random member. */
+/**
+ * A client that sends one request at a time. It usually contacts the last known leader, and sometimes a random member.
+ */
 export class Client {
   readonly #options: ClientOptions;
   readonly #random: Random;
@@ -43,7 +45,8 @@ export class Client {
     const { id, history } = this.#options;
     const request = this.#createRequest();
     const call = history.now();
-    // A former leader that was paused may respond after the deadline. Such a late response must still be correct.
+    // A former leader that was paused may respond after the deadline. Record the late response, because it must still
+    // be correct.
     const late = (response: Response): void => {
       if (request.kind === "read") history.record(id, request, call, toOutcome(response));
     };

@@ -146,15 +146,17 @@ export class ProcessCluster {
   }
 
   /**
-   * The removed member's process keeps running until `terminateRemoved`, because an operator might also leave a removed
-   * member running.
+   * Marks a member as removed. Its process keeps running until `terminateRemoved` is called, because a real operator
+   * might leave a removed member running too.
    */
   #markRemoved(member: MemberProcess): void {
     this.#members = this.#members.filter((other) => other !== member);
     this.#removed.push(member);
   }
 
-  /** Retries an idempotent command on the leader, or on each member in turn, until it succeeds. */
+  /**
+   * Retries an idempotent command until it succeeds. The command is sent to the leader, or to one member after another.
+   */
   async #retryCommand(command: Command, description: string): Promise<void> {
     let done = false;
     let isPending = false;

@@ -5,8 +5,8 @@ export type Victim = number | "leader";
 
 export type Fault =
   /**
-   * Kills the victims and restarts them after `downMs`. If `againMs` is set, kills them again that long after the
-   * restart.
+   * Kills the target members and restarts them after `downMs`. If `againMs` is set, they are killed again that many
+   * milliseconds after the restart.
    */
   | { readonly kind: "kill"; readonly victims: readonly Victim[]; readonly downMs: number; readonly againMs?: number }
   | { readonly kind: "stop"; readonly victims: readonly Victim[]; readonly forMs: number }
@@ -28,7 +28,7 @@ export interface Step {
   readonly fault: Fault;
 }
 
-/** Generates the random faults of one round, which include at least one kill. */
+/** Generates the random faults for one round. Every round kills at least one member. */
 export function drawRound(random: Random, size: number): readonly Step[] {
   const otherFaults = Array.from({ length: random.below(3) }, () => drawFault(random, size));
   const faults = [...otherFaults, drawKill(random, size)];

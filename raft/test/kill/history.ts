@@ -3,7 +3,7 @@ import type { Request } from "./protocol.ts";
 
 export type Outcome = { readonly kind: "ok"; readonly result?: string } | { readonly kind: "failed" | "unknown" };
 
-/** The requests and results of all clients, timed with a single clock. */
+/** Records the requests and results of all clients. All timestamps come from the same clock. */
 export class History {
   readonly operations: Operation[] = [];
   readonly counts = { ok: 0, failed: 0, unknown: 0 };

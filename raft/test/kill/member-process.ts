@@ -22,7 +22,10 @@ const unknownStatus: MemberStatus = { term: 0, leads: false, leaderId: 0 };
 /** Startup takes half a second on an idle host, and much longer on a busy host. */
 const startDeadlineMs = 60_000;
 
-/** The test's handle for a member process, which it can call, kill, pause and restart with the same command line. */
+/**
+ * Controls one member process. The test can send it commands, kill it, pause it and restart it with the same command
+ * line.
+ */
 export class MemberProcess {
   readonly options: MemberOptions;
   readonly #onStarted: MemberEvents["started"];
@@ -70,7 +73,7 @@ export class MemberProcess {
       // Drop messages from a killed process, which can arrive after its replacement has started.
       if (this.#child === child) this.#handleMessage(message);
     });
-    // A command that could not be sent is reported as lost when the process exits.
+    // Ignore send errors. An unsent command is reported as lost when the process exits.
     child.on("error", () => undefined);
     child.once("exit", (code, signal) => {
       if (this.#child === child) this.#handleExit();
@@ -109,7 +112,10 @@ export class MemberProcess {
     this.#child?.kill("SIGCONT");
   }
 
-  /** Sends a command, and never rejects. On timeout, resolves with "lost" and passes any later response to `late`. */
+  /**
+   * Sends a command. The returned promise never rejects. On timeout, it resolves with "lost", and any later response is
+   * passed to the `late` callback.
+   */
   call(command: Command, deadlineMs: number, late: (response: Response) => void = () => undefined): Promise<Response> {
     const child = this.#child;
     if (child?.connected !== true || !this.#ready) return Promise.resolve({ kind: "lost" });

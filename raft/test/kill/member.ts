@@ -31,7 +31,8 @@ const node = await startRaft({
   authorize,
   leaseReads: options.leaseReads,
   tickMs: 50,
-  // Use small limits, so that the member constantly rolls and removes segments, and takes and sends snapshots.
+  // Use small limits, so that the member frequently starts new segments, removes old segments, and takes and sends
+  // snapshots.
   segmentBytes: 32 * 1024,
   snapshotEntries: 150,
   keepEntries: 20,

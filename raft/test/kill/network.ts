@@ -19,7 +19,9 @@ export class Network {
     this.#hold();
   }
 
-  /** Blocks traffic in these directions. The blocked data is delivered when `heal` is called for them. */
+  /**
+   * Blocks traffic in the given directions. The blocked data is delivered when `heal` is called for those directions.
+   */
   cut(directions: readonly Direction[]): void {
     for (const direction of directions) this.#cuts.add(toKey(direction));
     this.#hold();

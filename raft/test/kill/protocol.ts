@@ -34,10 +34,10 @@ export type MemberMessage =
   | { readonly kind: "status"; readonly term: number; readonly leads: boolean; readonly leaderId: number }
   | { readonly kind: "response"; readonly number: number; readonly response: Response };
 
-/** The options of a member process, which are the same for every restart. */
+/** The options of a member process. They stay the same when the process restarts. */
 export interface MemberOptions {
   readonly id: number;
-  /** The member's listen address. Peers connect to `address` instead. */
+  /** The address that the member listens on. Peers do not use it directly: they connect to `address`. */
   readonly listen: string;
   readonly address: string;
   readonly directory: string;

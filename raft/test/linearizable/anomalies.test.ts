@@ -53,7 +53,7 @@ test.each<[string, AnomalyInjector]>([
   }
 });
 
-/** Makes a read return an old value although a newer value was written before the read started. */
+/** Changes a read so that it returns an old value, although a newer value was written before the read started. */
 function staleRead(history: readonly Operation[]): readonly Operation[] {
   for (const read of history.filter((item) => item.kind === "read" && item.key.startsWith("r")).toReversed()) {
     const writes = history.filter((item) => item.key === read.key && item.kind === "write" && ended(item) < read.call);

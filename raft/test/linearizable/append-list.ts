@@ -4,10 +4,10 @@ import { formatOperation, getEndTime, type Operation, quote } from "./operation.
  * Checks an append-only list with distinct items. Returns a description of the violation, or undefined if the history
  * is linearizable.
  *
- * Only one order of operations is possible. The longest read determines the order of all appends that it saw, and the
- * length of every other read determines its position among those appends. Appends that no read saw come last, or never
- * happened if their outcome is unknown. This order is invalid if and only if an operation finished before another
- * operation started, but is placed after it.
+ * Only one order of operations is possible. The read with the longest result determines the order of the appends in
+ * that result. The length of every other read's result determines the position of that read among the appends. An
+ * append that is in no result comes last, or never happened if its outcome is unknown. The order is invalid if and only
+ * if some operation A finished before an operation B started, but A is placed after B.
  */
 export function checkAppendList(operations: readonly Operation[]): string | undefined {
   const appends = new Map<string, Operation>();
@@ -77,7 +77,7 @@ function splitItems(list: string): readonly string[] {
   return list === "" ? [] : list.split(",");
 }
 
-/** Maps the character length of each prefix of the list to its item count. */
+/** Maps the length in characters of each list prefix to the number of items in that prefix. */
 function prefixLengths(items: readonly string[]): ReadonlyMap<number, number> {
   const lengths = new Map([[0, 0]]);
   let characters = 0;

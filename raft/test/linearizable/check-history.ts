@@ -9,11 +9,11 @@ export type HistoryCheckResult =
   | { readonly kind: "undecided"; readonly key: string; readonly reason: string };
 
 /**
- * Checks whether a history is linearizable: some order of the operations must explain every read, and an operation that
- * finished before another started must come first.
+ * Checks whether a history is linearizable. That requires an order of the operations that explains every read. In that
+ * order, A must precede B whenever A finished before B started.
  *
- * Each key is checked separately. A register or append-only list with distinct values is decided exactly in near-linear
- * time. Other keys need a search, which stops after `maxStates` configurations.
+ * Each key is checked separately. For a register or append-only list with distinct values, the check is exact and takes
+ * near-linear time. Other keys need a search, which stops after `maxStates` configurations.
  */
 export function checkHistory(
   operations: readonly Operation[],
@@ -60,12 +60,16 @@ function wrapExactChecker(check: (operations: readonly Operation[]) => string | 
 
 const shownOperations = 12;
 
-/** Describes the first operation that made the history invalid, the reason, and the preceding operations. */
+/**
+ * Explains why a history is invalid. The text shows the first invalid operation, the reason, and the preceding
+ * operations.
+ */
 function explain(key: string, operations: readonly Operation[], check: Checker): string {
   const ended = operations
     .filter((item) => item.return !== undefined)
     .sort((left, right) => getEndTime(left) - getEndTime(right) || left.call - right.call);
-  // If a prefix of the history fails, all longer prefixes fail too, so a binary search finds the shortest.
+  // Use a binary search to find the shortest invalid prefix of the history. This works because all longer prefixes are
+  // invalid too.
   let low = 1;
   let high = ended.length;
   while (low < high) {

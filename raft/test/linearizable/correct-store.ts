@@ -11,7 +11,10 @@ export interface StoreSettings {
   readonly unknown: number;
 }
 
-/** Generates a history of concurrent clients of a correct store, with random delays before and after each effect. */
+/**
+ * Generates a valid history by simulating concurrent clients of a correct store. Random delays are added before and
+ * after each operation takes effect.
+ */
 export function generateValidHistory(settings: StoreSettings): readonly Operation[] {
   const { random } = settings;
   const state = new Map<string, string>();

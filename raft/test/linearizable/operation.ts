@@ -18,12 +18,15 @@ export interface Operation {
   readonly result?: string;
 }
 
-/** Returns the time by which the operation must have taken effect, if it ever does. */
+/** Returns the latest time at which the operation can take effect. */
 export function getEndTime(operation: Operation): number {
   return operation.return ?? Number.POSITIVE_INFINITY;
 }
 
-/** Formats an operation for display. Long results are truncated at the front, where a list has its oldest items. */
+/**
+ * Formats an operation for display. If a result is long, its beginning is cut off, which drops the oldest items of a
+ * list.
+ */
 export function formatOperation(operation: Operation): string {
   const { client, kind, call, value } = operation;
   if (kind === "read" && operation.return === undefined) return `client ${client}: read, no response [${call}..]`;

@@ -49,8 +49,7 @@ interface Zone {
 }
 
 /**
- * Returns false for a write that has an unknown outcome and that no read saw, because such a write may never have
- * happened.
+ * Returns false if a write's outcome is unknown and no read returned its value. Such a write may never have happened.
  */
 function hasEffect(group: Group): boolean {
   return group.write === undefined || group.write.return !== undefined || group.members.length > 1;
@@ -75,8 +74,8 @@ function findConflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined
     if (before !== undefined && zone.firstEnd < before.lastBegin) return [before, zone];
   }
   for (const zone of zones.filter((item) => !isLong(item))) {
-    // A zone is called long if its earliest return precedes its latest call. Long zones do not overlap, so only the
-    // last long zone that starts before this zone could contain it.
+    // A zone is "long" if its earliest return precedes its latest call. Long zones do not overlap, so only one long
+    // zone can contain the current zone: the last long zone that starts before it.
     const around = lastStartingBefore(long, zone.lastBegin);
     if (around !== undefined && zone.firstEnd < around.lastBegin) return [around, zone];
   }

@@ -3,13 +3,13 @@ import { getEndTime, type Operation } from "./operation.ts";
 export type SearchResult = "linearizable" | "violation" | "undecided";
 
 /**
- * Searches for a valid order of the operations on any kind of key, including duplicate values and a mix of writes and
- * appends.
+ * Searches for a valid order of the operations. This works for any key, even with duplicate values or a mix of writes
+ * and appends.
  *
- * The search walks through the history and tracks every possible state of the key, along with the open operations that
- * have already taken effect. This is Lowe's variant of the Wing and Gong algorithm: operations take effect as late as
- * possible, and equal configurations are merged. Operations with an unknown outcome stay open forever and dominate the
- * cost, so the search stops after `maxStates` configurations.
+ * The search walks through the history. It tracks every possible state of the key, and which unfinished operations have
+ * already taken effect. This is Lowe's variant of the Wing and Gong algorithm: operations take effect as late as
+ * possible, and equal configurations are merged. Operations with an unknown outcome never finish and make the search
+ * expensive, so it stops after `maxStates` configurations.
  */
 export function searchOrder(operations: readonly Operation[], options: { readonly maxStates: number }): SearchResult {
   const relevant = operations.filter((item) => item.kind !== "read" || item.return !== undefined);
@@ -45,8 +45,8 @@ interface SearchContext {
 }
 
 /**
- * Returns all search configurations in which the operation `ending` has taken effect, with that operation removed from
- * `done`. Returns undefined if the search limit is reached.
+ * Returns all search configurations in which the operation `ending` has taken effect. That operation is removed from
+ * each configuration's `done` list. Returns undefined if the search limit is reached.
  */
 function completeOperation(ending: number, context: SearchContext): readonly Configuration[] | undefined {
   const results = new Map<string, Configuration>();
@@ -74,7 +74,10 @@ function completeOperation(ending: number, context: SearchContext): readonly Con
   return [...results.values()];
 }
 
-/** Returns the key's value after the operation, or undefined if a read returned a different value. */
+/**
+ * Returns the key's value after the operation. Returns undefined if the operation is a read whose result does not match
+ * `state`.
+ */
 function stateAfter(state: string, operation: Operation): string | undefined {
   switch (operation.kind) {
     case "write":

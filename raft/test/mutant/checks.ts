@@ -46,7 +46,7 @@ export const checks: Record<CheckName, (limits: Limits) => Promise<Finding | und
   },
 };
 
-/** Returns this package's scenario files, followed by etcd's if they are available. */
+/** Returns this package's scenario files, followed by etcd's scenario files if they are available. */
 function scenarioFiles(): readonly string[] {
   const directories = [
     join(import.meta.dirname, "../../scenario"),

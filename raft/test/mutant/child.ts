@@ -21,7 +21,7 @@ if (mutant !== undefined) {
   });
 }
 
-// Import the checks after registering the hook, so that the modules that they load are patched.
+// Import the checks only after registering the hook, so that the hook patches the modules that they load.
 const { checks } = await import("./checks.ts");
 const findings: Record<string, Finding> = {};
 for (const name of job.checks) {

@@ -39,7 +39,8 @@ function open(files: MemoryFiles): Promise<OpenedLog> {
 }
 
 /**
- * Saves entries with random shutdowns and power failures, and checks that each restart finds exactly the saved data.
+ * Writes entries, with random shutdowns and power failures in between. Checks that each restart recovers exactly the
+ * data that was saved.
  */
 async function checkDurability(): Promise<void> {
   for (let seed = 1; seed <= 20; seed += 1) {
@@ -110,7 +111,10 @@ class ExpectedLog {
   }
 }
 
-/** Checks that after any torn final write, a restart recovers a prefix of that write and the log stays writable. */
+/**
+ * Simulates torn writes at the end of the log. Checks that a restart recovers a prefix of the torn write, and that the
+ * log stays writable.
+ */
 async function checkTornWrite(): Promise<void> {
   const files = new MemoryFiles();
   const { log } = await open(files);

@@ -57,7 +57,7 @@ export class MemoryFiles implements FileLayer {
   async write(file: number, bytes: Uint8Array, position: number): Promise<number> {
     const content = this.#getByDescriptor(file);
     const size = Math.max(content.bytes.length, position + bytes.length);
-    // Copy on write, so that an in-progress sync stores the content from when it started.
+    // Copy the content before changing it, so that a sync in progress does not include this change.
     content.bytes = Buffer.concat([content.bytes, Buffer.alloc(size - content.bytes.length)]);
     content.bytes.set(bytes, position);
     return bytes.length;
@@ -75,7 +75,7 @@ export class MemoryFiles implements FileLayer {
   async fdatasync(file: number): Promise<void> {
     const content = this.#getByDescriptor(file);
     const { bytes } = content;
-    // Yield like a real disk, so that the checks catch code that does not await the sync.
+    // Complete asynchronously like a real disk, so that the checks detect code that does not wait for the sync.
     await new Promise(setImmediate);
     content.synced = Buffer.from(bytes);
   }

@@ -7,15 +7,14 @@ import { mutants } from "./mutants.ts";
 import { type MutantJob, runJobs, selectChecks } from "./run-checks.ts";
 
 /**
- * The number of simulation seeds that is needed to detect every mutant, in combination with the scenarios and the disk
- * checks. `npm run raft:mutants` tries more seeds.
+ * Together with the scenarios and the disk checks, this many simulation seeds are enough to detect every mutant. `npm
+ * run raft:mutants` tries more seeds.
  */
 const seedsMax = 60;
 
 const examined = soakSize({ sample: mutants.filter((_, index) => index % 15 === 0), full: mutants });
 /**
- * The number of seeds for the unmodified sources. All of these seeds run, because there is no failure to stop the run
- * early.
+ * The number of seeds to run against the unmodified sources. No failure stops this run early, so it uses every seed.
  */
 const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 

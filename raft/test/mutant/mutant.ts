@@ -3,7 +3,7 @@ import { assert } from "../../core/assert.ts";
 /** A deliberate bug that is patched into the source at load time. The files on disk are not changed. */
 export interface Mutant {
   readonly name: string;
-  /** The real-world mistake that the mutant models, and what it breaks. */
+  /** Describes the real-world mistake that the mutant simulates, and the resulting failure. */
   readonly description: string;
   /** A path relative to the package. */
   readonly file: string;

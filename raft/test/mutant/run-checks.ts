@@ -31,7 +31,7 @@ export function selectChecks(mutant: Mutant | undefined): readonly CheckName[] {
 /** Checks normally finish much sooner. Only a mutant that causes an infinite loop reaches this timeout. */
 const timeoutMs = 600_000;
 
-/** Runs the checks in a child process, with the mutant applied from the first import. */
+/** Runs the checks in a child process. The mutant is applied before any source file is imported. */
 async function runJob(job: MutantJob): Promise<MutantResult> {
   const output = await new Promise<string>((resolve, reject) => {
     const args = [fileURLToPath(new URL("./child.ts", import.meta.url)), JSON.stringify(job)];
@@ -49,7 +49,7 @@ async function runJob(job: MutantJob): Promise<MutantResult> {
   return { mutant: job.mutant, findings: new Map(findings) };
 }
 
-/** Runs the jobs with a concurrency of `atOnce`, and reports each result as soon as it is available. */
+/** Runs up to `atOnce` jobs in parallel, and reports each result as soon as it is available. */
 export async function runJobs(
   jobs: readonly MutantJob[],
   options: { readonly atOnce: number; readonly onExamined: (result: MutantResult) => void },

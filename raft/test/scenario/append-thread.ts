@@ -12,9 +12,9 @@ export interface AppendWork {
 }
 
 /**
- * Models etcd's asynchronous append thread. It reports completed saves according to etcd's rules, which are more
- * conservative than our core requires. A save is not reported if it is from an older term or if its last entry was
- * replaced. The report for a later save then covers both saves.
+ * Simulates etcd's asynchronous append thread. It reports completed disk writes according to etcd's rules, which are
+ * stricter than our core requires. A write is not reported if it is from an older term, or if its last entry was
+ * replaced. The report for a later write then covers both writes.
  */
 export class AppendThread {
   readonly #core: RaftCore;
@@ -39,7 +39,7 @@ export class AppendThread {
     return this.#work.shift();
   }
 
-  /** Queues the save for a Ready. Returns undefined if there is nothing to save. */
+  /** Queues the disk write for a Ready batch. Returns undefined if there is nothing to write. */
   accept(self: number, ready: Ready): AppendWork | undefined {
     const { hard, entries, snapshot, promises, sequence } = ready;
     if (snapshot !== undefined) this.#unsavedFrom = snapshot.index + 1;
@@ -65,12 +65,12 @@ export class AppendThread {
     return work;
   }
 
-  /** Handles a save response. */
+  /** Handles the response that reports a completed disk write. */
   handleResponse({ term, last, snapshot, sequence }: SavedEnvelope): void {
     const current = term === this.#core.hard.term;
     const same = last !== undefined && last.index >= this.#unsavedFrom && this.#core.termAt(last.index) === last.term;
     if (current && same) this.#unsavedFrom = last.index + 1;
-    // A snapshot contains only committed entries, so its save is valid in any term.
+    // A snapshot contains only committed entries, so it can be reported as saved in any term.
     if ((current && same) || snapshot !== undefined) this.#core.saved(sequence);
   }
 

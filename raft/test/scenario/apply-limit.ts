@@ -15,7 +15,7 @@ export class ApplyLimit {
     this.#applyingTo = applied;
   }
 
-  /** Returns the limit for a core that can apply entries up to `to`. */
+  /** Returns the limit to pass to the core. `to` is the index of the last entry that the core can apply. */
   forCore(entriesFrom: (index: number) => readonly Entry[], to: number): number {
     if (this.#bytesMax === Number.POSITIVE_INFINITY || to <= this.#applyingTo) return this.#bytesMax;
     const waiting = entriesFrom(this.#applyingTo + 1).filter(({ index }) => index <= to);

@@ -38,7 +38,7 @@ export const roleNames: Readonly<Record<Role, string>> = {
   leader: "StateLeader",
 };
 
-/** Formats a Ready as the scenario files do, with the messages that it caused. */
+/** Formats a Ready batch and its resulting messages in the format of the scenario files. */
 export function describeReady(ready: Ready, messages: readonly MessageView[]): readonly string[] {
   const lines: string[] = [];
   if (ready.soft !== undefined) lines.push(`Lead:${ready.soft.leader} State:${roleNames[ready.soft.role]}`);

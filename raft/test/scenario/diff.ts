@@ -42,7 +42,10 @@ function align(left: readonly string[], right: readonly string[]): readonly Diff
   return lines;
 }
 
-/** Returns a function that gives the length of the longest common subsequence of the suffixes at (i, j). */
+/**
+ * Returns a function of (i, j). It computes the length of the longest common subsequence of `left.slice(i)` and
+ * `right.slice(j)`.
+ */
 function commonLengths(left: readonly string[], right: readonly string[]): (i: number, j: number) => number {
   const width = right.length + 1;
   const table = new Uint32Array((left.length + 1) * width);

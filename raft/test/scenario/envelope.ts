@@ -1,8 +1,8 @@
 import type { Entry, Message, Proposal, SnapshotMark } from "../../core/types.ts";
 
 /**
- * An in-flight message: a core message, a proposal or transfer request forwarded by a follower, or a response from the
- * member's own append or apply thread.
+ * A message in flight. It is either a message from a core, a proposal or transfer request that a follower forwards, or
+ * a response from the member's own append or apply thread.
  */
 export type Envelope =
   | CoreEnvelope
@@ -12,9 +12,9 @@ export type Envelope =
   | { readonly kind: "applied"; readonly to: number; readonly entries: readonly Entry[] };
 
 /**
- * A message from a RaftCore. If `saves` is set, delivering the message marks the Ready batch with that sequence number
- * as saved. `saves` is set only on a message that a member sends to itself, and only if no other response marks that
- * batch as saved.
+ * A message from a RaftCore. The `saves` field holds the sequence number of a Ready batch, which is marked as saved
+ * when the message is delivered. The field is set only if the member sends the message to itself, and no other response
+ * marks that batch as saved.
  */
 interface CoreEnvelope {
   readonly kind: "message";
@@ -23,7 +23,8 @@ interface CoreEnvelope {
 }
 
 /**
- * `last` is the end of the log at the time of the save, or undefined if the whole log was already reported as saved.
+ * Reports a completed disk write. `last` is the last log entry at the time of the write. It is undefined if the whole
+ * log was already reported as saved.
  */
 export interface SavedEnvelope {
   readonly kind: "saved";
@@ -54,7 +55,7 @@ const driverMessageNames: Readonly<Record<Exclude<Envelope["kind"], "message">, 
   applied: "MsgStorageApplyResp",
 };
 
-/** Message types that are valid in a `type=` argument, but are never sent in these scenarios. */
+/** Message types that a `type=` argument may name, although these scenarios never send them. */
 const neverSent = [
   ...["MsgHup", "MsgBeat", "MsgUnreachable", "MsgSnapStatus", "MsgCheckQuorum", "MsgReadIndex", "MsgReadIndexResp"],
   ...["MsgStorageAppend", "MsgStorageApply", "MsgForgetLeader"],
@@ -72,7 +73,7 @@ export function getRecipient(envelope: Envelope): number {
   return envelope.kind === "message" ? envelope.message.to : envelope.to;
 }
 
-/** Returns true for a self-addressed message, which is never dropped. */
+/** Returns true if a member sent the message to itself. Such messages are never dropped. */
 export function isLocal(envelope: Envelope): boolean {
   if (envelope.kind === "message") return envelope.message.from === envelope.message.to;
   return envelope.kind === "saved" || envelope.kind === "applied" || envelope.from === envelope.to;

@@ -8,7 +8,7 @@ import { runScenario, type ScenarioResult } from "./runner.ts";
  * output matches. With --rewrite (or REWRITE=1), the actual output replaces the expected output in the files.
  */
 
-/** Show only the first differences, because later differences usually follow from them. */
+/** The number of differences to show. Later differences are usually caused by the first ones. */
 const differencesShown = 3;
 
 const rewrite = process.argv.includes("--rewrite") || process.env["REWRITE"] === "1";

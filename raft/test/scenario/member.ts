@@ -18,7 +18,7 @@ export interface MemberOptions {
 
 const dropped = "raft proposal dropped";
 
-/** A scenario member: the real core, with a driver that performs one step per command. */
+/** A member in a scenario. It uses the real core, and a driver that performs one step per command. */
 export class Member {
   readonly id: number;
   readonly options: MemberOptions;
@@ -42,7 +42,10 @@ export class Member {
     [this.#core, this.#appendThread, this.#applyLimit] = this.#start();
   }
 
-  /** The core, for reading state and for simple calls. Use `act` for calls that may change the role or term. */
+  /**
+   * The member's core. Use it directly to read state and for simple calls. Use `act` for calls that may change the role
+   * or term.
+   */
   get core(): RaftCore {
     return this.#core;
   }
@@ -60,7 +63,8 @@ export class Member {
     const { role } = this.#core.soft;
     const result = call(this.#core);
     const after = this.#core.soft.role;
-    // Keep the scenario's timeout after a pre-vote, because a pre-vote changes only the role and not the term.
+    // Keep the election timeout that the scenario has set when a pre-vote starts, because a pre-vote does not change
+    // the term.
     if (term !== this.#core.hard.term || (role !== after && after !== "pre-candidate"))
       this.#randomizedTimeout = undefined;
     return result;
@@ -78,12 +82,18 @@ export class Member {
     }
   }
 
-  /** Returns this member's time in ticks, plus `late` additional ticks that the member has not processed yet. */
+  /**
+   * Returns this member's time in ticks. `late` is the number of additional ticks that have elapsed but that the member
+   * has not processed yet.
+   */
   now(late: number): number {
     return this.#ticks + late;
   }
 
-  /** As in etcd, a rejected change becomes an empty entry, so that etcd's scenarios still match. */
+  /**
+   * Submits a proposal. A rejected configuration change becomes an empty entry, because etcd's scenarios expect that
+   * behavior.
+   */
   propose(proposal: Proposal, from = this.id): void {
     const result = this.act((core) => core.propose([proposal]));
     if (result.kind === "appended") return;
@@ -241,8 +251,8 @@ export class Member {
 }
 
 /**
- * Our core requests votes only after saving its own vote. etcd requests them immediately, and its scenario files expect
- * that.
+ * Sends vote requests immediately, because etcd does so and its scenario files expect it. Our core normally requests
+ * votes only after saving its own vote.
  */
 function sendVotesImmediately(ready: Ready): Ready {
   const voteRequests = ready.messagesAfterSave.filter(({ kind }) => kind === "vote");

@@ -1,6 +1,8 @@
 import type { CoreOptions } from "../../core/types.ts";
 
-/** Options without limits, and with the short timeouts that the scenario files assume. */
+/**
+ * The core options for scenarios. They have no size limits, and use the short timeouts that the scenario files assume.
+ */
 export const scenarioOptions: Omit<CoreOptions, "id"> = {
   electionTicks: 3,
   heartbeatTicks: 1,

@@ -12,7 +12,7 @@ export class Output {
     if (this.level !== "none") this.#lines.push(...lines.map((line) => `${this.#indent}${line}`));
   }
 
-  /** Prints an error without indentation, at every level. */
+  /** Prints an error without indentation, regardless of the output level. */
   fail(message: string): void {
     this.#lines.push(message);
   }

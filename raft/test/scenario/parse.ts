@@ -1,6 +1,6 @@
 import { ScenarioError } from "./scenario-error.ts";
 
-/** `values` is undefined for an argument without "=". */
+/** One argument of a command. `values` is undefined if the argument has no "=". */
 export interface Argument {
   readonly key: string;
   readonly values: readonly string[] | undefined;
@@ -75,8 +75,8 @@ function isComment(line: string): boolean {
 }
 
 /**
- * Parses the expected output after the `----` on line `dashes`. The output normally ends at a blank line. If it starts
- * with a second `----` line, it ends at two consecutive `----` lines instead.
+ * Parses the expected output that follows a `----` line. `dashes` is the index of that line. The output normally ends
+ * at a blank line. If the output starts with a second `----` line, it ends at two consecutive `----` lines instead.
  */
 function expectedAfter(lines: readonly string[], dashes: number): { expected: readonly string[]; end: number } {
   const first = dashes + 1;

@@ -2,12 +2,12 @@ import { emptyConfigState } from "../../core/config.ts";
 import type { ConfigState, Entry, HardState, Ready, SavedState, SnapshotMark } from "../../core/types.ts";
 import { CommandError } from "./scenario-error.ts";
 
-/** A member's disk and state machine, which survive a restart. */
+/** Simulates a member's disk and state machine. Both survive a restart. */
 export class Storage {
   #hard: HardState;
   #base: { readonly index: number; readonly term: number };
   #entries: readonly Entry[] = [];
-  /** The state machine is modeled only by a snapshot marker at its last applied entry. */
+  /** Stands in for the state machine. Only a snapshot marker for the last applied entry is stored. */
   #newest: SnapshotMark;
 
   constructor(initial: SnapshotMark) {

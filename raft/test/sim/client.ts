@@ -31,7 +31,8 @@ export class Client {
   }
 
   /**
-   * Schedules the next call after a random delay. Each completed call schedules another, until the fault phase is over.
+   * Schedules the next call after a random delay. Each completed call schedules another call, until the simulation
+   * stops injecting faults.
    */
   scheduleCall(): void {
     const { queue, random, profile } = this.#context;
@@ -80,8 +81,8 @@ export class Client {
   }
 
   /**
-   * Picks the member to call, which is usually the client's last known leader. Clients must keep calling old leaders,
-   * because otherwise they could never see a stale read.
+   * Picks the member to call. This is usually the last leader that the client knows of. Clients must keep calling old
+   * leaders, or the simulation could never detect a stale read.
    */
   #target(): Member | undefined {
     const { random } = this.#context;

@@ -15,13 +15,13 @@ export interface SimContext {
   readonly trace: Trace;
   readonly counts: Counts;
   readonly checks: Checks;
-  /** True during the fault phase, until the cluster is healed. */
+  /** True while faults are being injected. Set to false when all faults are repaired. */
   readonly faultsEnabled: boolean;
   /** Checks that a replaced leader no longer serves lease reads. */
   checkLeases(): void;
   note(action: string, memberId: number, detail?: string | number | Message): void;
   send(message: Message): void;
-  /** Sends a snapshot. The sender is always notified of the result, possibly late. */
+  /** Sends a snapshot. The sender is always notified of the result, although the notification may be delayed. */
   sendSnapshot(shipment: SnapshotTransfer): void;
 }
 

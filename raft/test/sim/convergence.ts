@@ -6,13 +6,13 @@ import type { Operator } from "./operator.ts";
 import type { Process } from "./process.ts";
 import { encodeCommand } from "./state-machine.ts";
 
-/** The time limit for the cluster to converge after healing, in milliseconds. */
+/** After all faults are repaired, the cluster must converge within this many milliseconds. */
 const boundMs = 60_000;
 const roundMs = 3 * tickMs;
 
 /**
- * Checks that within a time limit after healing there is one leader, a new write and a new read succeed, and all
- * members have the same state.
+ * Checks that the cluster converges in time after all faults are repaired. There must be exactly one leader, a new
+ * write and a new read must succeed, and all members must have the same state.
  */
 export class Convergence {
   readonly #context: SimContext;
@@ -44,7 +44,10 @@ export class Convergence {
     return queue.now - start;
   }
 
-  /** If the configuration is joint, makes the leader exit it. Otherwise writes a value and reads it back. */
+  /**
+   * If the cluster is in a joint configuration, makes the leader leave that configuration. Otherwise writes a value and
+   * reads it back.
+   */
   #round(): void {
     const process = this.#leader();
     if (process === undefined) return;

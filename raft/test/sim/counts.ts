@@ -42,7 +42,10 @@ export interface Counts {
   suspicions: number;
   traps: number;
   simulatedMs: number;
-  /** The time from the repair of all faults to convergence. When runs are added up, this field keeps the maximum. */
+  /**
+   * The time that the cluster took to converge after all faults were repaired. In a total over several runs, this field
+   * is the maximum and not the sum.
+   */
   recoveryMs: number;
 }
 

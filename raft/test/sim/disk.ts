@@ -9,7 +9,7 @@ export interface StoredSnapshot {
   readonly image: StateImage;
 }
 
-/** A log segment in the page cache. The bytes before `synced` are also on disk. */
+/** A log segment in the page cache. The bytes before the offset `synced` are also on disk. */
 export class LogFile {
   readonly sequence: number;
   bytes: Buffer;
@@ -35,7 +35,7 @@ export class Disk {
   files: LogFile[] = [];
   /** Files that were removed, but may reappear after a power failure. Removals become durable in order. */
   removed: LogFile[] = [];
-  /** The newest snapshot. Its file is durable before it is set here. */
+  /** The newest snapshot. This field is set only after the snapshot's file is durable. */
   snapshot: StoredSnapshot | undefined;
   full = false;
   /** The part of the log that would survive a power failure. */
@@ -68,7 +68,7 @@ export class Disk {
     for (const file of this.files) file.named = true;
   }
 
-  /** Whether an entry, or a snapshot that covers it, would survive a power failure. */
+  /** Returns true if the entry, or a snapshot that includes the entry, would survive a power failure. */
   has(index: number, term: number): boolean {
     return (this.snapshot?.mark.index ?? 0) >= index || this.durable.termAt(index) === term;
   }
@@ -106,8 +106,8 @@ export class Disk {
 }
 
 /**
- * Simulates a power failure for one file. Of the unsynced bytes, it keeps everything, nothing, a prefix, or random
- * sectors. Returns true if the write was torn.
+ * Simulates a power failure for one file. All, none, a prefix or random sectors of the unsynced bytes survive. Returns
+ * true if the write was torn.
  */
 function tear(file: LogFile, random: Random): boolean {
   const { synced, written } = file;

@@ -6,8 +6,8 @@ import { decodeHardState } from "../../io/log/writer.ts";
 import { checkInvariant } from "./invariant.ts";
 
 /**
- * The part of a log that would survive a power failure, decoded from the bytes on disk. It shares no code with log
- * recovery, so that each implementation checks the other.
+ * The part of a log that would survive a power failure, decoded from the bytes on disk. This class shares no code with
+ * log recovery, so a bug in either implementation shows up as a mismatch.
  */
 export class DurableLog {
   hard: HardState = { term: 0, vote: 0, commit: 0 };
@@ -35,7 +35,7 @@ export class DurableLog {
     }
   }
 
-  /** Adopts the state that recovery has replayed and made durable. */
+  /** Replaces the tracked state with the result of log recovery, which is durable at this point. */
   adoptRecovered({ hard, entries, mark }: ReplayedLog): void {
     this.hard = hard;
     this.#terms.clear();

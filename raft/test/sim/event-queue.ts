@@ -5,7 +5,8 @@ interface ScheduledEvent {
 }
 
 /**
- * An event queue with virtual time in milliseconds. Events run in time order, and in insertion order at equal times.
+ * An event queue with virtual time in milliseconds. Events run in time order. Events with the same time run in the
+ * order in which they were added.
  */
 export class EventQueue {
   readonly #heap: ScheduledEvent[] = [];

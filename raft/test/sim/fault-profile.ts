@@ -33,7 +33,8 @@ export interface FaultProfile {
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   /**
-   * The lease duration, or 0 to disable leases. It is always short enough to be safe with this profile's clock drift.
+   * The lease duration, or 0 to disable leases. The duration is always short enough to be safe at this profile's
+   * maximum clock drift.
    */
   readonly leaseTicks: number;
   /** The members that have leases enabled. */
@@ -52,7 +53,8 @@ export interface FaultProfile {
   /** The mean time that a process waits for a CPU, or 0 for no CPU starvation. */
   readonly starvedMs: number;
   /**
-   * The probability that a crash only kills the process and preserves the page cache. Other crashes are power failures.
+   * The probability that a crash only kills the process, which preserves the page cache. All other crashes are power
+   * failures.
    */
   readonly killShare: number;
   readonly downMs: number;
@@ -220,7 +222,7 @@ function createMixedProfile(random: Random): FaultProfile {
     segmentBytes: random.pick([1_024, 2_048, 4_096, 16_384]) ?? 4_096,
     messageBytes: random.pick([1, 200, 1_000, 4_000]) ?? 1_000,
     inflight: random.pick([1, 2, 4, 16]) ?? 4,
-    // Encryption is slow and has little effect on the simulation, so it is rarely enabled.
+    // Enable encryption only rarely, because it is slow and has little effect on the simulation.
     encrypted: random.chance(0.03),
   };
 }
@@ -266,8 +268,8 @@ function createRivalsProfile(base: FaultProfile, random: Random): FaultProfile {
 }
 
 /**
- * A profile in which a leader in a minority partition appends entries that never commit, and then rejoins a majority
- * that has a different log.
+ * Creates a profile with frequent partitions. A leader in the minority appends entries that are never committed, and
+ * then rejoins a majority that has a different log.
  */
 function createSplitsProfile(base: FaultProfile, random: Random): FaultProfile {
   const members = random.pick([3, 4, 5, 5, 5, 6, 7]) ?? 5;
@@ -313,7 +315,7 @@ function createMembershipProfile(base: FaultProfile, random: Random): FaultProfi
   };
 }
 
-/** A profile with lease reads from partitioned or paused leaders, at maximum clock drift. */
+/** Creates a profile in which partitioned or paused leaders receive lease reads, and clock drift is at its maximum. */
 function createLeasesProfile(base: FaultProfile, random: Random): FaultProfile {
   const drift = random.chance(0.5) ? 0.05 : 0.15;
   const intervals = {

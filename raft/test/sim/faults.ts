@@ -156,8 +156,8 @@ export class FaultInjector {
   }
 
   /**
-   * Partitions the leader into a minority. The leader keeps running for a while, and replicates entries that the
-   * majority never receives.
+   * Creates a partition that leaves the leader in the minority. The leader keeps running for a while, and replicates
+   * entries that the majority never receives.
    */
   #leaveLeaderInMinority(): void {
     const { random, counts } = this.#context;
@@ -189,7 +189,7 @@ export class FaultInjector {
     if (leader === undefined) return;
     this.#context.counts.isolatedLeaders += 1;
     this.#isolate(leader);
-    // The followers' transport may mistake the partition for an exit of the leader's process.
+    // Sometimes simulate a transport that mistakes the partition for a crash of the leader's process.
     if (this.#context.random.chance(0.3)) this.#suspect(leader.id);
   }
 
@@ -259,7 +259,7 @@ export class FaultInjector {
     const member = this.#pickMember();
     if (!member.up || member.paused) return;
     counts.pauses += 1;
-    // The durations cover garbage collection pauses, stopped processes, and roughly one election timeout.
+    // The durations simulate garbage collection pauses, suspended processes, and pauses of about one election timeout.
     member.pause(random.pick([30, 150, 800, 1_200, 5_000].map((ms) => 1 + random.below(ms))) ?? tickMs);
   }
 

@@ -10,8 +10,9 @@ interface TrapOptions {
 }
 
 /**
- * Sets up worst-case scenarios for leases, which random faults produce too rarely. In each scenario, the old leader
- * keeps running while a new leader is elected, at the moment when a stale lease would do the most harm.
+ * Sets up worst-case scenarios for leases, because random faults produce such scenarios too rarely. In each scenario,
+ * the old leader keeps running while a new leader is elected. The election is timed so that a stale lease would do the
+ * most harm.
  */
 export class LeaseTraps {
   readonly #context: SimContext;
@@ -52,7 +53,8 @@ export class LeaseTraps {
 
   /**
    * Disconnects one voter from the leader until that voter's election timeout has passed. Then isolates the leader and
-   * restarts the remaining voters. The restart erases their record of recent leader contact.
+   * restarts the remaining voters. After the restart, these voters have no record of their recent contact with the
+   * leader.
    */
   #restartVoters(leader: Member, successor: Member, otherMembers: readonly Member[]): void {
     const { random } = this.#context;
@@ -82,7 +84,7 @@ export class LeaseTraps {
     for (const { id } of this.#members) if (id !== leader.id) this.#network.cut(leader.id, id);
   }
 
-  /** Makes the leader's clock as slow, and the other clocks as fast, as the profile allows. */
+  /** Slows down the leader's clock and speeds up the other clocks, as far as the profile allows. */
   #spreadClocks(leader: Member, otherMembers: readonly Member[]): void {
     const { profile, queue } = this.#context;
     leader.clock.setRate(1 - profile.drift, queue.now);

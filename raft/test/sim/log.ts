@@ -15,13 +15,14 @@ export interface LogPort {
   /** Runs a callback after a virtual delay, even if the process has crashed. */
   readonly after: (delayMs: number, run: () => void) => void;
   /**
-   * Runs a callback in the process. It is deferred while the process is paused, and dropped if the process has crashed.
+   * Runs a callback in the simulated process. The callback is deferred while the process is paused, and dropped if the
+   * process has crashed.
    */
   readonly runInProcess: (run: () => void) => void;
   readonly onFull: () => void;
   readonly onSpace: () => void;
   readonly onNewFile: () => void;
-  /** Called with the duration of a sync when it starts. A power failure during that time tears writes. */
+  /** Called when a sync starts, with the sync's duration. A power failure during the sync causes torn writes. */
   readonly onSync: (durationMs: number) => void;
 }
 
@@ -31,7 +32,10 @@ export interface QueuedSave extends Save {
 
 const retryMs = 100;
 
-/** A simulated DiskLog. It uses the production LogWriter, and writes, syncs and renames files in the same order. */
+/**
+ * Simulates DiskLog. This class uses the production LogWriter, and performs file operations in the same order as
+ * DiskLog.
+ */
 export class SimLog {
   readonly #port: LogPort;
   readonly #segments: Segments;
@@ -47,7 +51,10 @@ export class SimLog {
     this.#writer = new LogWriter(recovered);
   }
 
-  /** Starts a new segment after the recovered segments. On a full disk the member still runs, but saves nothing. */
+  /**
+   * Starts a new segment after the recovered segments. If the disk is full, the member keeps running but writes
+   * nothing.
+   */
   open(then: () => void): void {
     let opened = false;
     const once = (): void => {
@@ -98,7 +105,7 @@ export class SimLog {
     else this.#whenSpace(() => this.#rollOver(() => this.#write(batch)));
   }
 
-  /** Calls `then` once the disk has space. Reports when the disk is full, and when it has space again. */
+  /** Runs the callback once the disk has space. Also reports when the disk becomes full and when it has space again. */
   #whenSpace(then: () => void, onFull?: () => void): void {
     if (!this.#port.disk.full) {
       if (this.full) {
@@ -168,7 +175,10 @@ export class SimLog {
     this.#sync(() => this.#openSegment(then));
   }
 
-  /** A segment is renamed only after its first bytes are durable, and is used only once the rename is durable. */
+  /**
+   * Opens a new segment. The file is renamed only after its first bytes are durable, and is used only after the rename
+   * is durable.
+   */
   #openSegment(then: () => void): void {
     const { disk, segmentBytes, random, key, after, runInProcess } = this.#port;
     const salt = Buffer.alloc(saltBytes);
@@ -193,7 +203,7 @@ export class SimLog {
   }
 }
 
-/** Replays the log after a crash with the production code, and truncates a torn write like DiskLog does. */
+/** Replays the log after a crash, using the production code. Like DiskLog, this function truncates a torn write. */
 export function recoverDisk(disk: Disk, options: { readonly key: Key; readonly keepFrom: number }): ReplayedLog {
   const replay = new LogReplay({ keys: new KeyRing(options.key), keepFrom: options.keepFrom });
   for (const file of [...disk.files]) {

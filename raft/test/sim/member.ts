@@ -24,7 +24,7 @@ export class Member {
   #paused = false;
   #pauses = 0;
   /**
-   * Callbacks that are deferred until the paused process resumes. The tick callback is randomly placed first or last.
+   * The callbacks to run when the paused process resumes. The tick callback is placed either first or last, at random.
    */
   #waiting: (() => void)[] = [];
   readonly #context: SimContext;
@@ -41,7 +41,7 @@ export class Member {
     return this.#paused;
   }
 
-  /** Starts a process, which replays and syncs the log and then opens a new segment. */
+  /** Starts a process. The process replays and syncs the log, and then opens a new segment. */
   start(): void {
     if (this.up) return;
     this.up = true;
@@ -95,7 +95,7 @@ export class Member {
     this.#deliver(this.#run, () => this.process?.receive(message));
   }
 
-  /** `taken` is called once a process has received the snapshot. */
+  /** Delivers a snapshot to this member. The `taken` callback runs once a process has received the snapshot. */
   receiveSnapshot(message: Message, snapshot: StoredSnapshot, taken: () => void): void {
     this.#deliver(this.#run, () => {
       if (this.process === undefined) return;
@@ -145,7 +145,7 @@ export class Member {
     });
   }
 
-  /** Schedules a power failure during the next sync, which is when writes can be torn. */
+  /** Schedules a power failure during the next sync, because writes can be torn at that time. */
   failAtNextSync(): void {
     this.#failsAtNextSync = true;
   }

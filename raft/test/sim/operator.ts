@@ -26,7 +26,7 @@ export class Operator {
     this.#schedulePeriodically("spuriousReport", (process) => this.#reportSpuriousFailure(process));
   }
 
-  /** Proposes a random membership change, or leaves a joint configuration. */
+  /** Proposes a random membership change, or proposes leaving the joint configuration. */
   change(process: Process): void {
     const { core } = process;
     const { counts } = this.#context;
@@ -71,7 +71,10 @@ export class Operator {
     process.input(() => process.core.transferLeadership(to));
   }
 
-  /** Reports a broken connection to a member, as its transport would, or makes the member campaign. */
+  /**
+   * Simulates a false alarm: either reports to a member that a connection has broken, or makes the member start an
+   * election.
+   */
   #reportSpuriousFailure(process: Process): void {
     const { random, counts } = this.#context;
     const peerId = 1 + random.below(this.#members.length);

@@ -20,7 +20,8 @@ export interface Machine {
   /** The local monotonic clock, in ticks. */
   readonly ticks: () => number;
   /**
-   * Runs a callback after a delay. It is deferred while the process is paused, and dropped if the process has crashed.
+   * Runs a callback after a delay. The callback is deferred while the process is paused, and dropped if the process has
+   * crashed.
    */
   readonly after: (delayMs: number, run: () => void) => void;
 }
@@ -30,15 +31,15 @@ interface PendingSave {
   /** The received snapshot, if the core has accepted it. */
   readonly received: StoredSnapshot | undefined;
   /**
-   * For each acknowledgement in `messagesAfterSave`, the term of the last acknowledged entry. It is recorded early,
-   * because the log may change before the acknowledgement is sent.
+   * For each acknowledgement in `messagesAfterSave`, the term of the last acknowledged entry. The terms are recorded in
+   * advance, because the log may change before the acknowledgements are sent.
    */
   readonly lastTerms: readonly (number | undefined)[];
 }
 
 /**
- * One run of a member's process, from start to crash. It drives the real RaftCore with the same steps, in the same
- * order, as the real Driver.
+ * One run of a member's process, from start to crash. This class drives the real RaftCore with the same sequence of
+ * steps as the real Driver.
  */
 export class Process {
   readonly core: RaftCore;
@@ -143,7 +144,7 @@ export class Process {
     return this.#servedProbeRead && this.core.config.voters.length > 1;
   }
 
-  /** Calls the core and schedules an iteration to perform the effects. */
+  /** Calls the core, and schedules an iteration to perform the resulting actions. */
   input(action: () => void): void {
     this.#callCore(action);
     this.#wake();
@@ -391,9 +392,9 @@ export class Process {
 
 /**
  * Returns the core options for a member. After all faults are repaired, pre-vote and check-quorum are always enabled,
- * because the cluster might not converge without them. Without these options, a member ignores a stale leader, and
- * announces its higher term only by campaigning. If its vote requests reach only non-members, it may ignore the leader
- * forever. That is safe, but the member never catches up.
+ * because the cluster might not converge otherwise. Without these options, a member ignores a stale leader, and
+ * announces its higher term only by campaigning. If the member's vote requests reach only non-members, it may ignore
+ * the leader forever. That is safe, but the member never catches up.
  */
 function coreOptions(id: number, { profile, faultsEnabled }: SimContext): CoreOptions {
   const forceElectionGuards = !faultsEnabled && lacksElectionGuards(profile);

@@ -5,7 +5,7 @@ export type Outcome = "ok" | "fail" | "unknown";
 
 export interface WriteRequest {
   readonly proposal: Proposal;
-  /** The written value, which identifies the write; empty for a configuration change. */
+  /** The written value, which also identifies the write. The value is empty for a configuration change. */
   readonly value: string;
   readonly respond: (outcome: Outcome, index: number) => void;
 }
@@ -16,7 +16,10 @@ export interface ReadRequest {
   readonly respond: (outcome: Outcome, value: string | undefined) => void;
 }
 
-/** A process's pending writes. They are queued until they are appended, and then tracked by index. */
+/**
+ * Tracks the pending writes of a process. A write waits in a queue until it is appended to the log. After that, it is
+ * tracked by its log index.
+ */
 export class Requests {
   #queue: WriteRequest[] = [];
   readonly #appended = new Map<number, { readonly term: number; readonly request: WriteRequest }>();

@@ -1,7 +1,7 @@
 import type { SeedResult } from "./seed-pool.ts";
 import { type SimOptions, simulate } from "./simulation.ts";
 
-/** Runs one seed, and returns a failure as a result instead of throwing. */
+/** Runs one seed. If the seed fails, the failure is returned instead of thrown. */
 export function runSeed(seed: number, options: SimOptions = {}): SeedResult {
   try {
     return { kind: "ran", report: simulate(seed, options) };

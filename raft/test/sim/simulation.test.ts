@@ -8,8 +8,8 @@ import { Summary } from "./summary.ts";
 const seedsPerTest = 50;
 const seeds = soakSize({ sample: 50, full: 500 });
 /**
- * The fraction of `minimumCounts` that this run must reach. Counts vary more with few seeds, so the threshold for a
- * small run is half of the proportional value.
+ * The fraction of `minimumCounts` that this run must reach. A small run only has to reach half of its proportional
+ * share, because counts vary more when there are few seeds.
  */
 const share = soakSize({ sample: 0.05, full: 1 });
 const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({

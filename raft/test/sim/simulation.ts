@@ -38,7 +38,10 @@ export interface SimOptions {
   readonly onEvent?: (line: string) => void;
 }
 
-/** The event limit per seed, which detects livelocks. It is a hundred times the event count of a busy seed. */
+/**
+ * The maximum number of events per seed, used to detect livelocks. The limit is a hundred times the event count of a
+ * busy seed.
+ */
 const eventsMax = 3_000_000;
 
 /** The parts of the simulation that a script may use. */
@@ -48,7 +51,7 @@ export interface ScriptContext {
   readonly after: (delayMs: number, run: () => void) => void;
 }
 
-/** Thrown when a seed violates a guarantee. The message contains everything needed to investigate. */
+/** Thrown when a seed violates a guarantee. The message contains all details needed to investigate the failure. */
 class SimFailure extends Error {
   readonly seed: number;
 
@@ -155,7 +158,7 @@ class Simulation implements SimContext {
   }
 
   /**
-   * Creates the members. The initial members start from the same snapshot, and the remaining members stay empty until a
+   * Creates the members. The initial members start from the same snapshot. The other members have no state until a
    * leader contacts them.
    */
   #createMembers(): void {

@@ -4,8 +4,8 @@ import { findFollower, findLeader, isolate, stallRepeatedly } from "./script.ts"
 import { type ScriptContext, type SimOptions, simulate } from "./simulation.ts";
 
 /**
- * With default timings (100 ms ticks, 10-tick election timeout), a cluster elects one leader at startup, and another
- * only if that leader really fails.
+ * With the default timings (100 ms ticks, 10-tick election timeout), a cluster elects one leader at startup. It should
+ * elect another leader only if the first leader really fails.
  */
 
 const seconds = 1_000;

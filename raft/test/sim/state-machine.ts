@@ -49,12 +49,15 @@ export class StateMachine {
   }
 }
 
-/** `padBytes` varies the entry size, so that writes cross sector and segment boundaries in many ways. */
+/**
+ * Encodes a command. `padBytes` varies the entry size, so that writes cross sector and segment boundaries at many
+ * different offsets.
+ */
 export function encodeCommand(command: Command, padBytes: number): Uint8Array {
   return Buffer.from(`${command.kind} ${command.key} ${command.value} ${"-".repeat(padBytes)}`, "latin1");
 }
 
-/** The value that a command writes. */
+/** Returns the value that an encoded command writes. */
 export function writtenValue(data: Uint8Array): string {
   return parse(bufferText(data)).value;
 }

@@ -9,8 +9,8 @@ export class Summary {
   seeds = 0;
   events = 0;
   /**
-   * A hash of all runs. It depends only on the events of each seed, not on the order of the seeds or on the threads
-   * that ran them.
+   * A hash of all runs. The hash depends only on the events of each seed. The order of the seeds and their assignment
+   * to threads do not affect it.
    */
   fingerprint = 0;
 

@@ -2,8 +2,8 @@ import { checkEngineSupport } from "../../../model/service/engine-api.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 
 /**
- * Returns the reason why an engine with the given API minor version cannot run the spec, or undefined if the engine
- * can. This check is needed because the engine would silently ignore an unsupported field.
+ * Checks whether an engine with the given API minor version supports every field of the spec. Returns an error message,
+ * or undefined if all fields are supported. The engine itself would silently ignore an unsupported field.
  */
 export function findUnsupportedField(spec: TaskSpec, minor: number): string | undefined {
   const container = spec.ContainerSpec;
@@ -17,8 +17,9 @@ export function findUnsupportedField(spec: TaskSpec, minor: number): string | un
 }
 
 /**
- * Returns an error message if the engine warned during container creation that it ignored the CPU or swap limit.
- * Ignored memory, PID and swappiness settings are not treated as errors (see model/service/unsupported-limits.ts).
+ * Checks the engine's warnings from creating a container, and returns an error message if the engine ignored the CPU or
+ * swap limit. It is not an error if the engine ignores memory, PID or swappiness settings (see
+ * model/service/unsupported-limits.ts).
  */
 export function findDiscardedLimit({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const findWarning = (field: string, pattern: RegExp): string | undefined => {

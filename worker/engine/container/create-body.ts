@@ -13,8 +13,8 @@ import type { ContainerPlan } from "../plan.ts";
 import { buildTmpfsOptions, toMountBody } from "./mount-body.ts";
 
 /**
- * Builds the Docker API's ContainerCreate body for a planned container. Omitted fields default to the engine's or
- * image's values.
+ * Builds the body of the Docker API's ContainerCreate request. For omitted fields, the defaults of the engine or the
+ * image apply.
  */
 export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown>> {
   const spec = plan.spec.ContainerSpec;
@@ -41,8 +41,8 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
 }
 
 /**
- * Builds the settings of one network endpoint for /networks/…/connect and ContainerCreate. Without an address, the
- * engine assigns one.
+ * Builds the settings of one network endpoint, for /networks/…/connect and ContainerCreate. If no address is given, the
+ * engine assigns an address.
  */
 export function buildEndpointSettings({
   address,
@@ -84,8 +84,8 @@ function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Read
     OomScoreAdj: spec.OomScoreAdj,
     SecurityOpt: undefinedIfEmpty(buildSecurityOptions(spec.Privileges)),
     ExtraHosts: undefinedIfEmpty((spec.Hosts ?? []).flatMap(toExtraHosts)),
-    // Skein's DNS server comes first. It resolves task names, and leaves other names to the service's own DNS servers,
-    // if any.
+    // List Skein's DNS server first. It resolves task names. Other names are resolved by the service's own DNS servers,
+    // if it has any.
     Dns: undefinedIfEmpty([...networking.dns, ...(spec.DNSConfig?.Nameservers ?? [])]),
     DnsSearch: spec.DNSConfig?.Search,
     DnsOptions: undefinedIfEmpty([...(networking.dnsOptions ?? []), ...(spec.DNSConfig?.Options ?? [])]),
@@ -99,8 +99,8 @@ function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Read
 }
 
 /**
- * Returns the container settings that services configure through labels, because Docker's service API has no fields for
- * them.
+ * Returns the container settings that come from service labels. Labels are used for these settings because Docker's
+ * service API has no fields for them.
  */
 function buildFieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
   const devices = parseDevices(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
@@ -134,14 +134,15 @@ function buildResourceFields({ Resources }: TaskSpec): Readonly<Record<string, u
   };
 }
 
-/** The kernel's maximum number of processes, and the largest limit that it accepts. */
+/** The largest PID limit that the kernel accepts. It equals the kernel's maximum number of processes. */
 const maxPids = 4_194_304;
 const cpuPeriodMicros = 100_000;
 /** The quota for one million CPUs. */
 const maxCpuQuotaMicros = cpuPeriodMicros * 1_000_000;
 
 /**
- * Expresses the CPU limit as a CFS quota. With `NanoCpus`, the engine would reject a limit above the host's CPU count.
+ * Converts the CPU limit to a CFS quota. The `NanoCpus` field is not used, because the engine rejects it if it exceeds
+ * the host's CPU count.
  */
 function buildCpuQuota(nanoCpus: number): Readonly<Record<string, unknown>> {
   if (nanoCpus === 0) return {};
@@ -184,8 +185,8 @@ function decodeBase64(base64: string): string {
 }
 
 /**
- * Returns whether a tmpfs mount must be passed in HostConfig.Tmpfs, because HostConfig.Mounts supports no options other
- * than size and mode.
+ * Returns true if a tmpfs mount must be passed in HostConfig.Tmpfs. This is needed for any option other than size and
+ * mode, because HostConfig.Mounts supports only those two.
  */
 function needsHostConfigTmpfs(mount: Mount): boolean {
   return mount.Type === "tmpfs" && (mount.TmpfsOptions?.Options ?? []).length > 0;

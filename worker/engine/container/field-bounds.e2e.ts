@@ -6,8 +6,8 @@ import { acceptedCases, type BoundCase, rejectedCases } from "../test/field-boun
 import { parseCase } from "../test/parsed-case.ts";
 
 /*
- * Checks that managers reject exactly those field values that every Docker Engine rejects. field-bounds.test.ts runs
- * the cases against the managers' parser, and this test runs them against the real engine at SKEIN_ENGINE_SOCKET.
+ * Managers should reject a field value if and only if every Docker Engine rejects it. This test runs the cases against
+ * the real engine at SKEIN_ENGINE_SOCKET. field-bounds.test.ts runs the same cases against the managers' parser.
  */
 
 const engine = new DockerEngine(

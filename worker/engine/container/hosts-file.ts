@@ -18,7 +18,7 @@ const target = "/etc/hosts";
  */
 export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
-  // Leave the file to the engine if an entry uses "host-gateway", because only the engine can resolve that name.
+  // Let the engine write the file if an entry uses "host-gateway", because only the engine can resolve that name.
   const hasOnlyAddresses = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
   return (
     networking.attachments.length > 1 &&

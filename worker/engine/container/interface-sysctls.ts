@@ -5,8 +5,8 @@ const minApiMinorForEndpointSysctls = 48;
 const option = "com.docker.network.endpoint.sysctls";
 
 /**
- * Moves the sysctls for eth0 to the place where the engine's API version expects them. Newer engines take them as a
- * driver option of the first network, with IFNAME in place of the interface name.
+ * Passes the sysctls for eth0 in the form that the engine's API version requires. Newer engines expect them as a driver
+ * option of the first network, with IFNAME in place of the interface name.
  */
 export function withInterfaceSysctls(plan: ContainerPlan, minor: number): ContainerPlan {
   const all = Object.entries(plan.spec.ContainerSpec.Sysctls ?? {});

@@ -15,8 +15,8 @@ const socketPath = assertPresent(
 const image = process.env["SKEIN_ENGINE_IMAGE"] ?? "busybox:latest";
 
 /**
- * The container's script. Files control what it prints and how it exits. It traps SIGTERM, which a shell running as PID
- * 1 would ignore.
+ * The script that the container runs. Tests create files to control what the script prints and how it exits. The script
+ * traps SIGTERM, because a shell that runs as PID 1 would otherwise ignore that signal.
  */
 const script = `
 trap 'exit 143' TERM

@@ -143,7 +143,7 @@ export class DockerEngine implements Engine {
 
   async signal(containerId: string, signal: string): Promise<void> {
     const call = this.#http.call({ method: "POST", path: `/containers/${containerId}/kill`, query: { signal } });
-    // 409 means that the container has already stopped, which was the goal.
+    // Ignore status 409, which means that the container has already stopped.
     await ignoreError("absent", ignoreError("conflict", call));
   }
 
@@ -165,7 +165,7 @@ export class DockerEngine implements Engine {
   }
 
   async removeImage(idOrName: string): Promise<void> {
-    // Removes the image by ID. Removing it by name would fail for a name with both a tag and a digest, because the
+    // Remove the image by ID. Removing it by name would fail if the name has both a tag and a digest, because the
     // engine does not store such names.
     const id = await this.imageId(idOrName);
     if (id !== undefined) await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
@@ -211,7 +211,8 @@ export class DockerEngine implements Engine {
   async #events(filters: object, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
     const event = ["start", "die", "destroy", "rename", "health_status"];
     const query = { filters: JSON.stringify({ type: ["container"], event, ...filters }) };
-    // The engine sends the headers once it has subscribed, so no later event is missed.
+    // The engine sends the response headers only after it has subscribed to events, so no event after this point is
+    // missed.
     return parseEvents(await this.#http.open({ path: "/events", query, signal, isLongLived: true }));
   }
 
@@ -309,7 +310,7 @@ async function* parseEvents(response: AsyncIterable<Buffer>): AsyncIterable<Cont
   throw new EngineError("away", "the engine closed its event stream");
 }
 
-/** Returns the response, or undefined if the call failed with an EngineError of that kind. */
+/** Returns the response. Returns undefined if the call failed with an EngineError of the given kind. */
 async function ignoreError(kind: EngineFailure, response: Promise<unknown>): Promise<unknown> {
   try {
     return (await response) ?? true;

@@ -7,7 +7,10 @@ import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { DockerEngine } from "./client.ts";
 
-/** Starts an engine that runs exec commands on this host. It drops the output that follows the first `outputLimit` bytes. */
+/**
+ * Starts a fake engine that runs exec commands on this host. The engine discards all output after the first
+ * `outputLimit` bytes.
+ */
 async function startEngine(outputLimit = Number.POSITIVE_INFINITY) {
   const directory = mkdtempSync(`${tmpdir()}/skein-engine-`);
   const socket = `${directory}/engine.sock`;

@@ -77,7 +77,7 @@ async function readOutput(
     createError: () => new EngineError("refused", "the engine sent an invalid exec stream"),
   });
   let messages = Buffer.alloc(0);
-  /** The last bytes of the output. They are held back because they may be the end marker. */
+  /** The last bytes of the output. They are not passed on yet, because they may be part of the end marker. */
   let tail = Buffer.alloc(0);
   try {
     for await (const chunk of socket) {
@@ -120,12 +120,12 @@ function startExec(socketPath: string, path: string, signal: AbortSignal): Promi
 }
 
 /**
- * Kills an exec process and its children directly, because the Engine API cannot stop them. The container runtime
- * starts the exec process as the leader of its own process group.
+ * Kills an exec process and its children directly, because the Engine API cannot stop them. They can be killed
+ * together, because the container runtime starts each exec process in a new process group.
  */
 async function killExec({ Running, Pid }: ExecInspection, containerId: string): Promise<void> {
   if (!Running || Pid <= 1) return;
-  // Check that the PID belongs to the container. If skeind and the engine are in different PID namespaces, it could be
-  // an unrelated process.
+  // Check that the PID belongs to the container. If skeind and the engine are in different PID namespaces, the PID
+  // could refer to an unrelated process.
   if ((await readFile(`/proc/${Pid}/cgroup`, "utf8")).includes(containerId)) process.kill(-Pid, "SIGKILL");
 }

@@ -10,8 +10,8 @@ const settingsFile = "/etc/containerd/config.toml";
 const defaultDirectory = "/var/lib/containerd";
 
 /**
- * Returns the directory that stores images and container file systems. With the containerd image store (the usual setup
- * since Docker Engine 29), this is containerd's directory, which the API does not report.
+ * Returns the directory that stores images and container file systems. Since Docker Engine 29, engines usually use the
+ * containerd image store. The result is then containerd's directory, which the API does not report.
  */
 export function getImageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInfo, settings = settingsFile): string {
   const usesContainerdStore = (DriverStatus ?? []).some(
@@ -24,7 +24,10 @@ export function getImageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInf
   return existsSync(settings) ? parseContainerdRoot(readFileSync(settings, "utf8")) : defaultDirectory;
 }
 
-/** Reads containerd's top-level `root` setting, which precedes all sections of the file. */
+/**
+ * Reads the top-level `root` setting from containerd's configuration file. Top-level settings come before the first
+ * section.
+ */
 function parseContainerdRoot(toml: string): string {
   const [general = ""] = toml.split(/^\s*\[/m, 1);
   return /^\s*root\s*=\s*(["'])(.+?)\1/m.exec(general)?.[2] ?? defaultDirectory;

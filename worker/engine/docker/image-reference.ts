@@ -6,7 +6,7 @@ export function buildPullQuery(image: string): { readonly fromImage: string; rea
   return { fromImage: name, tag: name === image ? "latest" : image.slice(name.length + 1) };
 }
 
-/** A colon before the last slash separates a registry port, not a tag. */
+/** Removes the tag from an image name. A colon before the last slash introduces a registry port, not a tag. */
 function withoutTag(name: string): string {
   const colon = name.lastIndexOf(":");
   return colon > name.lastIndexOf("/") ? name.slice(0, colon) : name;

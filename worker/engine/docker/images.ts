@@ -41,12 +41,12 @@ export interface ImageInspection {
 }
 
 /**
- * Returns the digest of the image in the registry that `image` refers to. Returns undefined if the image was only built
- * or loaded locally.
+ * Returns the image's digest in the registry that is named in `image`. Returns undefined if the image was only built or
+ * loaded locally.
  */
 export function findRegistryDigest(image: string, { RepoDigests, Descriptor }: ImageInspection): string | undefined {
-  // With the containerd image store, every image has a digest, even if it was never pulled. So detect locally built and
-  // loaded images by their name annotation, which pulled images do not have.
+  // With the containerd image store, every image has a digest, even if it was never pulled. Check the name annotation
+  // instead. Only locally built or loaded images have that annotation.
   if (Descriptor?.annotations?.["io.containerd.image.name"] !== undefined) return undefined;
   const repository = getRepository(image);
   return RepoDigests?.find((reference) => reference.startsWith(`${repository}@`))?.split("@")[1];

@@ -17,7 +17,7 @@ export async function* parseJsonLines(stream: AsyncIterable<unknown>): AsyncIter
       if (rest.length > limits.engineLineMax) {
         throw new EngineError("away", `the engine sent a line of more than ${limits.engineLineMax} characters`);
       }
-      // Only the new chunk is searched for newlines, because a long line spans many chunks.
+      // Search only the new chunk for newlines, so that a long line is not scanned again for every chunk.
       const last = others.pop();
       if (last === undefined) continue;
       for (const line of [rest, ...others]) if (line.trim() !== "") yield JSON.parse(line);

@@ -4,9 +4,9 @@ import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkResponse } from "./responses.ts";
 
 /**
- * If the network refers to a config-only network, copies the config-only network's settings into the create request.
- * `ConfigFrom` cannot be used, because the engine rejects a request with both `ConfigFrom` and labels. Skein needs the
- * labels to identify its networks.
+ * If the network refers to a config-only network, copies the settings from there into the create request. `ConfigFrom`
+ * cannot be used: Skein needs labels to identify its networks, and the engine rejects a request with both `ConfigFrom`
+ * and labels.
  */
 export async function withConfig(
   body: Readonly<Record<string, unknown>>,
@@ -25,8 +25,8 @@ export async function withConfig(
 }
 
 /**
- * Adds the network's name to an error from one of the engine's built-in network drivers, because their errors do not
- * name the network.
+ * Adds the network's name to an error message. The engine's built-in network drivers do not include the name in their
+ * errors.
  */
 export function withNetworkName(error: unknown, { name, driver }: EngineNetwork): unknown {
   if (!(error instanceof EngineError) || error.kind === "away" || !localDrivers.includes(driver)) return error;

@@ -8,8 +8,8 @@ const lineFeed = 10;
 const space = 32;
 
 /**
- * Splits a container's log stream, requested with timestamps, into lines. The log of a container with a TTY has no
- * frames and no stderr.
+ * Splits a container's log stream into lines. The stream must have been requested with timestamps. If the container has
+ * a TTY, the stream has no frames and no stderr.
  */
 export class LogFrames {
   readonly #tty: boolean;
@@ -28,7 +28,10 @@ export class LogFrames {
     this.#tty = tty;
   }
 
-  /** Returns the lines that the chunk completes. Throws EngineError "refused" for an oversized frame. */
+  /**
+   * Adds a chunk, and returns all lines that are now complete. Throws an EngineError of kind "refused" if a frame is
+   * too large.
+   */
   push(chunk: Uint8Array): readonly LogLine[] {
     if (this.#tty) return this.#pushTty(chunk);
     return this.#frames

@@ -2,7 +2,7 @@ import { isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import type { EngineInfo } from "../engine.ts";
 
-/** An item of `GET /plugins`. A type looks like "docker.volumedriver/1.0". */
+/** One item in the response of `GET /plugins`. Plugin types have the form "docker.volumedriver/1.0". */
 interface PluginResponse {
   readonly Name: string;
   readonly Enabled: boolean;
@@ -19,7 +19,8 @@ const typeNames: Readonly<Record<string, string>> = {
 };
 
 /**
- * Adds the enabled plugins from `docker plugin install`. The engine's `/info` omits them, except for network plugins.
+ * Adds the enabled plugins that were installed with `docker plugin install`. Of these plugins, the engine's `/info`
+ * lists only the network plugins.
  */
 export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed: Plugins): Promise<Plugins> {
   const response = await http.call({ path: "/plugins" }).catch((error: unknown) => {

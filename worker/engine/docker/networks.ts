@@ -29,8 +29,8 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
 
 /**
  * Removes the network if it is attachable, and returns whether it was removed. Older Skein versions created attachable
- * networks, and the flag can be changed only by recreating the network. The network is kept while any container refers
- * to it. Recreating the network changes its ID, which would prevent a stopped container from starting.
+ * networks, and the flag can be changed only by recreating the network. The network is kept if any container refers to
+ * it, because a recreated network has a new ID, and a stopped container could then no longer start.
  */
 async function removeIfAttachable(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<boolean> {
   if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;
@@ -114,7 +114,8 @@ export async function removeDockerNetwork(http: DockerHttp, name: string): Promi
 }
 
 function matchesDesiredNetwork(found: NetworkResponse, desired: EngineNetwork): boolean {
-  // Compare networks with built-in drivers only by their network id label, because the engine modifies their settings.
+  // If the network uses a built-in driver, compare only its network ID label, because the engine modifies the other
+  // settings.
   const id = localDrivers.includes(desired.driver) ? desired.labels["skein.network"] : undefined;
   if (id !== undefined) return found.Labels?.["skein.network"] === id;
   const subnets = (found.IPAM.Config ?? []).map(({ Subnet }) => Subnet);

@@ -4,9 +4,9 @@ import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import type { Pause } from "../engine.ts";
 
 /**
- * A watchdog script that pauses a container and later unpauses it. It runs as a separate process, so the container is
- * unpaused even if skeind is killed or hangs. If skeind sent the pause request itself and then died, that request could
- * arrive after the watchdog's unpause request.
+ * A watchdog script that pauses a container and later unpauses it. The script runs as a separate process, so the
+ * container is unpaused even if skeind is killed or hangs. The watchdog also sends the pause request. If skeind sent
+ * that request and then died, the request could arrive after the watchdog's unpause request.
  */
 const watchdogScript = `
 const [socketPath, id, maxMs] = process.argv.slice(1);
@@ -62,7 +62,7 @@ export async function pauseContainer(
   watchdog.on("error", onExit).on("close", (code, signal) => onExit(signal ?? code));
   watchdog.stdin.on("error", () => undefined); // Ignore pipe errors, because `onExit` handles the exit of the watchdog.
   watchdog.stdout.once("data", (line: Buffer) => resolve(JSON.parse(line.toString())));
-  /** Detaches from the watchdog process, which keeps trying to unpause the container on its own. */
+  /** Detaches from the watchdog process. The watchdog keeps trying to unpause the container independently. */
   const detach = (): void => {
     watchdog.stdin.destroy();
     watchdog.stdout.destroy();

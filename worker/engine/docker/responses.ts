@@ -5,8 +5,8 @@ import type { ContainerNetwork, ContainerState, ContainerStatus, Health } from "
 import type { ContainerEvent, ContainerListing, EngineInfo } from "../engine.ts";
 
 /*
- * Docker API (1.41) response types with the fields that Skein reads, and their conversion to Skein's types. Go encodes
- * absent lists and maps as null.
+ * Types for the responses of Docker API 1.41, and functions that convert them to Skein's types. The types include only
+ * the fields that Skein reads. Go encodes absent lists and maps as null.
  */
 
 export interface InspectResponse {
@@ -46,7 +46,7 @@ export interface InspectResponse {
 
 export interface CreateResponse {
   readonly Id: string;
-  /** Includes any requested limits that the engine did not apply. */
+  /** The engine's warnings. They mention any requested limits that the engine did not apply. */
   readonly Warnings?: readonly string[] | null;
 }
 
@@ -54,7 +54,10 @@ export interface ListResponse {
   readonly Id: string;
   readonly Names: readonly string[] | null;
   readonly State: string;
-  /** A status text, such as "Up 2 minutes (healthy)". No other field in a container list shows the health. */
+  /**
+   * A status text, such as "Up 2 minutes (healthy)". In a container list, this is the only field that shows the health
+   * status.
+   */
   readonly Status: string;
   readonly Labels: Readonly<Record<string, string>> | null;
   readonly Mounts?: readonly { readonly Name?: string; readonly RW: boolean }[] | null;
@@ -127,9 +130,9 @@ export function toContainerStatus(response: InspectResponse): ContainerStatus {
 }
 
 /**
- * Returns whether the container is marked as unhealthy only because it was paused. The engine sets that status on a
- * pause, and keeps it until the next successful health check. The container is really unhealthy only if enough
- * consecutive checks have failed.
+ * Returns true if the container is marked as unhealthy only because it was paused. The engine sets that status when it
+ * pauses a container, and keeps it until the next successful health check. The container is really unhealthy only if
+ * enough consecutive checks have failed.
  */
 function isUnhealthyFromPause({ Config, State: { Running, Health } }: InspectResponse): boolean {
   const retries = Config.Healthcheck?.Retries || defaultHealthRetries;
@@ -200,8 +203,8 @@ function hasSecurityOption({ SecurityOptions }: InfoResponse, name: string): boo
 }
 
 /**
- * Returns the host UID and GID that root in a container is mapped to with userns-remap. The API does not report this
- * mapping, so it is parsed from the engine's data directory, which is named "UID.GID".
+ * With userns-remap, returns the host UID and GID of the containers' root user. The API does not report these IDs, so
+ * they are parsed from the name of the engine's data directory, which is "UID.GID".
  */
 function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
   const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];
@@ -229,7 +232,7 @@ function parseHealth(status: string | undefined): Health {
   return status === "starting" || status === "healthy" || status === "unhealthy" ? status : "none";
 }
 
-/** Returns the port number of a value such as "80/tcp", or nothing for other protocols. */
+/** Parses a value such as "80/tcp", and returns a list with the port number. The list is empty for other protocols. */
 function parseTcpPort(exposed: string): readonly number[] {
   const [port, protocol] = exposed.split("/");
   return protocol === "tcp" ? [Number(port)] : [];

@@ -26,11 +26,13 @@ const relistIntervalMs = 5 * 60_000;
  */
 const emptyCheckIntervalMs = 3_000;
 
-/** Docker Engine's volumes. Their files are read from the host's file system. */
+/**
+ * Provides access to Docker Engine's volumes. The files in the volumes are read directly from the host's file system.
+ */
 export class DockerVolumeStore implements VolumeStore {
   readonly #http: Pick<DockerHttp, "call" | "open">;
   readonly #id: () => Promise<string>;
-  /** The directory of each local volume, as of the last time that the volumes were listed. */
+  /** The directory of each local volume, from the most recent volume listing. */
   #directories: ReadonlyMap<string, string | undefined> = new Map();
 
   constructor(http: Pick<DockerHttp, "call" | "open">, id: () => Promise<string>) {
@@ -45,7 +47,7 @@ export class DockerVolumeStore implements VolumeStore {
   async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
     const filters = { type: ["volume", "container"], event: ["create", "destroy", "start", "die"] };
     const query = { filters: JSON.stringify(filters) };
-    // The stream is opened before the first listing, so that no change is missed in between.
+    // Open the event stream before listing the volumes for the first time, so that no change is missed.
     const stream = await this.#http.open({ path: "/events", query, signal, isLongLived: true });
     const changes = new VolumeEvents(stream);
     let listedVolumes: readonly ListedVolume[] = [];
@@ -124,7 +126,10 @@ class VolumeEvents {
     this.#read(stream).then(fail, fail);
   }
 
-  /** Returns the named volumes that were created or removed, and whether a container has started or exited. */
+  /**
+   * Returns the events since the last call: which named volumes were created or removed, and whether any container
+   * started or exited.
+   */
   take(): { readonly volumes: ReadonlySet<string>; readonly containers: boolean } {
     if (this.#failure !== undefined) throw this.#failure;
     const changed = { volumes: this.#volumes, containers: this.#hasContainerEvents };
@@ -134,8 +139,8 @@ class VolumeEvents {
   }
 
   /**
-   * Waits up to `ms` for a volume event. A container event only shortens the wait instead of ending it, so that a burst
-   * of container events causes a single check.
+   * Waits up to `ms` for a volume event. A container event shortens the wait but does not end it immediately, so that a
+   * burst of container events causes only one check.
    */
   async wait(ms: number, { forContainers }: { readonly forContainers: boolean }): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -185,8 +190,8 @@ function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content:
 }
 
 /**
- * Returns the host directory with the volume's files. Returns undefined if the files are visible only while a container
- * mounts the volume, or are not on this host.
+ * Returns the host directory that contains the volume's files. Returns undefined if the files are not on this host, or
+ * are visible only while a container mounts the volume.
  */
 function getVolumeDirectory({ Driver, Options, Mountpoint }: ListedVolume): string | undefined {
   const { device = "", o = "" } = Options ?? {};
@@ -195,7 +200,7 @@ function getVolumeDirectory({ Driver, Options, Mountpoint }: ListedVolume): stri
   return o.split(",").some((option) => option === "bind" || option === "rbind") ? device : undefined;
 }
 
-/** An unreadable directory is assumed to contain data. A missing directory is empty. */
+/** Returns true if the directory is empty or missing. An unreadable directory is assumed to contain data. */
 async function isEmpty(directory: string | undefined): Promise<boolean> {
   if (directory === undefined) return false;
   try {
@@ -212,7 +217,7 @@ async function measureDirectory(root: string, device: number, signal: AbortSigna
   const hardLinks = new Set<number>();
   const directories = [root];
   for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
-    // Applications may remove files during the walk.
+    // Ignore errors, because applications may remove files while the directory tree is being read.
     for await (const entry of await opendir(directory).catch(() => [])) {
       signal.throwIfAborted();
       const path = join(directory, entry.name);

@@ -1,6 +1,6 @@
 /**
- * An async queue that consumers iterate over while producers push values. The iteration stops on `end`, `fail` or the
- * signal.
+ * An async queue. Producers push values, and consumers iterate over them. The iteration stops when `end` or `fail` is
+ * called, or when the signal aborts.
  */
 export class AsyncQueue<Value> implements AsyncIterable<Value> {
   readonly #values: Value[] = [];

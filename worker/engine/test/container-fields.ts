@@ -196,7 +196,9 @@ export const kernelCases: readonly FieldCase[] = [
   taskCase("swappiness", { Resources: { MemorySwappiness: 10 } }, { MemorySwappiness: 10 }),
 ];
 
-/** Cases for containers that some hosts cannot start. The test only creates these containers. */
+/**
+ * Test cases with containers that some hosts cannot start. The test creates these containers but does not start them.
+ */
 export const unstartedCases: readonly FieldCase[] = [
   hostConfigCase("privileged", { Labels: { "skein.privileged": "true" } }, { Privileged: true }),
   hostConfigCase(
@@ -216,7 +218,7 @@ export const fieldCases: readonly FieldCase[] = [...process, ...host, ...privile
 /** The fields that have no test case here, because the worker mounts secrets and configs as files. */
 export const workerFields: readonly (keyof ContainerSpec)[] = ["Secrets", "Configs"];
 
-/** All container spec fields. Adding a field to the model fails to compile until it is listed here. */
+/** Lists all container spec fields. If a field is added to the model but not to this list, compilation fails. */
 export const allFields: Readonly<Record<keyof ContainerSpec, true>> = {
   Image: true,
   Labels: true,

@@ -28,7 +28,10 @@ const deadlineMs = 20_000;
 const ownerLabel = "skein.contract";
 const prefix = "skein-contract";
 
-/** Tests that every Engine implementation must pass, both the real Docker Engine and the in-memory fake. */
+/**
+ * Defines the tests that every Engine implementation must pass. They run against both the real Docker Engine and the
+ * in-memory fake.
+ */
 export function engineContract(name: string, open: () => Promise<EngineFixture>): void {
   describe(name, () => {
     let fixture: EngineFixture;

@@ -14,9 +14,7 @@ export interface BoundCase {
 const mebibyte = 1024 * 1024;
 const longName = "a".repeat(255);
 
-/**
- * Every engine runs containers with these values, including the values that mean "none" or "default" in Docker Swarm.
- */
+/** Values that every engine accepts. They include the values that mean "none" or "default" in Docker Swarm. */
 export const acceptedCases: readonly BoundCase[] = [
   { what: "nothing", container: { Command: [""], Args: ["/bin/sleep", "60"], Dir: "", User: "", StopSignal: "" } },
   ...fieldCases("Env", [["A=1", "A", "a b=", "A=="]]),
@@ -76,7 +74,7 @@ export const acceptedCases: readonly BoundCase[] = [
   ]),
 ];
 
-/** No engine creates or starts a container with one of these values. */
+/** Values that every engine rejects, either when it creates the container or when it starts it. */
 export const rejectedCases: readonly BoundCase[] = [
   { what: "Command", container: { Command: [""], Args: [] } },
   ...fieldCases("Env", [[""], ["=1"], ["A=\0"]]),
@@ -156,8 +154,8 @@ export const rejectedCases: readonly BoundCase[] = [
 ];
 
 /**
- * Values that only some engines accept, depending on their version, host, plugins or the image. Managers must not
- * reject them.
+ * Values that only some engines accept, depending on the engine version, the host, the plugins or the image. Managers
+ * must not reject these values.
  */
 export const nodeDependentCases: readonly BoundCase[] = [
   ...fieldCases("CapabilityAdd", [["BPF"], ["CAP_PERFMON"], ["CHECKPOINT_RESTORE"], ["ALL"]]),

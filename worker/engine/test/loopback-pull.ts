@@ -15,8 +15,8 @@ interface Manifest {
 }
 
 /**
- * Pulls "127.0.0.1:PORT/NAME@DIGEST" over HTTP as an engine does: it requests only the layers that are not in `layers`,
- * and verifies every digest. Adds the new layers to `layers`, and returns the image's ID.
+ * Pulls "127.0.0.1:PORT/NAME@DIGEST" over HTTP like a real engine. Requests only the layers that are missing from
+ * `layers`, and verifies every digest. Adds the new layers to `layers`, and returns the image's ID.
  */
 export async function pullFromLoopback(reference: string, request: PullRequest, layers: Set<string>): Promise<string> {
   const [, address, name, root = ""] = /^([^/]+)\/(.+)@(.+)$/.exec(reference) ?? [];

@@ -29,7 +29,7 @@ export class MemoryVolumeStore implements VolumeStore {
     }
   }
 
-  /** A volume with data has 1,024 bytes. */
+  /** Reports a fixed size of 1,024 bytes for any volume that contains data. */
   async measure(name: string): Promise<number | undefined> {
     const content = this.#contents.get(name);
     return content === "data" ? 1_024 : content === "empty" ? 0 : undefined;

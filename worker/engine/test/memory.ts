@@ -46,17 +46,14 @@ export type MemoryCall = "pull" | "create" | "start" | "signal" | "remove" | "co
  */
 export class MemoryEngine implements Engine {
   /**
-   * The names of the local images. An image is listed by its ID if its tag now points to another image. A pull copies
-   * images from `registry` into this set.
+   * The names of the local images. If an image's tag has moved to another image, the old image is listed by its ID. A
+   * pull copies images from `registry` into this set.
    */
   readonly images = new Set<string>();
   readonly registry = new Set<string>();
   /** The digests of the layers that were pulled from the image store. */
   readonly layers = new Set<string>();
-  /**
-   * The new image ID of each tag that was changed to point to another image. Local tags and registry tags are tracked
-   * separately.
-   */
+  /** Maps each tag that has moved to the ID of its new image. Local tags and registry tags are tracked separately. */
   readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
   /** Set this field to let the image cache contact registries. */
   registries: EngineInfo["registries"];
@@ -65,13 +62,13 @@ export class MemoryEngine implements Engine {
   /** Makes pulls fail with a registry timeout. */
   isRegistrySilent = false;
   /**
-   * Makes container starts hang, as with a very slow volume. Requests about those containers then fail, as they do with
-   * a real engine.
+   * Makes container starts hang, as if a volume were very slow. As with a real engine, other requests for those
+   * containers then fail.
    */
   startsHang = false;
   /** The names of containers that appear in `list` but cannot be inspected. */
   readonly damaged = new Set<string>();
-  /** The names of containers that appear in `list`, but for which all other requests time out. */
+  /** The names of busy containers. They appear in `list`, but all other requests for them time out. */
   readonly busy = new Set<string>();
   /** Makes every call time out, while the event streams stay open. */
   hangs = false;
@@ -81,7 +78,7 @@ export class MemoryEngine implements Engine {
   volumeRoot: string | undefined;
   /** Every local volume that this engine creates is reported as containing data. */
   readonly volumeStore = new MemoryVolumeStore();
-  /** The IDs of the paused containers. Aborting a controller makes that pause expire. */
+  /** Maps the ID of each paused container to an AbortController. Aborting the controller makes the pause expire. */
   readonly paused = new Map<string, AbortController>();
   /** Runs the commands of `exec`. */
   onExec: (request: ExecRequest, plan: ContainerPlan) => Promise<ExecResult> = async () => ({
@@ -365,7 +362,8 @@ export class MemoryEngine implements Engine {
     if (this.busy.has(fake.status.name)) throw new EngineError("away", "the engine did not respond");
     const isRequested = ({ stream }: LogLine): boolean => request[stream];
     const before = fake.lines.filter(isRequested);
-    // No log line can be missed here, because no `await` has occurred since `before` was read.
+    // No log line is missed between the two reads, because there is no `await` between reading `before` and subscribing
+    // here.
     const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
     const since = parseSince(request.since);

@@ -15,8 +15,8 @@ const retryMs = 5_000;
 
 /**
  * Moves restored data into the service's volumes by renaming directories. The planned renames are saved to disk first,
- * so that skeind can finish them after a restart. The job ends only when either all volumes have the new data, or all
- * volumes have their old data again.
+ * so that skeind can finish them after a restart. The operation is all-or-nothing: the job ends only when all volumes
+ * have the new data, or all volumes have their old data again.
  */
 export async function installVolumes(
   id: string,

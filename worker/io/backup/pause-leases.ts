@@ -7,8 +7,8 @@ import type { BackupStore } from "./store.ts";
 
 /**
  * Pauses containers for a backup, and guarantees that they are unpaused again. A watchdog process unpauses a container
- * if skeind dies or the time limit expires. In case the watchdog is killed too, each pause is also recorded on disk as
- * a lease, so that skeind can unpause the container later.
+ * if skeind dies or the time limit expires. Each pause is also recorded on disk, and this record is called a lease. If
+ * the watchdog is killed too, skeind uses the lease to unpause the container later.
  */
 export class PauseLeases {
   readonly #engine: Engine;
@@ -52,14 +52,17 @@ export class PauseLeases {
       const results = await Promise.all([...pauses].map(([id, pause]) => this.#unpause(id, pause)));
       stayedPaused = results.every((wasPaused) => wasPaused);
       for (const id of containerIds) this.#heldContainerIds.delete(id);
-      await pendingWork?.catch(() => undefined); // Wait for `work` to stop. Its error has already been thrown.
-      await this.#store.save().catch(() => undefined); // Ignore errors, because a leftover lease is harmless.
+      await pendingWork?.catch(() => undefined); // Wait for `work` to stop. Ignore its error here, because it has already been thrown above.
+      await this.#store.save().catch(() => undefined); // Ignore errors. If saving fails, an outdated lease stays on disk, which is harmless.
     }
     if (!stayedPaused) throw new Error("the task was unpaused or stopped before the backup had read all files");
     return result;
   }
 
-  /** Unpauses the containers that have a lease on disk but no running job. Returns whether any lease was removed. */
+  /**
+   * Unpauses the containers that are recorded on disk as paused, but that no running job is using. Returns true if any
+   * record was removed.
+   */
   async releaseAbandoned(): Promise<boolean> {
     const abandonedIds = [...this.#store.paused].filter((id) => !this.#heldContainerIds.has(id));
     for (const id of abandonedIds) {
@@ -75,16 +78,16 @@ export class PauseLeases {
       await this.#store.save();
       return await this.#engine.pause(id, maxMs);
     } catch (error) {
-      // Drop the lease if the pause definitely failed, so that a container that a user has paused is not unpaused
-      // later. Keep the lease if the engine is unavailable, because the outcome is then unknown.
+      // If the pause definitely failed, delete its record. Otherwise skeind could later unpause a container that a user
+      // has paused. If the engine is unavailable, the outcome is unknown, so keep the record.
       if (!isEngineError(error, "away")) this.#store.paused.delete(id);
       throw new Error(`failed to pause the task: ${getErrorMessage(error)}`);
     }
   }
 
   /**
-   * Unpauses a container and drops its lease. If the engine is unavailable, the lease is kept, and `releaseAbandoned`
-   * unpauses the container later.
+   * Unpauses a container and deletes the record of the pause. If the engine is unavailable, the record is kept, and
+   * `releaseAbandoned` unpauses the container later.
    */
   async #unpause(id: string, pause: Pause): Promise<boolean> {
     const wasPaused = await pause.unpause().catch(() => undefined);

@@ -4,12 +4,12 @@ import type { Instant } from "../../../base/clock.ts";
 import { unlessMissing } from "../state/journal.ts";
 
 /*
- * restic skips a file whose size and timestamps are the same as in the parent snapshot. This can miss changes if the
- * parent snapshot was taken while the application was running: timestamps are coarse, and a write through mmap updates
- * them only if the page was clean. To make restic read such files again, their change time (ctime) is updated before
- * the final pass of a backup.
+ * restic skips a file whose size and timestamps are the same as in the parent snapshot. If the parent snapshot was
+ * taken while the application was running, restic can therefore miss changes: timestamps are coarse, and a write
+ * through mmap updates them only if the page was clean. To make restic read such files again, Skein updates their
+ * change time (ctime) before the final pass of a backup.
  *
- * Paths are buffers, because file names need not be valid UTF-8.
+ * Paths are buffers, because file names may not be valid UTF-8.
  */
 
 const slash = Buffer.from("/");
@@ -20,7 +20,7 @@ export async function findRecentFiles(root: string, since: Instant, signal: Abor
   const found: Buffer[] = [];
   const directories: Buffer[] = [await realpath(root, "buffer")];
   for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
-    // The application may remove or replace files during the walk.
+    // Ignore errors, because the application may remove or replace files while the directory tree is being read.
     for (const name of await readdir(directory, "buffer").catch(() => [])) {
       signal.throwIfAborted();
       const path = Buffer.concat([directory, slash, name]);

@@ -53,8 +53,8 @@ export async function restoreBackup(
         );
       stream.resume(); // Read the rest of the dump, because restic verifies data as it is read.
     };
-    // If restic fails, kill the restore command before closing its input, so that it cannot mistake a partial dump for
-    // a complete dump.
+    // If restic fails, kill the restore command before closing its input. Otherwise the command could mistake a partial
+    // dump for a complete dump.
     const steps = [repository.dump(dump.snapshot.id, dumpFileName, stream, loadSignal), consumeDump()];
     await Promise.all(steps.map((step) => step.catch((error: unknown) => failureController.abort(error))));
     failureController.signal.throwIfAborted();
@@ -69,8 +69,8 @@ export async function restoreBackup(
         requireSuccessfulExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
     });
   }
-  // Flush the restored files, because restic does not. Otherwise a power loss could leave them empty after they have
-  // replaced the service's data.
+  // Flush the restored files to disk, because restic does not flush them. Otherwise a power loss could leave the files
+  // empty after they have replaced the service's data.
   if (directories.length > 0) await promisify(execFile)("sync", ["-f", ...directories], { signal });
   return bytes === 0 ? {} : { bytes };
 }
@@ -91,7 +91,7 @@ async function createStagingVolumes(
   const { engine, store } = context;
   await removeStagingResources(context, store, runId);
   const names = job.volumes.map(({ stagingName }) => stagingName);
-  // Never reuse an existing volume, because staging volumes are removed later.
+  // Never use an existing volume for staging, because staging volumes are deleted afterwards.
   for (const name of names)
     if ((await engine.volume(name)) !== undefined)
       throw new Error(`failed to create the staging volume ${name}: it already exists`);
@@ -106,14 +106,14 @@ async function createStagingVolumes(
 }
 
 /**
- * restic restores the volume's root as a subdirectory of the mount point. This function moves that subdirectory up to
- * replace the mount point, which preserves its metadata.
+ * restic restores the volume's root directory as a subdirectory of the mount point. This function replaces the mount
+ * point with that subdirectory, so that the root directory keeps its metadata.
  */
 async function moveRestoredRootToMountPoint(directory: string): Promise<void> {
   const [name, ...others] = await readdir(directory);
   const root = join(directory, name ?? "");
-  // Reject a symbolic link in place of the root directory, because it could give the service access to any directory on
-  // the host.
+  // Reject a restored root directory that is a symbolic link. The link could give the service access to any directory
+  // on the host.
   if (name === undefined || others.length > 0 || !(await lstat(root)).isDirectory())
     throw new Error("the snapshot is not a backup of a volume: it must contain exactly one directory");
   await rename(root, `${directory}.restored`);

@@ -32,8 +32,8 @@ import { backUpVolumes } from "./volumes-job.ts";
 
 export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "cacheDirectory"> {
   /**
-   * The on-disk directory for the records of paused containers, job reports and restic's cache. It is created when the
-   * first job runs.
+   * The directory on disk that holds restic's cache, the job reports and the list of paused containers. It is created
+   * when the first job runs.
    */
   readonly directory: string;
   readonly log: Log;
@@ -66,8 +66,8 @@ export class BackupRunner {
   readonly #uploads = new Map<string, StateUpload>();
   readonly #cleanupJob = new CoalescedJob(() => this.#removeLeftovers());
   /**
-   * The jobs that are assigned to this node. Undefined until a leader has sent the complete assignments. Until then, no
-   * job is treated as canceled.
+   * The jobs that are assigned to this node. The value is undefined until a leader has sent the complete assignments,
+   * and no job is treated as canceled before then.
    */
   #items: ReadonlyMap<string, BackupJobItem> | undefined;
   #itemsChanged = Promise.withResolvers<void>();
@@ -92,7 +92,10 @@ export class BackupRunner {
     }
   }
 
-  /** The task IDs under which the secrets and configs of temporary restore containers are stored. */
+  /**
+   * The task IDs of the temporary containers that restores use. Each container's secrets and configs are stored under
+   * its task ID.
+   */
   get scratchTaskIds(): readonly string[] {
     return [...this.#store.staging.keys()].map(getScratchName);
   }
@@ -117,7 +120,10 @@ export class BackupRunner {
     this.cleanUp();
   }
 
-  /** Unpauses containers and removes staging volumes that no job needs. The worker calls this periodically. */
+  /**
+   * Unpauses containers and removes staging volumes that were left behind by jobs that are no longer running. The
+   * worker calls this periodically.
+   */
   cleanUp(): void {
     if (this.#store.isEmpty || this.#options.signal.aborted) return;
     this.#cleanupJob.request().catch((error: unknown) => {
@@ -175,7 +181,7 @@ export class BackupRunner {
         if (signal.aborted) return;
         const reason = getErrorMessage(error).slice(0, errorLengthMax);
         this.#store.reports.set(id, { state: "failed", error: reason });
-        // The reason is not logged, because it can contain the output of the user's command.
+        // Do not log the reason, because it can contain the output of the user's command.
         log("warn", "backup job failed", { run: runId, job: item.job.kind });
       }
       await this.#store.save().catch((error: unknown) => {
@@ -264,7 +270,7 @@ export class BackupRunner {
     for (const id of reports.keys()) if (!isNeeded(id)) hasChanged = reports.delete(id);
     for (const [id, record] of installs) {
       if (isNeeded(id)) continue;
-      await applySwaps(record); // If this throws, the staging volumes are kept.
+      await applySwaps(record); // If this call throws, the staging volumes are not removed.
       hasChanged = installs.delete(id);
     }
     for (const runId of staging.keys()) {

@@ -17,16 +17,16 @@ const stopGraceMinMs = 60_000;
 const logTimeoutMs = 5_000;
 
 /**
- * Returns the name of the temporary (scratch) container of a restore run. The name is also used as the task ID under
- * which the container's secrets are stored.
+ * Returns the name of the temporary (scratch) container for a restore. The name also serves as the container's task ID,
+ * and the container's secrets are stored under that ID.
  */
 export function getScratchName(runId: string): TaskId {
   return asId(`skein-scratch-${runId}`);
 }
 
 /**
- * Starts a temporary container of the service with the staging volumes mounted, and calls `work` once it is healthy. If
- * `work` succeeds and `keepsData` is set, the container is stopped gracefully before it is removed.
+ * Starts a temporary container for the service, with the staging volumes mounted. Calls `work` once the container is
+ * healthy. If `work` succeeds and `keepsData` is set, the container is stopped gracefully before it is removed.
  */
 export async function withScratchContainer(
   scratch: {
@@ -54,13 +54,13 @@ export async function withScratchContainer(
     if (status.health === "unhealthy")
       throw new Error(`the scratch container is unhealthy${await readLog(engine, id)}`);
     await work(id).catch(async (error: unknown) => {
-      if (!signal.aborted) await inspectRunning(engine, id); // If the container has exited, throw that error instead.
+      if (!signal.aborted) await inspectRunning(engine, id); // If the container has exited, report its exit instead of the original error.
       throw error;
     });
     if (keepsData) await stop(status, (task.spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs, context);
   } finally {
-    // Ignore a failed removal. The later cleanup of the run removes the container, and the staging volumes cannot be
-    // installed while it is still running.
+    // Ignore a failed removal. The container is removed later, when the restore is cleaned up. Until the container has
+    // stopped, the staging volumes cannot replace the service's volumes.
     await removeScratchContainer(context, runId).catch(() => undefined);
   }
 }
@@ -72,8 +72,9 @@ export async function removeScratchContainer({ engine, removeTaskFiles }: Backup
 
 /**
  * Converts a task's container settings into settings for a temporary (scratch) container. This container is a second
- * instance of the service, so it is isolated from everything that the real instance uses. It has no network, no sockets
- * and no writable host mounts. It also lacks the labels that Skein, proxies and other tools use to find tasks.
+ * instance of the service, so it must be isolated from everything that the real instance uses. It has no network, no
+ * sockets and no writable host mounts. It also has none of the labels by which Skein, proxies and other tools find
+ * tasks.
  */
 export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: readonly StagedVolume[]): ContainerPlan {
   const { Mounts = [], Labels = {}, ...container } = plan.spec.ContainerSpec;

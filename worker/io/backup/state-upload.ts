@@ -2,8 +2,8 @@ import { abortable } from "../../../base/io/abortable.ts";
 import type { StateChunk } from "../../../model/backup/job.ts";
 
 /**
- * Collects the chunks of an encrypted cluster state backup in memory. The size is not a concern, because the leader
- * also keeps the whole state in memory.
+ * Collects the chunks of an encrypted cluster state backup in memory. The backup fits in memory, because the leader
+ * keeps the whole state in memory too.
  */
 export class StateUpload {
   #chunks: Buffer[] = [];

@@ -7,8 +7,8 @@ import type { JobReport } from "../../../model/backup/job.ts";
 import { unlessMissing } from "../state/journal.ts";
 
 /**
- * The directories that are swapped to install the restored data of one volume. Their inode numbers show which renames
- * have already been done.
+ * The directories that are swapped to replace one volume's data with the restored data. After a restart, their inode
+ * numbers show which renames are already done.
  */
 export interface DirectorySwap {
   readonly current: string;
@@ -33,15 +33,15 @@ interface StateFile {
   readonly installs: readonly (readonly [string, InstallRecord])[];
 }
 
-/** Persists the backup work that skeind must finish or undo after a restart. The file contains no credentials. */
+/** Stores the backup work that skeind must finish or undo after a restart. The state file contains no credentials. */
 export class BackupStore {
-  /** The final reports, by job ID. */
+  /** The final report of each finished job, keyed by job ID. */
   readonly reports = new Map<string, JobReport>();
   /** The IDs of the containers that a job may have paused. Each entry is called a pause lease. */
   readonly paused = new Set<string>();
   /** The names of the staging volumes, by run ID. */
   readonly staging = new Map<string, readonly string[]>();
-  /** The unfinished jobs that move restored data into volumes, by job ID. */
+  /** The unfinished jobs that are moving restored data into volumes, keyed by job ID. */
   readonly installs = new Map<string, InstallRecord>();
   readonly #directory: string;
   readonly #path: string;

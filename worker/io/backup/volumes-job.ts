@@ -8,14 +8,14 @@ import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./r
 import { getMountPoint } from "./volume.ts";
 
 /**
- * The tag prefix for a snapshot that was taken while the application was running. A Unix time follows the prefix. The
- * snapshot may have stale content for files that changed after that time.
+ * Snapshots that were taken while the application was running get a tag with this prefix, followed by a Unix time. If a
+ * file changed after that time, the snapshot may contain an outdated version of it.
  */
 const liveTagPrefix = "live-since=";
 const firstPassTag = "first-pass";
 /**
- * Twice the time for which Linux keeps a page dirty before writing it back. A write to a memory-mapped page that is
- * already dirty updates no file timestamp.
+ * Linux writes a dirty page back to disk within half of this time. Until then, further writes to a memory-mapped page
+ * do not update the file's timestamps.
  */
 const dirtyPageWindowMs = 60_000;
 const parallelVolumesMax = 4;
@@ -26,7 +26,7 @@ interface BackupSource {
   readonly directory: VolumeDirectory;
   readonly tags: readonly string[];
   readonly parent: string | undefined;
-  /** Set if the parent snapshot may have stale content for files that changed after this time. */
+  /** If set, the parent snapshot may contain outdated versions of files that changed after this time. */
   readonly liveSince: number | undefined;
 }
 
@@ -35,8 +35,8 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   const volumes = await Promise.all(
     job.volumes.map(async (volume) => ({ ...volume, directory: await getMountPoint(engine, volume.name) })),
   );
-  // Tag snapshots with the engine's volume store ID, because the volumes of replicas on different nodes have the same
-  // path.
+  // Tag snapshots with the ID of the engine's volume store. The path alone does not identify a volume, because replicas
+  // on different nodes use the same path.
   const sourceTag = `source=${await engine.volumeStore.id()}`;
   const snapshots = await repository.listOrCreate([sourceTag]);
   const sources = volumes.map(({ name, tags, directory }): BackupSource => {
@@ -91,7 +91,7 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
 
 /**
  * Finds the parent snapshot for an incremental backup. A snapshot of a paused task is used only if it was marked as
- * complete, because the task may otherwise have been unpaused before restic finished.
+ * complete. Without that mark, the task may have been unpaused before restic finished.
  */
 function findParent(
   snapshots: readonly StoredSnapshot[],
@@ -134,9 +134,9 @@ function runPass(
 }
 
 /**
- * Throws if a running container that is not in `paused` has write access to one of the volumes. Returns all containers
- * that have ever run with write access. By comparing two results, the caller can detect a container that started and
- * exited in between.
+ * Throws if a running container has write access to one of the volumes and is not listed in `paused`. Returns all
+ * containers that have ever run with write access. The caller can compare the results of two calls to detect a
+ * container that started and exited between the calls.
  */
 async function checkWriters(
   engine: Engine,

@@ -41,11 +41,17 @@ export interface ContainerActionsOptions {
   assignments(): Assignments;
   /** Whether a restore is replacing the volume's data. */
   isReplacing(volume: string): boolean;
-  /** Resolves when the leader has no more secrets or configs to send for this task. Throws the signal's reason. */
+  /**
+   * Resolves when the leader has finished sending the secrets and configs for this task. If the signal aborts, rejects
+   * with the signal's reason.
+   */
   awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void>;
 }
 
-/** Container operations. Each is idempotent: a second call finishes the work of an interrupted call. */
+/**
+ * Performs the container operations for tasks. Each operation is idempotent: if a call is interrupted, a second call
+ * finishes the work.
+ */
 export class ContainerActions {
   readonly images: ImageManager;
   readonly networks: NetworkManager;
@@ -73,8 +79,8 @@ export class ContainerActions {
   }
 
   /**
-   * Creates the task's container and connects all its networks. Throws VolumeInUseError if the previous task must first
-   * release a volume.
+   * Creates the task's container and connects it to all its networks. Throws VolumeInUseError if the previous task must
+   * first release a volume.
    */
   async create(task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
     const { engine, log } = this.#options;
@@ -100,7 +106,8 @@ export class ContainerActions {
       for (const attachment of plan.networking.attachments.slice(1)) await this.#connect(id, attachment);
       return container;
     } catch (error) {
-      // The failure may be because a user removed a network, so make the next attempt check all networks again.
+      // The failure may have been caused by a user removing a network, so make the next attempt check all networks
+      // again.
       this.networks.invalidate();
       throw error;
     }
@@ -123,9 +130,9 @@ export class ContainerActions {
   }
 
   /**
-   * Connects running containers to the gateway network if their service published a port after they started. Until
-   * then, these containers only needed Docker's default bridge. `containerOf` returns the ID of a task's running
-   * container.
+   * Connects running containers to the gateway network if their service published a port after they started. Before
+   * that, these containers only needed Docker's default bridge. The `containerOf` callback returns the ID of a task's
+   * running container.
    */
   async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
     const { dataplane, engine, assignments } = this.#options;
@@ -142,9 +149,9 @@ export class ContainerActions {
     }
   }
 
-  /** Reconnects a running container to networks that the engine has disconnected it from. */
+  /** Reconnects a running container to networks after the engine has disconnected it. */
   async reconnect(containerId: string, attachments: readonly EngineAttachment[]): Promise<void> {
-    this.networks.invalidate(); // The networks may no longer exist either, for example because the engine left its built-in swarm mode.
+    this.networks.invalidate(); // The networks themselves may have been removed too, for example because the engine left its built-in swarm mode.
     for (const attachment of attachments) {
       await this.networks.ensure(attachment.network);
       const driverOptions = { ...attachment.driverOptions, [reconnectedOption]: "true" };
@@ -153,8 +160,8 @@ export class ContainerActions {
   }
 
   /**
-   * Reconnects a container to the gateway network if that network is missing from `connected`. This applies only to
-   * tasks without an overlay network, which `openPorts` connected to the gateway network after they started.
+   * Reconnects a container to the gateway network if that network is not listed in `connected`. This applies only to
+   * tasks without an overlay network. `openPorts` connects such tasks to the gateway network after they have started.
    */
   async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;
@@ -229,8 +236,8 @@ export class ContainerActions {
   }
 
   /**
-   * Returns the names of the engine networks that the assigned tasks need, or undefined while the assignments are
-   * incomplete.
+   * Returns the names of the Docker networks that the assigned tasks need. Returns undefined if the required
+   * assignments have not all arrived yet.
    */
   neededNetworks(assignments: Assignments): ReadonlySet<string> | undefined {
     const tasks = [...assignments.values()].filter((item) => item.kind === "task");

@@ -53,7 +53,7 @@ test("keeps the task running and the node ready when inspecting a container time
   await harness.untilState("t3", "running");
   engine.exit("web.2.t2", 0);
   engine.busy.clear();
-  engine.setHealth("web.2.t2", "none"); // Makes the worker inspect the container again.
+  engine.setHealth("web.2.t2", "none"); // This event makes the worker inspect the container again.
   await harness.untilState("t2", "complete");
   expect(harness.leader.statesOf("t1")).toEqual(["running"]);
 });
@@ -140,7 +140,7 @@ test("logs a repeated cleanup failure only once", async () => {
   await harness.start();
   await until("a first try", () => networks.mock.calls.length > 0);
   engine.setUnavailable(true);
-  engine.setUnavailable(false); // Makes the worker check everything again.
+  engine.setUnavailable(false); // This makes the worker check all containers again.
   await until("another try", () => networks.mock.calls.length > 1);
   await harness.untilState("t1", "running");
   expect(harness.warnings.filter((text) => text.startsWith("cleanup"))).toEqual(["cleanup failed: database is locked"]);

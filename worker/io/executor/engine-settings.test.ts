@@ -20,7 +20,7 @@ const isRoot = process.getuid?.() === 0;
 let directory: string;
 let server: Server;
 let engine: DockerEngine;
-/** Response bodies by path. Any other request is denied. */
+/** Maps each request path to its response body. Requests for other paths are denied. */
 let responses: Record<string, unknown>;
 let events: { readonly filters: unknown; readonly stream: ServerResponse };
 let mounted: readonly string[];
@@ -61,7 +61,7 @@ function setInfo(fields: object): void {
   responses["/info"] = { ...usual, CgroupVersion: "1", ...fields };
 }
 
-/** Creates the container of a task with a secret and a config. */
+/** Creates the container for a task that has a secret and a config. */
 async function create(Resources = {}): Promise<void> {
   const File = { Name: "a:b", UID: "33", GID: "44", Mode: 0o400 };
   const task = taskWith("t1", {

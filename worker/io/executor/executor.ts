@@ -48,14 +48,17 @@ const retryMs = { first: 100, max: 5_000 } as const;
 const failuresBeforeWarning = 5;
 
 /**
- * Runs the actions that nextStep() chooses for each task. Each task runs one action at a time. Across all tasks, at
- * most `workerParallelMax` starts and the same number of stops run concurrently. nextStep() is called again whenever a
- * task's assignment, container or data plane state changes.
+ * Runs the actions that nextStep() chooses for each task. Each task runs one action at a time. At most
+ * `workerParallelMax` containers are started at once, and the same limit applies separately to stopping containers.
+ * nextStep() is called again whenever a task's assignment, container or data plane state changes.
  */
 export class Executor {
   readonly #options: ExecutorOptions;
   readonly #records = new Map<TaskId, TaskRecord>();
-  /** Separate semaphores, so that stops never queue behind starts. */
+  /**
+   * Starting and stopping use separate semaphores, so that stopping a container never has to wait for other containers
+   * to start.
+   */
   readonly #semaphores = {
     starting: new Semaphore(limits.workerParallelMax),
     stopping: new Semaphore(limits.workerParallelMax),
@@ -98,18 +101,19 @@ export class Executor {
     for (const record of this.#records.values()) this.advance(record);
   }
 
-  /** Processes the tasks whose assignments are newer than `version`. Called after the data plane has changed. */
+  /** Processes the tasks whose assignments changed after the given version. Called after the data plane has changed. */
   advanceNewer(version: number): void {
     for (const record of this.#records.values()) if (record.version > version) this.advance(record);
   }
 
-  /** Runs the task's next steps, as far as currently possible. */
+  /** Runs the task's next steps until the task has to wait. */
   advance(record: TaskRecord): void {
     const { clock, signal } = this.#options;
     if (!this.#open || signal.aborted) return;
     if (record.abortController !== undefined) {
-      // If the task should no longer run, abort its current action. An image pull is canceled immediately. A container
-      // start is abandoned only if it has been pending for a long time, and the engine may still complete it.
+      // If the task should no longer run, abort its current action. An image pull is canceled immediately. A request to
+      // start the container is abandoned only after it has been pending for a long time. The engine may still complete
+      // an abandoned request.
       if (record.context.isUnassigned || isShuttingDown(record.context.item))
         record.abortController.abort(new Error("the task should no longer be running"));
       return;
@@ -133,7 +137,7 @@ export class Executor {
     this.#options.onReport(report);
   }
 
-  /** Stores the task's latest status report, which is either new or was loaded after a restart. */
+  /** Stores the task's latest status report. The report is either new, or was loaded from disk after a restart. */
   recordReport(report: TaskReport): void {
     this.record(report.taskId).update({ report, reportedAt: this.#options.clock.monotonic() });
   }
@@ -190,8 +194,8 @@ export class Executor {
     if (action.do === "listen") return await this.#waitForPorts(record, action.ports, signal);
     const isStart = action.do === "create" || action.do === "start";
     await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
-      // If the task changed while the action waited for the semaphore, the action is skipped and nextStep() decides
-      // again.
+      // The task may have changed while the action was waiting for the semaphore. In that case, skip the action and let
+      // nextStep() choose again.
       const current = this.#getNextStep(record);
       if (current.do === action.do && !this.#options.signal.aborted)
         await this.#runContainerAction(record, current, signal);
@@ -254,15 +258,15 @@ export class Executor {
         !isEngineError(error, "away") || (action.do === "signal" && (await respondsToPing(this.#options.engine)));
       if (action.do === "signal" && isEngineAvailable) this.#recordFailedSignal(record, now);
       record.markFailed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
-      // Log one warning for repeated failures, because the task's state does not show the problem and an operator may
+      // After repeated failures, log a single warning. The task's state does not show the problem, and an operator may
       // need to act.
       if (record.failures === failuresBeforeWarning)
         log("warn", `${action.do} operation keeps failing`, { task: record.id, reason });
       else log("debug", `${action.do} operation failed; retrying`, { task: record.id, reason });
       return;
     }
-    // The failure may be because a user removed a network. Older engines detect a missing network only when the
-    // container starts.
+    // The failure may have been caused by a user removing a network. Older engines detect a missing network only when
+    // the container starts.
     if (action.do === "start") this.#options.actions.networks.invalidate();
     log("warn", `${action.do} operation failed`, { task: record.id, reason });
     const text = action.do === "start" ? `starting container failed: ${addKernelModuleHint(reason)}` : reason;
@@ -277,12 +281,12 @@ export class Executor {
     if (stop !== undefined) record.update({ stop: afterFailedSignal(this.#buildContext(record), stop, now) });
   }
 
-  /** Returns whether the failed action should be retried. Otherwise the task fails. */
+  /** Returns true if the failed action should be retried, and false if the task should fail. */
   #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
     if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
     if (action.do !== "create") return false;
-    // An old network with the same name must be replaced, but its containers are still stopping. Do not start the retry
-    // timeout until their stop grace period has expired.
+    // An old network with the same name must be replaced, but its containers are still stopping. Keep retrying, and
+    // start the retry timeout only after their stop grace period has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
     const isWithinRetryTimeout = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
@@ -308,8 +312,8 @@ function isShuttingDown(item: TaskItem | undefined): boolean {
 }
 
 /**
- * Adds a hint about the missing kernel module. If an interface type is unsupported, the engine returns only the
- * kernel's error text, which does not name the module.
+ * Adds a hint that names the missing kernel module. If the kernel does not support an interface type, the engine
+ * returns only the kernel's error text, and that text does not name the module.
  */
 function addKernelModuleHint(reason: string): string {
   const [, driver] = /(ipvlan|macvlan) port: operation not supported/.exec(reason) ?? [];

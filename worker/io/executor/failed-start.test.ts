@@ -6,8 +6,8 @@ import { WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane } from "../test/recording-data-plane.ts";
 
 /**
- * A fake engine that, like the Docker Engine, leaves the container in the "created" state and sets an exit code when
- * the command does not exist.
+ * A fake engine that simulates a missing container command. Like Docker Engine, it leaves the container in the
+ * "created" state and sets an exit code.
  */
 class MissingCommandEngine extends MemoryEngine {
   #exitCode = 0;

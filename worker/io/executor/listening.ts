@@ -3,13 +3,15 @@ import type { Clock } from "../../../base/clock.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { type AwaitedPorts, isListening, parseListeningPorts } from "../../awaited-ports.ts";
 
-/** After this time a task receives traffic even if it is not listening, because it may never open the port. */
+/**
+ * After this time, a task receives traffic even if it is not listening yet, because some tasks never open their port.
+ */
 export const listenTimeoutMs = 5_000;
 const pollMs = { first: 10, most: 100 } as const;
 
 /**
- * Returns the externally reachable TCP ports in a network namespace. If the function returns undefined, the caller
- * reads /proc instead, which is much slower.
+ * Returns the externally reachable TCP ports in a network namespace. If the result is undefined, the caller falls back
+ * to reading /proc, which is much slower.
  */
 export type ListOpenPorts = (namespace: string) => readonly number[] | undefined;
 
@@ -25,8 +27,9 @@ export interface ListeningOptions {
 }
 
 /**
- * Resolves when the container listens on the ports, when it exits, or after `listenTimeoutMs`. Reads the kernel's socket list
- * instead of connecting, because the application might log or count a connection. Rejects when the signal aborts.
+ * Resolves when the container listens on the ports, when it exits, or after `listenTimeoutMs`. Rejects if the signal
+ * aborts. This function reads the kernel's socket list instead of connecting to the ports, because the application
+ * might log or count a test connection.
  */
 export async function waitUntilListening(options: ListeningOptions): Promise<void> {
   const { directory, ports, openPorts, isRunning, clock, signal } = options;
@@ -35,8 +38,7 @@ export async function waitUntilListening(options: ListeningOptions): Promise<voi
     const elapsedMs = clock.monotonic() - startedAt;
     const open = openPorts?.(`${directory}/ns/net`) ?? readSocketTables(directory).flatMap(parseListeningPorts);
     if (elapsedMs >= listenTimeoutMs || isListening(ports, open)) return;
-    // The polling interval grows the longer the container takes to start, because many containers may be starting at
-    // once.
+    // Poll less often as time passes. This saves CPU time when many containers are starting at once.
     await wait(Math.min(pollMs.first + elapsedMs / 4, pollMs.most), signal);
   }
 }

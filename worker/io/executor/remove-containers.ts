@@ -37,8 +37,8 @@ async function remove(engine: Engine, id: string): Promise<void> {
     } catch (error) {
       const isInProgress = isEngineError(error, "away") || isEngineError(error, "conflict");
       if (!isInProgress || timeout.aborted) throw error;
-      await engine.ping(); // Throws if the engine is completely unresponsive.
-      await wait(retryMs, timeout).catch(() => undefined); // The timeout is not an error here. After it expires, one last attempt runs and throws the engine's error.
+      await engine.ping(); // This ping throws if the engine does not respond at all.
+      await wait(retryMs, timeout).catch(() => undefined); // Ignore the timeout here. After it expires, the loop makes one last attempt and throws the engine's error if that attempt fails.
     }
   }
 }

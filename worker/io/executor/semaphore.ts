@@ -41,7 +41,6 @@ export class Semaphore {
 }
 
 /**
- * A job that takes this long is blocked rather than busy. For example, mounting a volume from a dead server takes
- * minutes.
+ * A job that takes this long is assumed to be blocked. For example, mounting a volume from a dead server takes minutes.
  */
 const blockedAfterMs = 10_000;

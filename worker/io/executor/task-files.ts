@@ -25,7 +25,7 @@ interface FileReference {
 }
 
 export interface TaskFileDirectories {
-  /** Must be on a tmpfs. */
+  /** The directory for secrets. It must be on a tmpfs. */
   readonly secrets: string;
   readonly configs: string;
 }
@@ -43,8 +43,8 @@ export class TaskFiles {
 
   /**
    * Writes the secrets and configs that the task references. Throws NOT_FOUND if the node has not received a secret or
-   * config yet, and INVALID for a bad template. `root` is the host UID and GID of the container's root user, which are
-   * added to each file's configured UID and GID.
+   * config yet, and INVALID if a template is invalid. `root` holds the host UID and GID of the container's root user.
+   * These IDs are added as offsets to each file's configured UID and GID.
    */
   async write(
     task: TaskItem,
@@ -70,7 +70,10 @@ export class TaskFiles {
     return files;
   }
 
-  /** Writes the file that becomes the container's /etc/hosts, and returns its stable path. */
+  /**
+   * Writes the file that is mounted as the container's /etc/hosts, and returns its path. The path is always the same
+   * for a given task.
+   */
   async writeHosts(id: TaskId, text: string, remappedRoot?: FileOwner): Promise<string> {
     const path = join(await this.#ensureDirectory("config", id), "hosts");
     await writeFile(path, text, { mode: 0o644 });

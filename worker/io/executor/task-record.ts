@@ -19,7 +19,8 @@ export class TaskRecord {
   readonly id: TaskId;
   context: RecordContext = { isUnassigned: false, imageReady: false, containerReady: false, reportedAt: 0 };
   /**
-   * The version of the assignments that last changed the task. The data plane must have applied at least this version.
+   * The version of the assignments in which the task last changed. The task must wait until the data plane has applied
+   * at least this version.
    */
   version = 0;
   /** The ID of the task's container, if there is one. */
@@ -31,8 +32,8 @@ export class TaskRecord {
   retryAt: MonotonicTime = 0;
   readonly #inspections: CoalescedJob;
   /**
-   * The engine event that is expected as a result of the worker's last action on this container. Cleared when the event
-   * arrives.
+   * The event that the engine should emit for the worker's last action on this container. The field is cleared when the
+   * event arrives.
    */
   #expectedEvent: ContainerEvent["action"] | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -53,7 +54,7 @@ export class TaskRecord {
     return this.#inspections.request();
   }
 
-  /** Awaits an engine call, and records the event that it will cause. */
+  /** Waits for an engine call, and records which event the call is expected to cause. */
   async expectEvent(event: ContainerEvent["action"], call: Promise<void>): Promise<void> {
     this.#expectedEvent = event;
     try {
@@ -65,12 +66,13 @@ export class TaskRecord {
   }
 
   /**
-   * Returns whether the event was caused by the worker's own action, in which case the container does not need to be
+   * Returns true if the worker's own action caused the event. In that case, the container does not need to be
    * inspected.
    */
   isExpected(event: ContainerEvent["action"]): boolean {
     const isExpected = this.#expectedEvent === event;
-    // Also clear the expected event when the container exits, because any later start event would be caused by a user.
+    // Also clear the expected event when the container exits. A later start event would mean that a user started the
+    // container.
     if (isExpected || event === "die") this.#expectedEvent = undefined;
     return isExpected;
   }
@@ -137,8 +139,8 @@ export class TaskRecord {
     } catch (error) {
       // This call throws if the engine itself is unavailable.
       const listed = (await engine.list(label.managed)).find((one) => one.id === id);
-      // A container that was attached with `docker network connect` has no Skein label and is therefore not listed.
-      // Treat it as still existing, so that it keeps its addresses.
+      // A container that was attached with `docker network connect` has no Skein label, so it is not in the list.
+      // Assume that the container still exists, so that it keeps its addresses.
       if (this.context.item !== undefined && getConnectedContainerId(this.context.item.spec) === id)
         return this.context.container ?? statusFromListing({ id, labels: {}, state: "created", health: "none" });
       if (listed === undefined) return undefined;
@@ -170,7 +172,7 @@ export function statusFromListing(listed: ContainerListing): ContainerStatus {
 }
 
 /**
- * The maximum delay of setTimeout. No timer is set for a longer wait, because another event will wake the task before
- * then.
+ * The maximum delay that setTimeout supports. For a longer wait, no timer is set, because another event will cause the
+ * task to be processed before then.
  */
 const maxTimerMs = 2 ** 31;

@@ -22,14 +22,17 @@ interface WatchTarget {
   /** Returns the task's record, or undefined for an unknown task. */
   findRecord(id: TaskId): TaskRecord | undefined;
   /**
-   * Returns the task's record. If the task is unknown, creates a record so that its container gets removed, but only
-   * after a leader has sent the complete assignments.
+   * Returns the task's record. For an unknown task, creates a record so that the task's container will be removed. No
+   * record is created until a leader has sent the complete assignments.
    */
   ensureRecord(id: TaskId): TaskRecord | undefined;
   inspect(record: TaskRecord): Promise<void>;
   /** Called when all containers have been checked. */
   onSynced(): void;
-  /** Called when the engine has been unavailable for a long time. The calls repeat until `onSynced` is called. */
+  /**
+   * Called when the engine has been unavailable for a long time. It is called repeatedly until the engine is back and
+   * `onSynced` has been called.
+   */
   onLost(reason: string): void;
 }
 
@@ -43,19 +46,23 @@ export interface WatcherOptions {
   readonly signal: AbortSignal;
 }
 
-/** How often all containers are checked, because engine events can be dropped silently. */
+/**
+ * The interval between full checks of all containers. These checks are needed because the engine can silently drop
+ * events.
+ */
 const relistIntervalMs = 15_000;
 /**
- * An idle node checks its containers less often, because engines drop events only during bursts. A node is considered
- * idle after `after` checks without an event. It then checks only once per `every` intervals.
+ * An idle node checks its containers less often, because engines drop events only during bursts. The `after` field is
+ * the number of checks without an event that make a node idle. The `every` field is the number of intervals between two
+ * checks on an idle node.
  */
 const idleChecks = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
 /** How often the engine is pinged. The event stream cannot detect a hanging engine, because the stream stays open. */
 const pingIntervalMs = 5_000;
 /**
- * The node is reported as down after its engine has been unavailable for this long, because its containers may be dead
- * and new tasks cannot start. The timeout is much longer than an engine restart, which takes only a few seconds.
+ * If the engine has been unavailable for this long, the node is reported as down, because its containers may be dead
+ * and new tasks cannot start. An engine restart takes only a few seconds, so it does not trigger this timeout.
  */
 const engineDownTimeoutMs = 20_000;
 
@@ -63,7 +70,7 @@ const engineDownTimeoutMs = 20_000;
 export class ContainerWatcher {
   readonly #options: WatcherOptions;
   readonly #sync = new CoalescedJob(() => this.#checkAllContainers());
-  /** Limits concurrent container inspections. A hanging inspection does not block the others for long. */
+  /** Limits concurrent container inspections. If an inspection hangs, it blocks the other inspections only briefly. */
   readonly #inspections = new Semaphore(limits.workerParallelMax);
   /** The number of consecutive failures. */
   #failures = 0;
@@ -91,11 +98,11 @@ export class ContainerWatcher {
       }
       const delayMs = withJitter(backoffDelay(retryMs, this.#failures), random.fraction());
       this.#failures += 1;
-      await wait(delayMs, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
+      await wait(delayMs, signal).catch(() => undefined); // The wait rejects only when the worker stops. The loop then ends anyway, so ignore the error.
     }
   }
 
-  /** Whether the engine has not responded since its last failure. */
+  /** True if a call to the engine has failed and the engine has not responded since then. */
   get isWaiting(): boolean {
     return this.#failures > 0;
   }
@@ -106,7 +113,8 @@ export class ContainerWatcher {
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    // The event stream is opened before the check, so that a change in between is seen twice instead of being missed.
+    // Open the event stream before checking the containers. A change between these two steps is then seen twice instead
+    // of being missed.
     const events = await this.#options.engine.events(label.managed, signal);
     await this.sync();
     this.#recordSuccess();
@@ -199,8 +207,8 @@ export class ContainerWatcher {
 }
 
 /**
- * Returns whether the container is unchanged since its last inspection. A running container with PID 0 counts as
- * changed, because its last inspection timed out.
+ * Returns true if the container has not changed since its last inspection. A running container with PID 0 is treated as
+ * changed, because PID 0 means that the last inspection timed out.
  */
 function isUnchanged(known: ContainerStatus | undefined, { id, state, health }: ContainerListing): boolean {
   if (known?.id !== id || known.state !== state) return false;

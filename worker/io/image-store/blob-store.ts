@@ -15,9 +15,9 @@ export interface StoredBlob {
 export interface BlobStoreOptions {
   readonly directory: string;
   readonly spaceOf?: typeof getDiskSpace | undefined;
-  /** Called just before a written blob becomes visible. */
+  /** Called just before a newly written blob becomes visible to readers. */
   onWrite(digest: string): void;
-  /** Called when the disk is too full for a write, to delete blobs that are no longer needed. */
+  /** Deletes blobs that are no longer needed. Called when the disk is too full for a write. */
   reclaimSpace(): Promise<void>;
   /** Called after a blob has been deleted because its content did not match its digest. */
   onCorrupt(digest: string): void;
@@ -30,7 +30,7 @@ export class BlobMismatchError extends SkeinError<"BAD_REQUEST"> {
   }
 }
 
-/** Thrown if this node's disk fails, in which case downloading the blob from another node would not help. */
+/** Thrown if this node's disk fails. Downloading the blob from another node would not help in that case. */
 export class BlobWriteError extends SkeinError<"UNKNOWN"> {
   constructor(reason: string, cause?: unknown) {
     super("UNKNOWN", { reason: `failed to store an image layer: ${reason}` }, cause);
@@ -53,8 +53,8 @@ export class BlobStore {
   readonly #blobDirectory: string;
   readonly #temporaryDirectory: string;
   /**
-   * Serializes changes to the directories. This is the promise of the most recently queued change, and it never
-   * rejects.
+   * The promise of the most recently queued change to the directories. Each change waits for this promise, so that
+   * changes run one at a time. The promise never rejects.
    */
   #lastChange: Promise<unknown> = Promise.resolve();
 
@@ -64,7 +64,7 @@ export class BlobStore {
     this.#temporaryDirectory = join(options.directory, "tmp");
   }
 
-  /** Removes the partial files left by transfers that a crash interrupted. Call this before the first write. */
+  /** Removes the partial files of transfers that were interrupted by a crash. Call this before the first write. */
   removePartialFiles(): Promise<void> {
     return this.#runSerialized(() => rm(this.#temporaryDirectory, { recursive: true, force: true }));
   }
@@ -72,7 +72,7 @@ export class BlobStore {
   /** Returns undefined if the blob is not stored. */
   async sizeOf(digest: string): Promise<number | undefined> {
     const found = await unlessMissing(stat(this.#getPath(digest)));
-    await this.#lastChange; // A new file is durable only once its directory has been flushed.
+    await this.#lastChange; // Wait for pending changes, because a new file is durable only after its directory has been flushed.
     return found?.size;
   }
 
@@ -120,10 +120,11 @@ export class BlobStore {
   }
 
   /**
-   * Yields the blob's bytes. If the blob is corrupt, it is deleted and an error is thrown in place of the last chunk,
-   * so that a reader never receives a complete blob with the wrong content. Throws NOT_FOUND or PRECONDITION.
+   * Yields the blob's bytes. If the blob is corrupt, this method deletes it and throws before yielding the last chunk.
+   * A reader therefore never receives a complete blob with the wrong content. Throws NOT_FOUND or PRECONDITION.
    *
-   * With `isBufferReused`, all chunks share one buffer, so each chunk is valid only until the next chunk is requested.
+   * If `isBufferReused` is set, all chunks share one buffer, so each chunk is valid only until the next chunk is
+   * requested.
    */
   async *read(digest: string, { isBufferReused = false } = {}): AsyncGenerator<Buffer> {
     const file = await this.#open(digest);
@@ -140,7 +141,7 @@ export class BlobStore {
           else last = chunk;
         }
       } catch (error) {
-        if (!hasCode(error, "EIO")) throw error; // After an I/O error, the digest check below fails.
+        if (!hasCode(error, "EIO")) throw error; // Ignore an I/O error here. The digest check below then fails, and the blob is treated as corrupt.
       }
       if (`sha256:${hash.digest("hex")}` !== digest) await this.#discardCorrupt(digest, ino);
       if (last !== undefined) yield last;
@@ -247,7 +248,10 @@ export class BlobStore {
   }
 }
 
-/** Returns whether `BlobStore.read` failed, on this or another node, because the blob is missing or corrupt. */
+/**
+ * Returns true if the error means that a blob is missing or corrupt. The error may come from `BlobStore.read` on this
+ * node or on another node.
+ */
 export function isLostBlobError(error: unknown): boolean {
   return error instanceof SkeinError && (error.code === "NOT_FOUND" || error.code === "PRECONDITION");
 }

@@ -2,8 +2,8 @@ import type { Clock, MonotonicTime } from "../../../base/clock.ts";
 import type { BlobStore } from "./blob-store.ts";
 
 /**
- * How long a blob is kept after it was written or was last assigned to this node. This gives the leader time to assign
- * a new blob, and lets other nodes finish downloading it.
+ * How long a blob is kept after it was written, or after it stopped being assigned to this node. The delay gives the
+ * leader time to assign a new blob, and lets other nodes finish downloading the blob.
  */
 export const gracePeriodMs = 5 * 60_000;
 
@@ -13,13 +13,13 @@ export class BlobCollector {
   bytes = 0;
   readonly #clock: Pick<Clock, "monotonic">;
   /**
-   * The digests of the blobs that are assigned to this node. Undefined while the assignments are unknown, in which case
-   * nothing is deleted.
+   * The digests of the blobs that are assigned to this node. The value is undefined until the assignments are known,
+   * and no blob is deleted before then.
    */
   #assignedDigests: ReadonlySet<string> | undefined;
   /**
-   * The unassigned blobs that are waiting for their grace period to expire. `isNew` marks a blob that has not been
-   * assigned since it was written.
+   * The unassigned blobs whose grace period is running. `isNew` is true if the blob has never been assigned since it
+   * was written.
    */
   readonly #unassignedBlobs = new Map<string, { readonly since: MonotonicTime; readonly isNew: boolean }>();
 
@@ -50,7 +50,10 @@ export class BlobCollector {
     this.bytes = bytes;
   }
 
-  /** Starts or ends the blob's grace period, and returns whether the blob must be deleted. */
+  /**
+   * Starts the grace period of an unassigned blob, or cancels it if the blob is assigned. Returns true if the blob must
+   * be deleted now.
+   */
   #expire(digest: string, isDiskFull: boolean): boolean {
     if (this.#assignedDigests === undefined) return false;
     const now = this.#clock.monotonic();

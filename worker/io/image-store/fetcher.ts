@@ -23,7 +23,7 @@ export interface FetchRequest {
   onProgress?(bytes: number): void;
 }
 
-/** Thrown if a node that may have the blob could not be reached, so a later attempt may succeed. */
+/** Thrown if a node that might have the blob is unreachable. A later attempt may succeed. */
 export class SourcesUnavailableError extends Error {
   override readonly name = "SourcesUnavailableError";
 }
@@ -38,8 +38,8 @@ interface Download {
 /** A source that sends nothing for this long is treated as unreachable. */
 const stallTimeoutMs = 30_000;
 /**
- * If a transfer is interrupted after at least `minBytes`, it is resumed from the same node. Such interruptions are
- * expected, because a leader change closes all channels. A transfer with less progress restarts from the next node,
+ * An interrupted transfer is resumed from the same node if at least `minBytes` had arrived. Interruptions are normal,
+ * because a leader change closes all channels. If fewer bytes had arrived, the transfer starts over from the next node,
  * which is faster than waiting.
  */
 export const resume = { minBytes: 8 * 1024 * 1024, attempts: 6, delayMs: { first: 250, max: 8_000 } } as const;
@@ -55,7 +55,7 @@ export class BlobFetcher {
     this.#options = options;
   }
 
-  /** Resolves when the blob is in the store. The download is canceled when no request needs it. */
+  /** Resolves when the blob is in the store. The download is canceled if all requests for the blob are canceled. */
   async fetch(image: ImageItem, blob: StoredBlob, request: FetchRequest): Promise<void> {
     request.signal.throwIfAborted();
     const download = this.#downloads.get(blob.digest) ?? this.#start(image, blob);
@@ -71,8 +71,8 @@ export class BlobFetcher {
         download.cancel.abort(new Error("the blob is no longer needed"));
       }
     }
-    // The download that failed was started for another image with the same layer. Retry, because this image may be
-    // available from other nodes.
+    // The failed download was started for another image that shares this layer. Try again, because this image may be
+    // available from different nodes.
     await this.fetch(image, blob, request);
   }
 

@@ -23,23 +23,27 @@ export interface RegistryAccess {
 }
 
 /**
- * If a blob is not available after this delay, the response headers are sent ahead of it, because containerd has a
- * timeout for headers.
+ * If a blob is not available within this time, the registry sends the response headers early. Otherwise containerd
+ * would time out waiting for the headers.
  */
 const headerDelayMs = 10_000;
-/** Any local user can connect to the registry. This limit prevents them from exhausting skeind's file descriptors. */
+/** Any local user can connect to the registry. This limit prevents a user from exhausting skeind's file descriptors. */
 const maxConnections = 512;
 
 /**
- * A minimal OCI registry on loopback, from which the local engine pulls images. Engines accept plain HTTP from a
- * loopback address, and never use a proxy for it. The registry starts listening on the first pull.
+ * A minimal OCI registry on the loopback interface. The local engine pulls images from this registry. Engines allow
+ * plain HTTP for loopback addresses, and never use a proxy for them. The registry starts listening when the first pull
+ * begins.
  */
 export class LoopbackRegistry {
-  /** Indexed by the hash of the token, so that the lookup time reveals nothing about valid tokens. */
+  /**
+   * The grants, keyed by the hash of their token. Hashing ensures that the lookup time reveals nothing about valid
+   * tokens.
+   */
   readonly #grants = new Map<string, { readonly grant: Grant; readonly responses: Set<ServerResponse> }>();
   #server: Promise<Server> | undefined;
 
-  /** Calls `pull` with a new token, which is valid until `pull` settles. */
+  /** Calls `pull` with a new token. The token is valid until `pull` succeeds or fails. */
   async withAccess<Result>(grant: Grant, pull: (access: RegistryAccess) => Promise<Result>): Promise<Result> {
     const token = randomBytes(32).toString("base64url");
     const responses = new Set<ServerResponse>();
@@ -54,8 +58,8 @@ export class LoopbackRegistry {
     } finally {
       this.#grants.delete(hash("sha256", token));
       for (const response of responses) response.destroy();
-      // After a failure, close the server so that the next pull gets a different port. A published port with the same
-      // number may have been intercepting the connections.
+      // After a failure, close the server so that the next pull uses a different port. The failure may have been caused
+      // by a published port with the same number, which would intercept the connections.
       if (hasFailed && this.#grants.size === 0) await this.close();
     }
   }
@@ -63,7 +67,7 @@ export class LoopbackRegistry {
   async close(): Promise<void> {
     const serverPromise = this.#server;
     this.#server = undefined;
-    const server = await serverPromise?.catch(() => undefined); // Ignore a listen error, which `withAccess` has thrown.
+    const server = await serverPromise?.catch(() => undefined); // Ignore a listen error here, because `withAccess` has already thrown it.
     server?.close().closeAllConnections();
   }
 

@@ -26,7 +26,10 @@ interface Target {
   readonly cancel: AbortController;
 }
 
-/** These limits keep a node well below its maximum number of open channels, even if it has to download many images. */
+/**
+ * These limits keep a node well below the maximum number of open channels, even if the node has to download many
+ * images.
+ */
 const concurrency = { images: 4, blobsPerImage: 3 } as const;
 const retryMs = { first: 1_000, max: 60_000 } as const;
 
@@ -41,7 +44,7 @@ export class Replicator {
   readonly #queue = new Set<Target>();
   readonly #activeTargets = new Set<Target>();
   readonly #checkJob = new CoalescedJob(() => this.#checkFiles());
-  /** Aborted and replaced whenever the report may have changed. */
+  /** Signals that the report may have changed. The controller is aborted and replaced on every change. */
   #changeController = new AbortController();
 
   constructor(options: ReplicatorOptions) {
@@ -75,7 +78,7 @@ export class Replicator {
     return this.#checkJob.request();
   }
 
-  /** Waits until the report's version differs from `knownVersion`, or for at most `waitMs`, and returns the report. */
+  /** Returns the report as soon as its version differs from `knownVersion`, or after `waitMs` at the latest. */
   async report({ knownVersion, waitMs }: ImageStoreQuery): Promise<ImageStoreReport> {
     await this.check();
     const deadline = performance.now() + waitMs;
@@ -84,13 +87,13 @@ export class Replicator {
       const version = digestJson(images);
       const remainingMs = deadline - performance.now();
       if (version !== knownVersion || remainingMs <= 0 || this.#options.signal.aborted) return { version, images };
-      await wait(Math.ceil(remainingMs), this.#changeController.signal).catch(() => undefined); // A change aborts the wait.
+      await wait(Math.ceil(remainingMs), this.#changeController.signal).catch(() => undefined); // The wait is aborted early if the report changes.
     }
   }
 
   async #checkFiles(): Promise<void> {
-    // Skip images that are being downloaded, because the directory listing could be outdated by the time that their
-    // download finishes.
+    // Skip images that are being downloaded. Their downloads could finish while the directory is being listed, and the
+    // listing would then be outdated.
     const targets = [...this.#targets.values()].filter((target) => !this.#activeTargets.has(target));
     const copies = new Map(targets.map((target) => [target, target.copy]));
     if (targets.length === 0) return;

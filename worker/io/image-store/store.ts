@@ -41,7 +41,8 @@ export interface ServeRequest {
 
 const maintenanceIntervalMs = 60_000;
 /**
- * How often all assigned blobs are read and verified, to detect corruption while another node still has a good copy.
+ * How often all assigned blobs are read and verified. The goal is to detect corruption while another node still has an
+ * intact copy.
  */
 export const scrubIntervalMs = 24 * 3_600_000;
 
@@ -59,7 +60,7 @@ export class NodeImageStore {
     [putBlobChannel]: async ({ body, isFromManager }, stream, signal) => {
       if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only managers may upload blobs" });
       await this.#track(serveUpload(this.blobs, body, stream, signal));
-      // Recheck the assigned images, because the upload may have replaced one of their missing blobs.
+      // Check the assigned images again, because the uploaded blob may be one that an image was missing.
       this.#runInBackground(this.#replicator.check());
     },
   };
@@ -114,8 +115,8 @@ export class NodeImageStore {
     const images = items.filter((item) => item.kind === "image");
     const blobs = [...images.flatMap((image) => image.blobs), ...items.filter((item) => item.kind === "blob")];
     const self = assignments.get("self");
-    // Delete no blobs if the leader runs an older version. Such a leader assigns no images, although the cluster still
-    // needs them.
+    // Do not delete blobs if the leader runs an older version. An older leader does not assign any images, but the
+    // cluster still needs the stored images.
     const canDeleteBlobs = self?.kind === "self" && self.hasImageStore === true;
     this.#collector.setAssigned(canDeleteBlobs ? new Set(blobs.map(({ digest }) => digest)) : undefined);
     this.#images = new Map(images.map((image) => [image.digest, image]));
@@ -125,8 +126,8 @@ export class NodeImageStore {
 
   /**
    * Serves an assigned image on the loopback registry while `pull` runs. A blob is downloaded from another node only
-   * when the engine requests it. If a download fails, `pull` is aborted and the download's error is thrown. Otherwise
-   * the engine would retry for a minute, and then report only a status code.
+   * when the engine requests it. If a download fails, this method aborts `pull` and throws the download's error.
+   * Otherwise the engine would retry for a minute, and then report only a status code.
    */
   async serve(
     request: ServeRequest,
@@ -159,13 +160,13 @@ export class NodeImageStore {
   }
 
   /**
-   * Yields the chunks of `source`, and also stores them as a temporary blob. A manager that relays an upload can then
-   * use the layer for its own tasks without downloading it again. A failure to store the blob does not affect the
-   * reader.
+   * Yields the chunks of `source`, and also stores them as a temporary blob. When a manager relays an uploaded layer,
+   * it can then use the layer for its own tasks without downloading it again. A failure to store the blob does not
+   * affect the reader.
    */
   async *keepCopy(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { log, signal } = this.#options;
-    const copy = addAbortSignal(signal, new PassThrough()).on("error", () => undefined); // `blobs.write` reports errors.
+    const copy = addAbortSignal(signal, new PassThrough()).on("error", () => undefined); // Ignore stream errors here, because `blobs.write` reports them.
     const writeDone = this.#track(this.blobs.write(copy, {})).catch((error: unknown) => {
       copy.destroy();
       log("debug", "failed to keep a copy of an uploaded layer", { reason: getErrorMessage(error) });

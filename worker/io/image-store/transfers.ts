@@ -37,7 +37,7 @@ export async function serveDownload(store: BlobStore, body: unknown, stream: Dup
 /** Stores a blob from a manager, and responds with a receipt. */
 export async function serveUpload(store: BlobStore, body: unknown, stream: Duplex, signal: AbortSignal): Promise<void> {
   const { computeDiffId }: Readonly<Record<string, unknown>> = { ...(body as object) };
-  // The stream must stay open after a failed write, so that the manager receives the cause.
+  // Keep the stream open after a failed write, so that the error can be sent to the manager.
   const blob = await store.write(stream.iterator({ destroyOnReturn: false }), {});
   const receipt: BlobReceipt = {
     ...blob,
@@ -47,8 +47,8 @@ export async function serveUpload(store: BlobStore, body: unknown, stream: Duple
 }
 
 /**
- * Detects a layer's compression and computes its diff ID. The diff ID that an image declares cannot be trusted, because
- * an engine would reuse any local layer with that ID.
+ * Detects a layer's compression and computes its diff ID. The diff ID that an image declares is not trusted: with a
+ * forged ID, an engine would use any local layer that has that ID.
  */
 async function inspectLayer(
   store: BlobStore,
@@ -63,7 +63,7 @@ async function inspectLayer(
   const hashChunks = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
     for await (const chunk of chunks) {
       hash.update(chunk);
-      countStreamedBytes(2 * chunk.length); // Count double, to include the compressed input.
+      countStreamedBytes(2 * chunk.length); // Count the bytes twice, to account for the compressed input as well.
     }
   };
   try {

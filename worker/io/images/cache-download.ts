@@ -19,12 +19,12 @@ export interface DownloadOptions {
   onProgress(event: PullEvent): void;
 }
 
-/** The same as Docker Engine's default. */
+/** The maximum number of parallel downloads, which matches Docker Engine's default. */
 const parallelDownloads = 3;
 
 /**
- * Downloads the parts of an image that the cluster does not have yet into this node's blob store. Returns the leader's
- * response, which says how to proceed.
+ * Downloads an image's blobs into this node's blob store, skipping blobs that the cluster already has. Returns the
+ * leader's response, which specifies the next step.
  */
 export async function downloadImage(options: DownloadOptions): Promise<CacheResponse> {
   const { digest, platforms, blobs, downloaded, call } = options;
@@ -53,8 +53,8 @@ async function getManifest(
 }
 
 /**
- * Downloads the blobs in parallel. The first error cancels all downloads, and is thrown once their partial files have
- * been deleted.
+ * Downloads the blobs in parallel. The first error cancels all downloads. The error is thrown after the partial files
+ * have been deleted.
  */
 async function downloadBlobs(options: DownloadOptions, blobs: readonly BlobDescriptor[]): Promise<void> {
   const cancel = new AbortController();

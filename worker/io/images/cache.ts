@@ -29,15 +29,15 @@ export interface ImageCacheOptions {
   /** Aborts when the worker stops. */
   readonly signal: AbortSignal;
   assignments(): Assignments;
-  /** Resolves when the condition holds. It is evaluated whenever the assignments change. */
+  /** Resolves when the condition is true. The condition is evaluated whenever the assignments change. */
   waitFor(condition: () => boolean, signal: AbortSignal): Promise<void>;
   /** Calls the leader's RPC `CacheImage`. */
   call(request: CacheRequest, signal: AbortSignal): Promise<CacheResponse>;
 }
 
 /**
- * The result of pulling through the image cache. `unreachable` means that the cluster has the image, but the nodes that
- * store it cannot be reached, so a later attempt may succeed.
+ * The result of pulling through the image cache. "unreachable" means that the cluster has the image, but the nodes that
+ * store it are unreachable. A later attempt may succeed in that case.
  */
 export type CacheOutcome = "pulled" | "unreachable" | "absent";
 
@@ -58,10 +58,14 @@ export class ImageCache {
   readonly #engine: Engine;
   readonly #puller: StoredImagePuller;
   readonly #options: ImageCacheOptions;
-  /** For each task whose image came from the image store, the name of that image in the engine. */
+  /**
+   * Maps a task ID to the name of the task's image in the engine. Contains only tasks whose image came from the image
+   * store.
+   */
   readonly #imageNamesByTask = new Map<TaskId, string>();
   /**
-   * Like `#imageNamesByTask`, but for the temporary tasks that restores and volume moves use, which are not in the assignments.
+   * Like `#imageNamesByTask`, but for the temporary tasks of restores and volume moves. These tasks are not in the
+   * assignments.
    */
   readonly #imageNamesByUnassignedTask = new WeakMap<TaskItem, string>();
 
@@ -88,8 +92,8 @@ export class ImageCache {
     if (!isDigest(digest)) return "absent";
     const pull = { task, digest, signal, onStatus };
     const name = getEngineImageName(image, digest);
-    // It is not enough that the engine has the image, because all stacks share the engine's images. Also check that the
-    // leader has given this task access to the image.
+    // Check that the engine has the image, and also that the leader has given this task access to it. The second check
+    // is needed because all stacks share the engine's images.
     const isPresent = async (): Promise<boolean> =>
       this.#hasAccess(pull) && (await this.#engine.imageId(name)) !== undefined;
     try {
@@ -124,7 +128,10 @@ export class ImageCache {
     return this.#hasAccess(pull) && item?.kind === "image" && item.blobs.length >= blobCount;
   }
 
-  /** Adds the task's image to the image store if necessary. Returns whether the task can now pull it from there. */
+  /**
+   * Adds the task's image to the image store if necessary. Returns true if the task can now pull the image from the
+   * store.
+   */
   async #addToStore(pull: PullContext): Promise<boolean> {
     const { task, signal, onStatus } = pull;
     const { assignments, call, waitFor } = this.#options;
@@ -154,8 +161,8 @@ export class ImageCache {
   }
 
   /**
-   * Downloads the image from its registry. The download continues for a while after its task has stopped, because other
-   * tasks may be waiting for it.
+   * Downloads the image from its registry. If the task that started the download stops, the download continues for a
+   * while, because other tasks may be waiting for the image.
    */
   async #download(
     pull: PullContext,
@@ -170,7 +177,7 @@ export class ImageCache {
       const downloaded: string[] = [];
       const leaseRenewalTimer = setInterval(() => {
         store.keepBlobs(downloaded);
-        send({ step: "renew" }).catch(() => undefined); // After a leader change, the next renewal succeeds.
+        send({ step: "renew" }).catch(() => undefined); // Ignore errors. A renewal can fail during a leader change, but the next renewal will succeed.
       }, imageCacheTimeouts.renewMs);
       try {
         response = await downloadImage({
@@ -186,7 +193,7 @@ export class ImageCache {
       }
     };
     const download = new SharedPull({ stallMs: timeoutMs.stall, run });
-    download.done.catch(() => undefined); // Avoid an unhandled rejection. `join` throws the error.
+    download.done.catch(() => undefined); // Prevent an unhandled rejection. Callers receive the error from `join`.
     const onProgress = (progress: string): void => onStatus({ progress });
     await download.join({ signal, responseTimeoutMs: timeoutMs.response, onProgress });
     return response;

@@ -3,7 +3,7 @@ import { EngineError } from "../../../base/docker/error.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { ImageCleaner } from "./cleaner.ts";
 
-/* The fraction of the disk that files other than images use. Each of the five images uses another 10%. */
+/* The fraction of the disk that is used by files other than images. Each of the five images uses another 10%. */
 
 const otherUsage = 0.4;
 let engine: MemoryEngine;

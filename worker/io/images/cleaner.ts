@@ -10,8 +10,8 @@ import { getDiskSpace } from "../usage/disk-space.ts";
 export interface ImageCleanerOptions {
   readonly engine: Pick<Engine, "info" | "imageId" | "imageNames" | "untagImage" | "removeImage">;
   /**
-   * The IDs of the images that were pulled for tasks, and when each image was last needed. The cleaner deletes an image
-   * from this map when it removes the image.
+   * Maps the ID of each image that was pulled for a task to the time when the image was last needed. When the cleaner
+   * removes an image, it also deletes the entry from this map.
    */
   readonly pulled: Map<string, Instant>;
   /** Returns the names of the images that this node's tasks use or will use. */
@@ -28,8 +28,8 @@ const periodMs = 60_000;
 const margin = 0.05;
 
 /**
- * Keeps old images from filling the engine's disk. Removes unused images that were pulled for tasks, least recently
- * needed first. Images that users pulled are kept.
+ * Prevents old images from filling the engine's disk. The cleaner removes unused images that were pulled for tasks,
+ * starting with the image that has been unused the longest. It never removes images that users pulled.
  */
 export class ImageCleaner {
   readonly #options: ImageCleanerOptions;
@@ -45,12 +45,12 @@ export class ImageCleaner {
       try {
         await this.clean();
       } catch (error) {
-        // Not fatal, because the cleanup runs again in a minute. The same error is logged only once.
+        // The error is not fatal, because the cleanup runs again in a minute. Log each distinct error only once.
         const isNewError = getErrorMessage(error) !== lastError && !isEngineError(error, "away");
         lastError = getErrorMessage(error);
         if (isNewError) this.#options.log("warn", "failed to remove unused images", { reason: lastError });
       }
-      await wait(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
+      await wait(periodMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
     }
   }
 
@@ -72,7 +72,7 @@ export class ImageCleaner {
         await engine.removeImage(image);
       } catch (error) {
         if (isEngineError(error, "away")) throw error;
-        // A conflict means that a stopped container still uses the image, or that it has another tag.
+        // Ignore a conflict. It means that a stopped container still uses the image, or that the image has another tag.
         if (!isEngineError(error, "conflict")) failures.push(error);
         continue;
       }

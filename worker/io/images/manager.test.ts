@@ -15,7 +15,7 @@ beforeEach(() => {
   images = new ImageManager(engine, { now: () => 0 });
 });
 
-/** Ensures that each task's image is present, in order, and returns the number of pulls. */
+/** Calls `ensure` for each task in order, and returns the number of image pulls. */
 async function countPulls(...tasks: readonly TaskItem[]): Promise<number> {
   for (const task of tasks) await images.ensure(task, new AbortController().signal);
   return engine.calls.length;

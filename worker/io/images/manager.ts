@@ -20,7 +20,10 @@ import { isRateLimit } from "./rate-limits.ts";
 import { PullTimeoutError } from "./shared-pull.ts";
 import { rejectStoredImage, StoredImagePuller } from "./stored-images.ts";
 
-/** The status of a task's image pull. Each status replaces the previous status, so an absent field is cleared. */
+/**
+ * The status of a task's image pull. Each status completely replaces the previous status, so omitting a field clears
+ * it.
+ */
 export interface PullStatus {
   readonly progress?: string;
   readonly warning?: string;
@@ -36,8 +39,8 @@ interface PullContext {
 const responseTimeoutMs = {
   newVersion: 60_000,
   /**
-   * The timeout that applies after a failed pull, and to locally built images. It is short so that an unreachable
-   * registry does not delay every task start.
+   * The timeout that applies after a failed pull, and to locally built images. The timeout is short, so that an
+   * unreachable registry does not delay every task start.
    */
   short: 3_000,
 } as const;
@@ -47,15 +50,17 @@ const responseTimeoutMs = {
  */
 const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 /**
- * The maximum number of entries in `#tagChecks`. Evicting a service's entry only causes one extra request to the registry.
+ * The maximum number of entries in `#tagChecks`. Evicting an entry is harmless: it causes just one extra request to the
+ * registry.
  */
 const maxRecordedChecks = 1_000;
-/** The retry delay when the nodes that have cached an image are unreachable, but are not yet marked as down. */
+/** The retry delay if the nodes that store a cached image are unreachable but have not been marked as down yet. */
 const cacheRetryMs = 5_000;
 
 /**
- * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that pull
- * fails, the task uses the cached image and gets a warning, so that tasks can restart without a registry.
+ * Ensures that task images are present on this node. An image tag is pulled once for each version of a service. If that
+ * pull fails, the task uses the node's existing copy of the image and gets a warning. Tasks can therefore restart while
+ * the registry is unavailable.
  */
 export class ImageManager {
   readonly #engine: Engine;
@@ -64,9 +69,12 @@ export class ImageManager {
   readonly #storedImages: StoredImagePuller | undefined;
   readonly #cache: ImageCache | undefined;
   readonly #inspections = new Map<string, Promise<string | undefined>>();
-  /** IDs of the images that were pulled for tasks, and when a task last needed each. Excludes images that users pulled. */
+  /**
+   * Maps the ID of each image that was pulled for a task to the time when the image was last needed. Images that users
+   * pulled are not included.
+   */
   readonly pulled = new Map<string, Instant>();
-  /** For each service, the task spec for which its image tag was last pulled, and whether that pull failed. */
+  /** Records the last pull of each service's image tag: the task spec at that time, and whether the pull failed. */
   readonly #tagChecks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
 
   constructor(
@@ -88,7 +96,10 @@ export class ImageManager {
     return this.#cache?.getEngineName(task) ?? getPrimaryName(task);
   }
 
-  /** Throws EngineError "refused" if the task's image is not on the node and cannot be pulled. */
+  /**
+   * Ensures that the task's image is on the node. Throws an EngineError of kind "refused" if the image is missing and
+   * cannot be pulled.
+   */
   async ensure(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"] = () => {}): Promise<void> {
     const context = { task, signal, onStatus };
     const image = task.spec.ContainerSpec.Image;
@@ -113,8 +124,8 @@ export class ImageManager {
   }
 
   /**
-   * Returns whether a cached image must be pulled again. An image that is pinned by digest never changes. A tag,
-   * however, may point to a different image than it did for the previous version of the service.
+   * Returns true if an image that is already on the node must be pulled again. An image that is pinned by digest never
+   * changes. A tag, however, may have moved to another image since the previous version of the service.
    */
   #needsRefresh(task: TaskItem): boolean {
     if (task.spec.ContainerSpec.Image.includes("@")) return false;
@@ -123,8 +134,8 @@ export class ImageManager {
   }
 
   /**
-   * Pulls an image that is not on the node, through the image cache if possible. Rate-limited and stalled pulls are
-   * retried for as long as the task should run.
+   * Pulls an image that is not on the node, using the cluster's image cache if possible. If a pull is rate-limited or
+   * stalls, it is retried until the task is stopped.
    */
   async #pullMissingImage(context: PullContext): Promise<void> {
     const { task, signal, onStatus } = context;
@@ -182,8 +193,8 @@ export class ImageManager {
   async #refresh({ task, signal, onStatus }: PullContext, id: string): Promise<void> {
     const image = task.spec.ContainerSpec.Image;
     const digest = await this.#engine.registryDigest(image);
-    // A failed pull is normal for an image that was built or loaded on the node. Its name usually has no registry, so
-    // the pull goes to Docker Hub.
+    // It is normal for a pull to fail if the image was built or loaded on the node. The name of such an image usually
+    // includes no registry, so the engine tries to pull it from Docker Hub.
     const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
     const useShortTimeout = isLocalBuild || this.#getLastCheckOutcome(task) === "failed";
     try {
@@ -225,7 +236,9 @@ export class ImageManager {
   }
 }
 
-/** Returns the digest of the task's image if it was pushed to the cluster's image store instead of a registry. */
+/**
+ * Returns the digest of the task's image if the image was pushed to the cluster's image store instead of a registry.
+ */
 function getPushedImage({ storedImage, isImageCached }: TaskItem): string | undefined {
   return isImageCached === true ? undefined : storedImage;
 }
@@ -244,8 +257,8 @@ function describeMissingImage(task: TaskItem, error: unknown): string {
 }
 
 /**
- * Returns the warning for a task that uses a cached image after a failed pull. The outcome comes first, because the
- * docker CLI truncates long task errors.
+ * Returns the warning for a task that uses the node's existing image after a failed pull. The warning states this
+ * outcome before the cause, because the docker CLI truncates long task errors.
  */
 function describeFallback(task: TaskItem, cached: string, error: unknown): string {
   return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${formatCredentialsHint(task, error)}`;

@@ -17,8 +17,8 @@ export class PullProgress {
   readonly #layers = new Map<string, Layer>();
 
   /**
-   * Records an event and returns whether the pull has made progress. An event alone is not progress, because the
-   * containerd image store repeats a layer's last event while its download is stalled.
+   * Records an event, and returns true if the pull has made progress. Not every event means progress: the containerd
+   * image store repeats a layer's last event while the download is stalled.
    */
   add(event: PullEvent): boolean {
     const { id, status, current, total } = event;

@@ -14,7 +14,7 @@ interface ScriptedPull extends PullRequest {
   fail(message: string): void;
 }
 
-/** An engine whose pulls run until the test completes them. */
+/** A fake engine whose image pulls stay pending until the test completes them. */
 class ScriptedEngine extends MemoryEngine {
   readonly pulls: ScriptedPull[] = [];
 

@@ -18,7 +18,7 @@ export interface Backoff {
 export class RateLimits {
   readonly #backoffs = new Map<string, Backoff>();
 
-  /** Returns the current backoff, during which no pull may start. */
+  /** Returns the active backoff, if there is one. No pull may start while a backoff is active. */
   active(key: string): Backoff | undefined {
     const backoff = this.#backoffs.get(key);
     return backoff !== undefined && performance.now() < backoff.until ? backoff : undefined;
@@ -40,8 +40,8 @@ export class RateLimits {
 }
 
 /**
- * Detects a rate limit from the error message, because the engine passes on neither the registry's status code nor its
- * Retry-After header.
+ * Detects a rate limit from the error message. The message is the only source, because the engine does not pass on the
+ * registry's status code or Retry-After header.
  */
 export function isRateLimit(error: unknown): boolean {
   return /toomanyrequests|too many requests|(?:HTTP|status(?: code)?:?) 429\b/i.test(getErrorMessage(error));

@@ -3,7 +3,7 @@ import { abortable } from "../../../base/io/abortable.ts";
 import type { PullEvent, PullRequest } from "../../engine/engine.ts";
 import { PullProgress } from "./progress.ts";
 
-/** The registry has not responded, or the pull has stopped making progress. */
+/** Thrown if the registry does not respond, or if the pull stops making progress. */
 export class PullTimeoutError extends Error {
   override readonly name = "PullTimeoutError";
 }
@@ -27,8 +27,8 @@ export interface Waiter {
  */
 const reportIntervalMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
 /**
- * How long a pull continues after no task needs it, in case a replacement task needs the same image. Canceling a pull
- * discards its downloaded layers.
+ * How long a pull continues after the last task has stopped waiting for it. A replacement task may need the same image,
+ * and canceling the pull would discard the downloaded layers.
  */
 const abandonTimeoutMs = 60_000;
 
@@ -65,8 +65,8 @@ export class SharedPull {
   }
 
   /**
-   * Waits for the pull to finish. Throws PullTimeoutError if the registry does not respond within the caller's timeout, or
-   * the abort reason of the caller's signal.
+   * Waits for the pull to finish. Throws PullTimeoutError if the registry does not respond within the caller's timeout.
+   * If the caller's signal aborts, throws the signal's reason.
    */
   async join(waiter: Waiter): Promise<void> {
     const { signal, responseTimeoutMs: timeoutMs } = waiter;

@@ -70,7 +70,7 @@ export class StoredImagePuller {
     }
   }
 
-  /** Makes one attempt, or joins the attempt that is in progress. */
+  /** Makes one attempt to pull the image, or joins an attempt that is already in progress. */
   pullOnce(reference: StoredImageReference, waiter: Waiter, stallTimeoutMs: number = stallMs.first): Promise<void> {
     const name = getEngineImageName(reference.image, reference.digest);
     const running = this.#runningPulls.get(name);
@@ -85,8 +85,8 @@ export class StoredImagePuller {
   async #run({ image, digest }: StoredImageReference, request: Omit<PullRequest, "registryAuth">): Promise<void> {
     const [repository, name] = [getEngineRepository(image), getEngineImageName(image, digest)];
     const onDownload: Parameters<NodeImageStore["serve"]>[0]["onDownload"] = (blob, current) => {
-      // Report the download from the other node here. The engine cannot report this progress, because it receives a
-      // layer only after that download is complete.
+      // Report the progress of the download from the other node. The engine cannot report this progress, because it
+      // receives a layer only after that download is complete.
       if (!blob.mediaType.endsWith("+json"))
         request.onProgress?.({ id: getLayerId(blob.digest), status: "Downloading", current, total: blob.size });
     };
@@ -100,8 +100,8 @@ export class StoredImagePuller {
     });
     const id = await this.#engine.imageId(name);
     if (id !== undefined) this.#onNewImage(id);
-    // Remove the image's loopback registry names. This includes names with an old registry port, which a crash may have
-    // left behind.
+    // Remove the image names that refer to the loopback registry. A crash may have left names with an old registry
+    // port, so remove those names too.
     for (const imageName of await this.#engine.imageNames(name))
       if (isEngineImageName(imageName) && imageName.endsWith(`/${repository}@${digest}`))
         await this.#engine.untagImage(imageName);
@@ -109,8 +109,9 @@ export class StoredImagePuller {
 }
 
 /**
- * Throws EngineError "refused" if the reference resolves to an image that the engine pulled from the image store. All
- * stacks share the engine's images, so call this for every task that has not been given access to a stored image.
+ * Throws an EngineError of kind "refused" if the reference resolves to an image that came from the cluster's image
+ * store. Call this for every task that has no access to a stored image. The check is needed because all stacks share
+ * the engine's images.
  */
 export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, image: string): Promise<void> {
   const looksLikeImageId = /^(sha256:)?[0-9a-f]+$/.test(image);
@@ -122,8 +123,8 @@ export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, imag
 
 function isTemporaryError(error: unknown): boolean {
   if (error instanceof SourcesUnavailableError || error instanceof PullTimeoutError) return true;
-  // Authentication errors are temporary. The engine shares a layer's download between pulls, and keeps using the first
-  // pull's token even after that pull has failed and its token has expired.
+  // Treat authentication errors as temporary. When several pulls share a layer download, the engine uses the first
+  // pull's token. It keeps using that token even after the first pull has failed and the token has expired.
   return error instanceof EngineError && /authentication required|401 Unauthorized/.test(error.message);
 }
 

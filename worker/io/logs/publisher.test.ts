@@ -27,7 +27,7 @@ function requestLog(taskId: string): void {
   harness.leader.send({ logRequest: { id: taskId, taskId, ...request } });
 }
 
-/** Returns the lines that the leader received for the request, followed by its error, if any. */
+/** Returns the lines that the leader received for the request. If the request failed, the error is the last item. */
 function receivedLines(id: string): readonly string[] {
   const chunks = harness.leader.chunks.filter((chunk) => chunk.id === id);
   return chunks.flatMap(({ lines, error }) => [

@@ -21,7 +21,8 @@ const maxChunkBytes = 256 * 1024;
 const lineOverheadBytes = 48;
 
 /**
- * Serves one LogRequest with a PublishLog call, which sends lines as fast as the manager accepts them. Never rejects.
+ * Handles one LogRequest by making a PublishLog call. Lines are sent as fast as the manager accepts them. The returned
+ * promise never rejects.
  */
 export async function publishLog(
   { client, engine, containerOf }: { client: grpc.Client; engine: Engine; containerOf: ContainerLookup },
@@ -52,9 +53,9 @@ export async function publishLog(
 }
 
 /**
- * Reads the container's log, retrying while the engine is slow. If the engine is down, the node's session closes and
- * the leader reports the error to the client. Throws if the engine responds to pings but not to this request, for
- * example when the file server of the container's volume is down.
+ * Reads the container's log, and retries while the engine is slow. If the engine is down, the node's session closes and
+ * the leader reports the error to the client. Throws if the engine responds to pings but not to this request. That
+ * happens, for example, if the container's volume is on a file server that is down.
  */
 async function* readLines(
   engine: Engine,
@@ -136,7 +137,7 @@ class ChunkWriter {
     this.#bytes = 0;
     if (this.#call.write(chunk)) return;
     const drained = once(this.#call, "drain", { signal: this.#signal });
-    drained.catch(() => undefined); // If `write` is waiting for this promise, it throws the error. Otherwise the error can be ignored.
+    drained.catch(() => undefined); // Prevent an unhandled rejection. If `write` is waiting for this promise, `write` throws the error.
     this.#drained = drained.then(() => {
       this.#drained = undefined;
     });

@@ -4,7 +4,7 @@ import type { Engine } from "../../engine/engine.ts";
 import type { LeaderListener } from "../session/leader-stream.ts";
 import { type ContainerLookup, publishLog } from "./publisher.ts";
 
-/** Handles the leader's log requests, which the leader can cancel by ID. */
+/** Handles the leader's log requests. The leader can cancel a request by its ID. */
 export class LogRequestHandler implements Pick<LeaderListener, "onLogRequest" | "onLogCancel"> {
   readonly #engine: Engine;
   readonly #lookUpContainer: ContainerLookup;

@@ -3,11 +3,11 @@ import type { LogLine } from "../../engine/engine.ts";
 
 /**
  * Splits the engine's log lines into parts that fit into gRPC messages to the leader. A part never ends in the middle
- * of a UTF-8 character, because clients decode each part separately. If the engine has split a character (it splits
- * long lines at 16 KiB), that character is rejoined. The bytes of each stream are not otherwise changed.
+ * of a UTF-8 character, because clients decode each part separately. The engine itself splits long lines at 16 KiB,
+ * sometimes inside a character. This function rejoins such characters, and leaves all other bytes unchanged.
  */
 export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
-  /** For each stream, the leading bytes of a character that continues in the next line. */
+  /** For each stream, the first bytes of a character whose remaining bytes are in the next line. */
   const incompleteLines = new Map<LogLine["stream"], LogLine>();
   for await (const line of lines) {
     const start = incompleteLines.get(line.stream)?.text;

@@ -8,8 +8,8 @@ import type { TaskRecord } from "../executor/task-record.ts";
 const reconnectMs = 2_000;
 
 /**
- * Watches containers that were attached to swarm networks with `docker network connect`. They have no Skein label, so
- * the main watcher does not receive their events.
+ * Watches containers that were attached to swarm networks with `docker network connect`. These containers have no Skein
+ * label, so the main watcher does not receive their events.
  */
 export class ConnectedContainerWatcher {
   readonly #engine: Engine;
@@ -33,7 +33,7 @@ export class ConnectedContainerWatcher {
     this.#watches.set(record, watch);
     record.containerId = id;
     const signal = AbortSignal.any([watch.signal, this.#signal]);
-    this.#follow(record, id, signal).catch(() => {}); // Rejects only with the signal's reason.
+    this.#follow(record, id, signal).catch(() => {}); // Ignore the rejection, which only means that the signal was aborted.
   }
 
   async #follow(record: TaskRecord, id: string, signal: AbortSignal): Promise<void> {
@@ -60,17 +60,18 @@ export class ConnectedContainerWatcher {
   }
 }
 
-/** Returns whether the task represents this standalone container and is not being removed. */
+/** Returns true if the task represents the given standalone container and the task is not being removed. */
 export function isTaskOf({ id, spec, desiredState }: TaskItem, container: StandaloneContainer): boolean {
   if (spec.Runtime !== "attachment" || desiredState !== "running") return false;
   return id === container.taskId || getConnectedContainerId(spec) === container.id;
 }
 
 /**
- * Describes a committed change to a standalone container's task, which the caller is waiting for this node to receive.
+ * Describes a change to a standalone container's task. The leader has committed the change, and the caller is waiting
+ * for it to reach this node.
  */
 export interface AwaitedChange {
-  /** All of the task's networks, each as a name or an ID prefix. */
+  /** All networks of the task. Each network is given by its name or an ID prefix. */
   readonly targets: readonly string[];
   /** The minimum number of published ports that the task has after the change. */
   readonly portCount: number;

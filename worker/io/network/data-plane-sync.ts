@@ -16,15 +16,15 @@ export interface DataPlaneSyncOptions {
   readonly log: Log;
   readonly signal: AbortSignal;
   /**
-   * Called after the data plane has applied assignments or failed to apply them. Only tasks whose assignments are newer
-   * than `version` are affected.
+   * Called after each attempt to apply assignments to the data plane, even a failed attempt. The attempt affects only
+   * tasks whose assignments changed after `version`.
    */
   readonly onChange: (version: number) => void;
 }
 
 /**
- * Passes the latest assignments to the data plane, one call at a time, and tracks which version is in effect. It has no
- * retry timer, because the data plane retries failures itself.
+ * Passes the latest assignments to the data plane, one call at a time, and tracks which version is in effect. This
+ * class has no retry timer, because the data plane itself retries after a failure.
  */
 export class DataPlaneSync {
   readonly #options: DataPlaneSyncOptions;
@@ -33,7 +33,7 @@ export class DataPlaneSync {
   #since: MonotonicTime;
   #error: string | undefined;
   #loop: Promise<void> | undefined;
-  /** Resolves when new assignments are set or applied, and is then replaced by a new promise. */
+  /** This promise resolves when new assignments are set or applied. It is then replaced by a new promise. */
   #progress = Promise.withResolvers<void>();
   /** Handlers for the leader's drain requests. */
   readonly topics: Topics = {

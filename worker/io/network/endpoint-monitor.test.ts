@@ -28,7 +28,7 @@ const bridge: EngineAttachment = {
 const eth0 = { name: "eth0", kind: "veth", isUp: true, hasCarrier: true, addresses: ["10.0.1.5"] };
 const onOneNetwork = { attachments: [{ networkId: asId<"network">("n1"), address: "10.0.1.5/24", aliases: [] }] };
 
-/** An engine with one running container, whose networks the tests change. */
+/** A fake engine with one running container. Tests change the container's networks. */
 class ScriptedEngine extends MemoryEngine {
   network: ContainerNetwork = { mode: "", namespace: "/sandbox", endpoints: [], isSelfManaged: false };
   connectError: EngineError | undefined;
@@ -55,7 +55,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(processes, { recursive: true }));
 
-/** Sets up a running task whose container is on its first network and has passed one check. */
+/** Sets up a running task. Its container is connected to its first network, and has passed one check. */
 async function startMonitor(
   networking: Omit<ContainerNetworking, "dns">,
   task: TaskItem = sampleTask("t1", onOneNetwork),
@@ -89,7 +89,7 @@ async function startMonitor(
     clock: { monotonic: () => kernel.now },
   });
   await monitor.check();
-  /** Runs `count` checks, and returns the error that the task is being stopped with. */
+  /** Runs the given number of checks. If the monitor has decided to stop the task, returns the task's error. */
   const check = async (count: number): Promise<string | undefined> => {
     for (let done = 0; done < count; done += 1) await monitor.check();
     return record.context.stop?.cause;

@@ -35,12 +35,12 @@ const periodMs = 5_000;
  */
 const fullCheckIntervalMs = 30_000;
 /**
- * The number of consecutive failed checks after which the task is replaced, for each kind of fault. A single failure is
- * not enough, because a check may run while the network is being reconfigured.
+ * For each kind of fault, the task is replaced after this many consecutive failed checks. A single failure is not
+ * enough, because a check may run while the network is being reconfigured.
  */
 const maxFailures = { inside: 2, outside: 4, reconnect: 3 } as const;
 
-/** A container's state as of the last check in which all its endpoints worked. */
+/** A container's state at the last check that found all its endpoints working. */
 interface HealthyState {
   readonly routes: string;
   readonly at: MonotonicTime;
@@ -56,8 +56,8 @@ interface RunningTask {
 
 /**
  * Finds running tasks that have lost a network endpoint. If the engine has disconnected the container, the monitor
- * reconnects it. Otherwise it fails the task so that the managers replace it. Most checks only read the container's
- * routing table, because almost every such fault changes that table.
+ * reconnects it. For other faults, the monitor marks the task as failed, so that the managers replace it. Most checks
+ * only read the container's routing table, because almost every endpoint fault changes that table.
  */
 export class EndpointMonitor {
   readonly #options: EndpointMonitorOptions;
@@ -70,7 +70,7 @@ export class EndpointMonitor {
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
+      await waitCoalesced(periodMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
       await this.check(signal);
     }
   }
@@ -125,7 +125,8 @@ export class EndpointMonitor {
     const sandbox = endpoints.length === 0 ? undefined : await this.#options.readSandbox?.(network.namespace);
     const fault = sandbox && findInterfaceFault(endpoints, sandbox, network.isSelfManaged);
     if (fault !== undefined) return this.#recordFailure(record, fault.reason, fault.isOutside ? "outside" : "inside");
-    // Linux deletes the routes of an interface that goes down, and does not restore them when it comes up.
+    // Linux deletes an interface's routes when the interface goes down, and does not restore them when it comes back
+    // up.
     if (sandbox?.hasDefaultRoute === false && lastHealthyState?.hasDefaultRoute === true && !network.isSelfManaged)
       return this.#recordFailure(record, "the default route was deleted", "inside");
     this.#failures.delete(record);
@@ -169,13 +170,14 @@ export class EndpointMonitor {
   }
 
   /**
-   * Stops the container as if it were unhealthy, so that the replacement starts only after its volumes are released.
+   * Stops the container as if it were unhealthy. This ensures that the replacement task starts only after the container
+   * has released its volumes.
    */
   #replaceTask(record: TaskRecord, reason: string): void {
     const { executor, actions, clock, log } = this.#options;
     if (getRunningTask(record) === undefined) return;
     log("warn", "stopping a task that has lost a network endpoint", { task: record.id, reason });
-    actions.networks.invalidate(); // The network itself may have been removed, so the replacement task must check it again.
+    actions.networks.invalidate(); // The network itself may have been removed, so check it again before the replacement task starts.
     record.update({
       stop: { because: "unhealthy", since: clock.monotonic(), cause: `network endpoint lost: ${reason}` },
     });
@@ -190,7 +192,7 @@ export class EndpointMonitor {
 function getRunningTask({
   context: { item, container, report, isUnassigned, stop },
 }: TaskRecord): RunningTask | undefined {
-  // The tasks of jobs have the desired state "complete".
+  // A job's task should also keep running, although its desired state is "complete".
   if (item?.desiredState !== "running" && item?.desiredState !== "complete") return undefined;
   if (item.spec.Runtime === "attachment" || isUnassigned || stop !== undefined) return undefined;
   if (report?.state !== "running" && report?.state !== "starting") return undefined;

@@ -7,7 +7,7 @@ import { label } from "../../naming.ts";
 export class NetworkManager {
   readonly #engine: Engine;
   readonly #lastJobByNetwork = new Map<string, Promise<void>>();
-  /** The networks that are known to be up to date, by name, so that `ensure` can skip them. */
+  /** The networks that are known to be up to date, keyed by name. `ensure` skips these networks. */
   readonly #knownFingerprints = new Map<string, string>();
   #hasDefaultBridge: Promise<boolean> | undefined;
 
@@ -25,7 +25,7 @@ export class NetworkManager {
     });
   }
 
-  /** Whether the engine has its default bridge network, which can be disabled in its configuration. */
+  /** Returns true if the engine has its default bridge network. The engine's configuration can disable that network. */
   hasBridge(): Promise<boolean> {
     this.#hasDefaultBridge ??= this.#engine.hasNetwork("bridge").catch((error: unknown) => {
       this.#hasDefaultBridge = undefined;

@@ -16,7 +16,10 @@ export type ContainerConnector = (
   destination: { readonly host: string; readonly port: number },
 ) => Promise<Duplex>;
 
-/** Connects `skein port-forward` to a task. The container needs no network, no published port and no shell. */
+/**
+ * Creates the handlers that connect `skein port-forward` to a task. They work even if the container has no network,
+ * published port or shell.
+ */
 export function createPortForwardHandlers(
   findContainer: (task: TaskId) => RunningContainer | undefined,
   connect: ContainerConnector,

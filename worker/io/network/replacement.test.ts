@@ -8,8 +8,8 @@ import { until, WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane, sampleNetwork } from "../test/recording-data-plane.ts";
 
 /*
- * Simulates `stack rm` followed by `stack deploy`: t1 is stopping on the old network, and t2 needs a new network with
- * the same name.
+ * Simulates `stack rm` followed by `stack deploy`. Task t1 is stopping on the old network, and task t2 needs a new
+ * network with the same name.
  */
 
 let engine: MemoryEngine;

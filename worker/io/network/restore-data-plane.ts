@@ -31,7 +31,7 @@ export async function restoreDataPlane(
   );
   const abort = new AbortController();
   const sync = new DataPlaneSync({ ...options, signal: abort.signal, onChange: () => undefined });
-  // Skip an empty state, which is normal after a reboot. Applying empty assignments would break containers that the
+  // Do not apply an empty state, which is normal after a reboot. Empty assignments would break the containers that the
   // engine has restarted.
   if (assignments.size > 0) sync.set(new Map(activeAssignments), 1);
   return {

@@ -44,7 +44,10 @@ export interface ProxyControllerOptions {
 
 /** How often the proxy's health is checked while it has routes, and how often a failed update is retried. */
 const checkIntervalMs = 2_000;
-/** These limits keep the node description that is sent to the leader well below its maximum size. */
+/**
+ * These limits apply to the rejections in the node description. They keep the description well below the maximum size
+ * that the leader accepts.
+ */
 const rejectionsMax = 32;
 const reasonLengthMax = 300;
 
@@ -80,8 +83,8 @@ export class ProxyController {
   }
 
   /**
-   * Adds the proxy's health to the node description. Also removes the proxy's own ports from the list of ports that
-   * host processes are listening on.
+   * Adds the proxy's health to the node description. Also removes the proxy's own ports from the description's list of
+   * host ports that are in use.
    */
   describe(description: NodeDescription): NodeDescription {
     const proxyOwnedPorts: readonly number[] =
@@ -91,8 +94,8 @@ export class ProxyController {
   }
 
   /**
-   * Takes over a running proxy without reconfiguring it. If no proxy is running, for example after a reboot, starts one
-   * with the saved assignments.
+   * Takes control of a running proxy without reconfiguring it. If no proxy is running, for example after a reboot,
+   * starts a proxy with the saved assignments.
    */
   restore(assignments: Assignments): void {
     this.#assignments = assignments;
@@ -207,8 +210,8 @@ export class ProxyController {
   }
 
   /**
-   * Returns the tasks that still have requests in progress, or that the proxy may still route to. The second case
-   * occurs if the drain request arrives before the assignments that remove the task.
+   * Returns the tasks that still have requests in progress, and the tasks that can still receive new requests from the
+   * proxy. A task can still receive requests if the drain request arrives before the assignments that remove the task.
    */
   async #listBusyTasks({ tasks }: ProxyDrainRequest): Promise<readonly TaskId[]> {
     await withTimeout(drainTimeoutMs, this.#options.signal, (signal) => abortable(this.#job.request(), signal));

@@ -3,8 +3,9 @@ import type { Assignments } from "../../../model/task/assignment.ts";
 import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../../../model/task/assignment-bucket.ts";
 
 /**
- * Returns the digest of each bucket of shared assignments. The digests are recomputed from the items instead of being
- * stored. If disk corruption or an older Skein version has altered an item, the leader therefore detects a mismatch.
+ * Returns the digest of each bucket (group) of shared assignments. The digests are not stored, but are recomputed from
+ * the items. As a result, the leader detects a mismatch if disk corruption or an older Skein version has altered an
+ * item.
  */
 export function digestSharedBuckets(assignments: Assignments): readonly AssignmentBucket[] {
   const known = digestCache.get(assignments) ?? computeDigests(assignments);
@@ -13,8 +14,8 @@ export function digestSharedBuckets(assignments: Assignments): readonly Assignme
 }
 
 /**
- * Returns the digests of the shared buckets, tasks, secrets and configs that this node has. The list is truncated to
- * `maxInventoryLength` entries, and the leader resends the omitted items.
+ * Returns the digests of everything that this node has already received: shared assignment buckets, tasks, secrets and
+ * configs. The list is truncated to `maxInventoryLength` entries, and the leader resends the omitted items.
  */
 export function buildInventory(assignments: Assignments): readonly AssignmentBucket[] {
   const dedicatedItems = [...assignments].filter(([, item]) => hasDedicatedBucket(item));
@@ -22,7 +23,7 @@ export function buildInventory(assignments: Assignments): readonly AssignmentBuc
   return [...buckets, ...digestSharedBuckets(assignments)].slice(0, maxInventoryLength);
 }
 
-/** The maximum number of digests to report, which keeps the list below the size limit of a worker's message. */
+/** The maximum number of digests to report. The limit ensures that the list fits into one message to the leader. */
 const maxInventoryLength = 100_000;
 
 /**

@@ -7,7 +7,7 @@ import { type CacheRequest, type CacheResponse, imageCacheTimeouts } from "../..
 import { fromServiceError, getRedirect, isServiceError } from "../../../proto/grpc-error.ts";
 import { dispatcher } from "../../../proto/rpc.ts";
 
-/** Long enough for the leader to hold a long-poll request, plus a leader election. */
+/** The timeout covers the leader's long-poll wait plus a leader election. */
 const timeoutMs = imageCacheTimeouts.pollMs + 15_000;
 const retryMs = 250;
 const leaderChangeCodes: readonly grpc.status[] = [grpc.status.UNAVAILABLE, grpc.status.CANCELLED];

@@ -30,8 +30,8 @@ export interface ChannelOpener {
 
 export interface ChannelsOptions {
   /**
-   * Opens a TLS connection to a manager. Undefined on a locked manager (autolock), whose certificate is not allowed to
-   * open channels.
+   * Opens a TLS connection to a manager. Undefined if this node is a manager that is locked by autolock, because a
+   * locked manager's certificate is not allowed to open channels.
    */
   readonly connect: ((address: string) => Socket) | undefined;
   /** Returns the current session, if there is one. The returned signal aborts when the session ends. */
@@ -39,9 +39,9 @@ export interface ChannelsOptions {
 }
 
 /**
- * Opens and accepts node channels, which are byte streams between nodes that the leader relays (see
- * model/node/channel.ts). A channel is closed when its session ends, so the session's heartbeats also detect a failed
- * relay.
+ * Opens and accepts node channels. A node channel is a byte stream between two nodes, relayed by the leader (see
+ * model/node/channel.ts). A channel is closed when its session ends. Channels therefore need no heartbeats of their own
+ * to detect a failed leader.
  */
 export class Channels implements ChannelOpener {
   readonly #options: ChannelsOptions;
@@ -51,7 +51,7 @@ export class Channels implements ChannelOpener {
     this.#options = options;
   }
 
-  /** The request handlers, by topic, for the channel kinds that have been registered so far. */
+  /** The request handlers for all registered channel kinds, keyed by topic. */
   get topics(): Topics {
     return this.#options.connect === undefined ? {} : this.#topics;
   }

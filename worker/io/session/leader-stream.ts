@@ -36,7 +36,7 @@ export interface StreamEnd {
   /** Whether the manager rejected this node's certificate. */
   readonly isCertificateRejected?: boolean;
   readonly reason: string;
-  /** The leader's address, if the manager that rejected the session provided one. */
+  /** The leader's address, if the manager included it when it rejected the session. */
   readonly leaderAddress?: string;
 }
 
@@ -50,8 +50,8 @@ export interface StreamOptions {
 }
 
 /**
- * Thresholds for missed heartbeats. At `doubt`, the worker starts searching for a new leader. At `lost`, the worker
- * closes the session.
+ * Thresholds for missed heartbeats. After `doubt` missed heartbeats, the worker starts searching for a new leader.
+ * After `lost` missed heartbeats, the worker closes the session.
  */
 const missedHeartbeatLimits = { doubt: 2, lost: 3 } as const;
 type WorkerMessage = skein.v1.WorkerMessage.$Properties;
@@ -63,7 +63,10 @@ export function createLeaderClient(address: string, credentials: grpc.ChannelCre
   return new grpc.Client(address, credentials, channelOptions);
 }
 
-/** One Session stream to one manager. The constructor opens it, and `ended` resolves when it closes. */
+/**
+ * One Session stream to one manager. The constructor opens the stream, and the `ended` promise resolves when the stream
+ * closes.
+ */
 export class LeaderStream {
   readonly ended: Promise<StreamEnd>;
   readonly #client: grpc.Client;
@@ -71,8 +74,8 @@ export class LeaderStream {
   readonly #listener: LeaderListener;
   readonly #fragments = new FragmentReceiver(limits.grpcMessageBytesMax);
   /**
-   * Sends large messages in fragments. Undefined until the welcome message arrives, and if the leader runs an older
-   * version without fragment support.
+   * Sends large messages in fragments. This field is set when the welcome message arrives. It stays undefined if the
+   * leader runs an older version that does not support fragments.
    */
   #sender: FragmentSender | undefined;
   /** The bucket digests that did not fit into the hello message. They are sent after the welcome message. */
@@ -101,14 +104,14 @@ export class LeaderStream {
     this.#call.on("data", (message: ManagerMessage) => this.#receive(message));
   }
 
-  /** Whether two heartbeats have been missed. The leader may still be alive. */
+  /** True if the leader has missed two heartbeats. The leader may still be alive. */
   get isLeaderSuspect(): boolean {
     return this.#missedHeartbeats >= missedHeartbeatLimits.doubt;
   }
 
   /**
-   * After losing this leader, workers reconnect at random times within a window of this length. Read this value after
-   * the stream has ended. The value is 0 if this worker closed the session.
+   * If this leader fails, workers spread their reconnection attempts randomly over this many milliseconds. Read this
+   * value after the stream has ended. The value is 0 if this worker closed the session.
    */
   get spreadMs(): number {
     return this.#spreadMs;
@@ -130,8 +133,8 @@ export class LeaderStream {
   }
 
   /**
-   * Sends a hello message to report that this node cannot run tasks. The leader acknowledges the report with a welcome
-   * message.
+   * Sends a hello message that reports that this node cannot run tasks. The leader acknowledges the report with a
+   * welcome message.
    */
   helloNotReady(reason: string): void {
     this.#send({ hello: { unable: reason } });
@@ -259,12 +262,12 @@ export class LeaderStream {
 }
 
 const minPeriodMs = 50;
-/** How long the leader has to close the call after the final message, before this worker cancels it. */
+/** After the final message, the leader has this long to close the call. The worker then cancels the call. */
 const closeTimeoutMs = 2_000;
 
 /**
- * TLS verifies the name `skein`, which every node certificate includes, instead of the address. Addresses change and do
- * not identify a node.
+ * TLS verifies the name `skein` instead of the manager's address. Every node certificate includes this name. Addresses
+ * are not suitable, because they change and do not identify a node.
  */
 const channelOptions: grpc.ChannelOptions = {
   "grpc.ssl_target_name_override": "skein",
@@ -276,14 +279,14 @@ const channelOptions: grpc.ChannelOptions = {
   "grpc.per_rpc_retry_buffer_size": fragmentBytes / 2,
   // An HTTP proxy in the environment is meant for internet traffic, and cannot reach the managers.
   "grpc.enable_http_proxy": 0,
-  // Keepalives are needed for log and tunnel streams, which would otherwise stay open after the leader's host
-  // disappears. The session stream uses heartbeats instead.
+  // Enable keepalives for log and tunnel streams. Without keepalives, these streams would stay open after the leader's
+  // host disappears. The session stream uses heartbeats instead.
   "grpc.keepalive_time_ms": 30_000,
   "grpc.keepalive_timeout_ms": 20_000,
   // Skein uses neither channelz statistics nor service configs from DNS.
   "grpc.enable_channelz": 0,
   "grpc.service_config_disable_resolution": 1,
-  // Prevents sharing the connection with other gRPC clients in this process, even to the same manager.
+  // Do not share the connection with other gRPC clients in this process, even if they connect to the same manager.
   "grpc.use_local_subchannel_pool": 1,
 };
 

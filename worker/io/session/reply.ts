@@ -5,7 +5,10 @@ import type { DoctorStep } from "../../../model/network/doctor.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { DataPlane } from "../../data-plane.ts";
 
-/** Handlers for the leader's requests, by topic. Each takes the request's JSON and returns the reply's JSON. */
+/**
+ * Handlers for the leader's requests, keyed by topic. Each handler takes the request body and returns the reply body,
+ * both as JSON values.
+ */
 export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>>>;
 
 /**

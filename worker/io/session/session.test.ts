@@ -192,7 +192,7 @@ describe("when a manager's host disappears", () => {
   });
 
   test("finds the leader without waiting for the dead hosts to time out", async () => {
-    // If the attempts were sequential, this would take far longer than the timeout of `until`.
+    // If the worker tried these addresses one after another, the test would exceed the timeout of `until`.
     const dead = await Promise.all(Array.from({ length: 20 }, () => openProxy()));
     const inOrder = { ...realRandom, fraction: () => 0 };
     const worker = await harness.start([...dead.map(({ address }) => address), harness.leader.address], inOrder);

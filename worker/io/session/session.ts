@@ -28,7 +28,7 @@ export interface SessionOptions {
   /** Called for every connection, because certificates are renewed while the process runs. */
   credentials(): grpc.ChannelCredentials;
   describe(): Promise<NodeDescription>;
-  /** The current assignments, to which deltas apply. */
+  /** Returns the current assignments. Deltas from the leader are applied to these assignments. */
   assignments(): Assignments;
   /** Returns the bucket digests of these assignments. */
   bucketDigests(assignments: Assignments): readonly AssignmentBucket[];
@@ -48,8 +48,8 @@ export interface SessionOptions {
 }
 
 /**
- * An attempt to open a session with one manager. It becomes the current session when the manager sends its welcome
- * message.
+ * An attempt to open a session with one manager. The attempt becomes the current session when the manager sends its
+ * welcome message.
  */
 interface Attempt {
   readonly address: string;
@@ -86,7 +86,10 @@ export class Session {
   readonly #outbox = new Outbox();
   #commitSignal = Promise.withResolvers<void>();
   readonly #attempts = new Map<string, Attempt>();
-  /** Open connections to followers that rejected a session. They can be reused without another handshake. */
+  /**
+   * Open connections to followers that have rejected a session. These connections can be reused without another
+   * handshake.
+   */
   readonly #idleClients = new Map<string, grpc.Client>();
   #currentAttempt: Attempt | undefined;
   /**
@@ -97,14 +100,16 @@ export class Session {
   #lastDescription: { readonly description: NodeDescription; readonly at: number } | undefined;
   /** The description last sent to the leader, as JSON. */
   #sentDescription = "";
-  /** The kinds of report batches (see `flushDelayMs`) whose timer is currently running. */
+  /** The kinds of report batches that are currently waiting for their timer (see `flushDelayMs`). */
   readonly #pendingFlushes = new Set<FlushKind>();
   /**
-   * The length of the window in which workers reconnect at random times. The previous session's leader sets this value.
+   * Workers spread their reconnection attempts randomly over this many milliseconds. The value comes from the leader of
+   * the previous session.
    */
   #spreadMs = 0;
   /**
-   * Set while this node cannot run tasks. It then has no session, and contacts the leader only to report the reason.
+   * Set while this node cannot run tasks. The node then has no session, and contacts the leader only to report the
+   * reason.
    */
   #suspension: { readonly reason: string; readonly isReported: boolean } | undefined;
   #wake: () => void = () => undefined;
@@ -135,11 +140,14 @@ export class Session {
     return this.#search.known;
   }
 
-  /** Moves the session to `leader` immediately. Called when the Raft member on this node reports a new leader. */
+  /**
+   * Immediately opens a session with the given leader. Called when the Raft member on this node reports a new leader.
+   */
   switchLeader(leader: string): void {
     if (this.#currentAttempt?.address === leader) return;
-    // Also add the address to the list of managers, so that a failed attempt is retried. A leader hint alone is tried
-    // only once, and after `swarm reconnect` no other manager can redirect the worker to this address.
+    // Also add the address to the list of managers, so that a failed attempt is retried. An address that is only a
+    // leader hint is tried just once. After `swarm reconnect`, no other manager could redirect the worker to this
+    // address again.
     this.#search.setManagers([...new Set([...this.#search.known, leader])]);
     this.#search.hint(leader);
     this.#currentAttempt?.stream.close(`${leader} is the leader`);
@@ -162,8 +170,8 @@ export class Session {
   }
 
   /**
-   * Notifies the leader that this process is exiting, and whether its containers keep running. Call it before aborting
-   * the signal.
+   * Notifies the leader that this process is exiting, and whether the node's containers will keep running. Call this
+   * method before aborting the signal.
    */
   announceShutdown({ containersStay }: { readonly containersStay: boolean }): void {
     if (containersStay) this.#currentAttempt?.stream.leave("skeind is shutting down", { restarting: {} });
@@ -188,11 +196,11 @@ export class Session {
   }
 
   /**
-   * Sends the report to the leader, now or in the next session. `starting` is the number of tasks that are about to
-   * report.
+   * Sends the report to the leader, now or in the next session. `starting` is the number of tasks that are still
+   * starting and will send a report soon.
    */
   report(report: TaskReport, { starting = 0 }: { readonly starting?: number } = {}): void {
-    if (this.#currentAttempt === undefined) return; // Without a session the report is not queued, because every new session begins by sending the current report of every task.
+    if (this.#currentAttempt === undefined) return; // Do not queue the report if there is no session. Every new session begins by sending the current report of every task.
     this.#outbox.add(report);
     const isStarted = report.isStarted === true;
     if (starting > 0 && (isStarted || report.state === "running")) this.#flushSoon(starting === 1 ? "together" : "all");
@@ -268,7 +276,7 @@ export class Session {
     const isTracked = this.#attempts.get(address) === attempt;
     if (isTracked && kind === "refused") this.#idleClients.set(address, client);
     else client.close();
-    if (!isTracked) return; // This worker canceled the attempt.
+    if (!isTracked) return; // Ignore the result if this worker canceled the attempt itself.
     this.#attempts.delete(address);
     if (kind === "silent") this.#search.markTimedOut(address, performance.now());
     else this.#search.markFailed(address, performance.now());
@@ -356,13 +364,13 @@ export class Session {
   }
 
   /**
-   * Waits for the first node description, which a session requires. Later sessions reuse the last description, so that
-   * they never wait for the engine.
+   * Waits until the node description is available for the first time, because a session cannot start without it. Later
+   * sessions reuse the last description, so they never have to wait for the engine.
    */
   async #fetchInitialDescription(): Promise<void> {
     const { signal } = this.#options;
     while (!signal.aborted && (await this.#describe()) === undefined) {
-      await wait(describeRetryMs, signal).catch(() => undefined); // Rejects only when the worker stops.
+      await wait(describeRetryMs, signal).catch(() => undefined); // The wait rejects only when the worker stops, so ignore the error.
     }
   }
 
@@ -372,7 +380,7 @@ export class Session {
     while (!signal.aborted) {
       this.#sendDescription();
       const age = performance.now() - (this.#lastDescription?.at ?? 0);
-      await waitCoalesced(Math.max(0, descriptionRefreshMs - age), signal).catch(() => undefined); // Rejects when the session ends.
+      await waitCoalesced(Math.max(0, descriptionRefreshMs - age), signal).catch(() => undefined); // The wait rejects when the session ends, so ignore the error.
       if (signal.aborted) return;
       await this.#describe();
     }
@@ -386,7 +394,7 @@ export class Session {
   }
 
   /**
-   * Describes the node. Falls back to the last description while the engine is unavailable, and returns undefined if
+   * Returns the node description. While the engine is unavailable, returns the last known description, or undefined if
    * there is none yet.
    */
   async #describe(): Promise<NodeDescription | undefined> {
@@ -397,7 +405,7 @@ export class Session {
       description = this.#lastDescription?.description;
       this.#options.log("debug", "failed to collect information about this node", { reason: getErrorMessage(error) });
     }
-    // Also updates the time after a failure, so that the next attempt waits for the full interval.
+    // Update the timestamp even after a failure, so that the next attempt waits for the full interval.
     if (description !== undefined) this.#lastDescription = { description, at: performance.now() };
     return description;
   }
@@ -422,8 +430,8 @@ export class Session {
 }
 
 /**
- * Returns whether managers are waiting for this report. That is the case if the task is running, has terminated, or is
- * ready to replace another task. Managers also wait for a container to start, so that they can publish its DNS records.
+ * Returns true if the managers are waiting for this report. They wait for a task to run, to terminate, or to become
+ * ready to replace another task. They also wait for a container to start, so that they can publish its DNS records.
  */
 function isAwaited({ state, isStarted }: TaskReport): boolean {
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;

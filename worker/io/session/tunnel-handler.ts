@@ -5,12 +5,12 @@ import { Tunnel } from "../../../base/io/tunnel.ts";
 import { dispatcher } from "../../../proto/rpc.ts";
 import type { LeaderListener } from "./leader-stream.ts";
 
-/** Opens tunnels from managers to this node's engine at the leader's request. */
+/** Handles the leader's tunnel requests. A tunnel connects a manager to this node's engine. */
 export class TunnelRequestHandler implements Pick<LeaderListener, "onTunnelRequest"> {
   readonly #engineSocket: string;
   readonly #signal: AbortSignal;
 
-  /** The signal closes all tunnels. */
+  /** Aborting the signal closes all tunnels. */
   constructor(engineSocket: string, signal: AbortSignal) {
     this.#engineSocket = engineSocket;
     this.#signal = signal;
@@ -27,13 +27,13 @@ export class TunnelRequestHandler implements Pick<LeaderListener, "onTunnelReque
     };
     const engine = addAbortSignal(this.#signal, connect({ path: this.#engineSocket, allowHalfOpen: true }));
     const reportError = ({ message }: Error): void => {
-      openTunnel({ id, error: message })?.on("error", () => undefined); // Tunnel errors are ignored, because the leader has either received the error message or is unreachable.
+      openTunnel({ id, error: message })?.on("error", () => undefined); // Ignore tunnel errors. Either the leader has received the error message, or it is unreachable.
     };
     engine.once("error", reportError);
     engine.once("connect", () => {
       engine.off("error", reportError);
       const tunnel = openTunnel({ id });
-      // If one side fails, the pipeline closes the other, and the API client sees the error.
+      // If the engine connection or the tunnel fails, the pipeline closes both, and the API client sees the error.
       if (tunnel !== undefined) pipeline(engine, tunnel, engine, () => undefined);
       else engine.destroy();
     });

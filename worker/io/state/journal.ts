@@ -10,29 +10,36 @@ interface StoredEntry {
   readonly bytes: number;
 }
 
-/** The line that marks the end of a save. Lines that are not followed by a commit line are ignored. */
-const commitLine = '"commit"';
 /**
- * The file is rewritten when the size of its obsolete lines exceeds the size of the current entries by this many bytes.
+ * This line marks the end of each batch of changes. When the file is loaded, any lines after the last commit line are
+ * ignored.
  */
+const commitLine = '"commit"';
+/** The file is rewritten when its obsolete lines take up more space than its current entries plus this margin. */
 const rewriteMarginBytes = 1024 * 1024;
 
 /**
  * A map of JSON values that is stored in an append-only file. Each line is `[key, value]` for a new value, or `[key]`
- * for a removed entry. Saves are atomic, and a finished save survives a power loss. The file is rewritten when more
- * than half of it is obsolete, so the bytes written stay proportional to the changes. Calls must not overlap.
+ * for a removed entry. Each `save` call is atomic, and its changes survive a power loss once it has finished. The file
+ * is rewritten when more than half of it is obsolete, so the amount of data written stays proportional to the changes.
+ * Calls must not overlap.
  */
 export class Journal {
   readonly #path: string;
   #storedEntries = new Map<string, StoredEntry>();
-  /** The length of the file up to its last commit line. Undefined if the next save must rewrite the file. */
+  /**
+   * The length of the file up to its last commit line. Undefined if the next `save` call must rewrite the whole file.
+   */
   #length: number | undefined;
 
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** Returns the saved entries. Later saves append to the file. A missing or corrupt file has no entries. */
+  /**
+   * Returns the saved entries. Later `save` calls append to the file. If the file is missing or corrupt, no entries are
+   * returned.
+   */
   async load(): Promise<Entries> {
     const content = (await unlessMissing(readFile(this.#path))) ?? Buffer.alloc(0);
     let changes: Changes[number][] = [];
@@ -48,8 +55,8 @@ export class Journal {
         changes.push([line[0], line.length > 1 ? { value: line[1], bytes: end - start } : undefined]);
         continue;
       }
-      // A power loss can corrupt only the last save. If an earlier save is corrupt, discard everything, because the
-      // remaining entries could be arbitrarily old.
+      // A power loss can corrupt only the last batch of changes. If an earlier batch is corrupt, discard everything,
+      // because the remaining entries could be arbitrarily old.
       const commit = content.indexOf(`\n${commitLine}\n`, start);
       if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#reset();
       break;

@@ -139,7 +139,7 @@ test("stores the proxy's routes separately and never writes its keys", async () 
   expect(await reload()).toEqual(state);
   expect(readFileSync(file, "utf8")).not.toContain("PRIVATE");
   expect(JSON.parse(readFileSync(file, "utf8")).assignments).toEqual([sampleTask("t1")]);
-  rmSync(memory, { recursive: true }); // As after a reboot.
+  rmSync(memory, { recursive: true }); // Simulate a reboot, which clears the memory-backed directory.
   expect(await reload()).toEqual(createState([sampleTask("t1"), settings]));
 });
 

@@ -10,7 +10,7 @@ import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } fr
 import { Journal, unlessMissing } from "./journal.ts";
 import { ProxyFileStore } from "./proxy-files.ts";
 
-/** The state that a worker needs after a restart and cannot get from its engine. */
+/** The part of a worker's state that must be saved across restarts, because it cannot be recovered from the engine. */
 export interface SavedState {
   readonly assignments: Assignments;
   readonly reports: readonly TaskReport[];
@@ -21,17 +21,23 @@ export interface SavedState {
 
 interface StateFile {
   readonly version: 1;
-  /** The node that wrote the file. After leaving and rejoining, the node has a new ID and ignores the file. */
+  /**
+   * The ID of the node that wrote the file. If a node leaves and rejoins the swarm, it gets a new ID and ignores the
+   * old file.
+   */
   readonly nodeId: NodeId;
   readonly assignments: readonly AssignmentItem[];
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
-  /** Routes and proxy settings. They are separate from `assignments`, because older versions do not support them. */
+  /**
+   * Routes and proxy settings. They are stored separately from `assignments`, because older Skein versions do not
+   * support these items.
+   */
   readonly proxyItems?: readonly AssignmentItem[];
   readonly images?: SavedState["images"];
   /**
-   * Set if the state is stored in the journal instead of this file. Older versions ignore this field, and omit it when
-   * they write the file.
+   * Set if the state is stored in the journal instead of this file. Older Skein versions ignore this field, and drop it
+   * when they write the file.
    */
   readonly hasJournal?: true;
 }
@@ -60,8 +66,8 @@ export class StateStore {
   readonly #writer = new CoalescedJob(() => this.#write());
   #collect: () => SavedState = () => emptyState;
   /**
-   * The content that this process last wrote to worker.json, which points to the journal. Undefined until the first
-   * such write.
+   * The content that this process last wrote to worker.json. This content only refers to the journal. Undefined until
+   * the first such write.
    */
   #reference: string | undefined;
   #isClosing = false;
@@ -94,7 +100,7 @@ export class StateStore {
     return { assignments: byKey, reports, images, managers: file.managers };
   }
 
-  /** Sets the function that returns the state to save. It is called at the time of each write. */
+  /** Sets the function that provides the state to save. The function is called for each write. */
   setSource(collect: () => SavedState): void {
     this.#collect = collect;
   }
@@ -110,7 +116,7 @@ export class StateStore {
     try {
       await this.save();
     } catch (error) {
-      if (this.#isCompacted) throw error; // The state was saved, and only the proxy's keys failed.
+      if (this.#isCompacted) throw error; // The state itself was saved. Only saving the proxy's keys failed.
       // Fall back to the journal, because a nearly full disk may still have enough space to append the last changes.
       this.#isClosing = false;
       if (this.#reference !== undefined) await this.save();
@@ -119,8 +125,8 @@ export class StateStore {
   }
 
   /**
-   * Saves the worker's state and the proxy's keys. They are on different file systems, so each is saved even if the
-   * other fails.
+   * Saves the worker's state and the proxy's keys. They are on different file systems, so a failure to save one does
+   * not prevent saving the other.
    */
   async #write(): Promise<void> {
     const state = this.#collect();
@@ -199,8 +205,8 @@ function fromJournalEntries(entries: ReadonlyMap<string, unknown>): JournalState
 }
 
 /**
- * Returns undefined for a corrupt file, which is treated as missing. The state is then recovered from the engine and
- * the leader.
+ * Parses the state file. Returns undefined if the file is corrupt. The worker then proceeds as if the file were
+ * missing, and recovers its state from the engine and the leader.
  */
 function parseStateFile(text: string): StateFile | undefined {
   try {

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 
 /**
- * A TCP proxy in front of a manager. It can simulate a power cut by dropping all data without a reset, while still
- * accepting connections.
+ * A TCP proxy in front of a manager. To simulate a power failure, the proxy can silently drop all data. It then still
+ * accepts connections, and does not reset them.
  */
 export class BlackholeProxy {
   /** The number of connections that were forwarded. */

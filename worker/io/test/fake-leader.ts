@@ -28,9 +28,12 @@ export class FakeLeader {
   rejections = 0;
   /** The heartbeat period for every worker. It is short, so that tests with an unresponsive leader are fast. */
   heartbeatMs = 1_000;
-  /** After losing this leader, workers reconnect at random times within a window of this length. */
+  /** If this leader fails, workers spread their reconnection attempts randomly over this many milliseconds. */
   spreadMs = 0;
-  /** Undefined while this manager is the leader. Otherwise it rejects sessions, and redirects to `to` if set. */
+  /**
+   * If set, this manager acts as a follower: it rejects sessions, and redirects workers to the address in `to` if there
+   * is one. If undefined, this manager is the leader.
+   */
   redirect: { readonly to?: string } | undefined;
   /** Whether this manager responds to heartbeats. */
   respondsToHeartbeats = true;

@@ -116,7 +116,7 @@ export class WorkerHarness {
 
 /** The real clock, with offsets that a test can change. */
 class AdjustableClock implements Clock {
-  /** Simulated elapsed time, added to both clocks. */
+  /** Simulated elapsed time. It is added to both the wall clock and the monotonic clock. */
   passedMs = 0;
   /** A simulated change to the wall clock. */
   setByMs = 0;

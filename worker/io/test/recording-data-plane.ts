@@ -16,12 +16,12 @@ export const sampleNetwork: EngineNetwork = {
 };
 
 /**
- * A fake data plane. It appends each `apply` call to a list, such as the engine's `calls`, so that tests can check the
- * order.
+ * A fake data plane that appends each `apply` call to a list. Tests can pass the engine's `calls` list to check the
+ * order of data plane and engine calls.
  */
 export class RecordingDataPlane implements DataPlane {
   network: EngineNetwork | undefined;
-  /** The second network that every task is attached to. The first is `network`. */
+  /** A second network that every task is attached to, in addition to `network`. */
   gateway: EngineNetwork | undefined;
   #isBroken = false;
   #onApplied: () => void = () => undefined;

@@ -9,7 +9,7 @@ export interface KernelMounts {
 
 /** Reads one container's resource usage from its cgroups, which is much cheaper than querying the engine. */
 export interface ContainerMeter {
-  /** In seconds since boot. */
+  /** The container's start time, in seconds since boot. */
   readonly startedAt: number;
   /** Returns undefined once the container has exited. */
   read(): Reading | undefined;
@@ -45,7 +45,7 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
   const text = (controller: string, file: string): string =>
     readKernelFile(`${getCgroupDirectory(controller)}/${file}`);
   // Count traffic only if the container has its own network namespace. Otherwise all of the host's traffic would be
-  // attributed to it.
+  // attributed to the container.
   const hasOwnNetwork = readNetworkNamespace(`${proc}/${pid}`) !== readNetworkNamespace(`${proc}/self`);
   const readProcessIo = createProcessIoCounter(proc);
   return {
@@ -78,8 +78,8 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
 
 /**
  * Returns a function that sums the disk I/O of the given processes and their exited children. The totals never
- * decrease, even when a `docker exec` process exits, although it has no parent in the container to inherit its
- * counters.
+ * decrease. That holds even when a `docker exec` process exits, although no parent process in the container inherits
+ * its counters.
  */
 function createProcessIoCounter(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
   const totals = { read: 0, written: 0 };
@@ -95,9 +95,10 @@ function createProcessIoCounter(proc: string): (pids: string) => { readonly read
 }
 
 /**
- * Sums the resident set sizes of all processes in a cgroup and its descendants, for kernels without the memory
- * controller. The sum is too high if processes share pages, because shared pages are counted once per process.
- * smaps_rollup has the exact value, but reading it walks all page tables.
+ * Sums the resident set sizes of all processes in a cgroup and its descendants. This is the fallback for kernels
+ * without the memory controller. The sum is too high if processes share pages, because shared pages are counted once
+ * per process. smaps_rollup has the exact value, but is too expensive to read, because the kernel must walk all page
+ * tables.
  */
 function sumResidentBytes(proc: string, group: string): number {
   const pids = readKernelFile(`${group}/cgroup.procs`).match(/\d+/g) ?? [];
@@ -115,8 +116,8 @@ function listChildCgroups(group: string): readonly string[] {
 }
 
 /**
- * Returns the container's cgroup path for each controller. The empty key is for cgroup v2. Each path is cut off at the
- * container's own cgroup, because a process such as systemd may move to a child cgroup.
+ * Returns the container's cgroup path for each controller. For cgroup v2, the key is the empty string. A process such
+ * as systemd may move into a child cgroup, so each path is truncated to the container's own cgroup.
  */
 function parseCgroups(text: string, id: string): ReadonlyMap<string, string> {
   const groups = new Map<string, string>();

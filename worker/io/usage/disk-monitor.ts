@@ -17,12 +17,12 @@ export interface DiskMonitorOptions {
 
 const periodMs = 3_000;
 /**
- * The engine's directory is queried once per this many disk checks. The directory rarely changes, and querying the
- * engine costs far more than a statfs call.
+ * The engine's directory is looked up only once in this many disk checks. The directory rarely changes, and querying
+ * the engine costs far more than a statfs call.
  */
 const checksPerEngineRequest = 20;
 
-/** Detects disks on which no task could start, because they have no space or no inodes left. */
+/** Detects disks that have too little space or too few inodes left to start a task. */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   #engineDirectory: string | undefined;
@@ -42,7 +42,7 @@ export class DiskMonitor {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.check();
-      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
+      await waitCoalesced(periodMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
     }
   }
 
@@ -70,8 +70,8 @@ export class DiskMonitor {
     try {
       return isExhausted(await spaceOf(directory), this.#exhaustedDirectories.includes(directory));
     } catch (error) {
-      // Treat a disk that cannot be measured as usable. For example, skeind may run in a container without access to
-      // the engine's directory.
+      // If a disk cannot be measured, treat it as usable. For example, skeind may run in a container that has no access
+      // to the engine's directory.
       const isFirst = this.#checks === 1;
       if (isFirst) log("debug", "failed to measure free disk space", { directory, reason: getErrorMessage(error) });
       return false;

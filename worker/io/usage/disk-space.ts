@@ -1,7 +1,10 @@
 import { statfs } from "node:fs/promises";
 
 export interface DiskSpace {
-  /** In bytes, as in `df`. Space reserved for root is excluded from both the usage and the size. */
+  /**
+   * The used space in bytes, as reported by `df`. Space that is reserved for root is excluded from both the used space
+   * and the size.
+   */
   readonly used: number;
   readonly size: number;
   /** The fraction of inodes in use. */
@@ -22,8 +25,8 @@ export async function getDiskSpace(directory: string): Promise<DiskSpace> {
 }
 
 /**
- * Returns whether the disk is nearly full. The threshold has hysteresis, because each change is written to Raft and may
- * send an alert.
+ * Returns true if the disk is nearly full. The threshold has hysteresis to prevent flapping, because each status change
+ * is written to Raft and may trigger an alert.
  */
 export function isFull({ used, size, inodes }: DiskSpace, wasFull: boolean): boolean {
   return Math.max(used / size, inodes) >= (wasFull ? 0.88 : 0.9);

@@ -21,8 +21,8 @@ export function readHostUsage(directories: KernelMounts): Reading {
 }
 
 /**
- * Counts only physical NICs, because bridges, bonds and tunnels carry the same bytes again. If the host is itself a
- * container and has no NIC, counts the default route's interface.
+ * Counts traffic only on physical NICs, because bridges, bonds and tunnels would count the same bytes a second time. If
+ * the host is itself a container and has no NIC, the interface of the default route is used.
  */
 function readHostTraffic({ proc, sys }: KernelMounts): ReturnType<typeof sumTraffic> {
   const interfaces = readKernelFile(`${proc}/net/dev`);

@@ -11,8 +11,9 @@ export interface Reading {
 export const ticksPerSecond = 100;
 
 /**
- * Returns an empty string if the process has just exited or the kernel lacks the controller. Reads synchronously,
- * because these files are in memory and using the thread pool would cost more than the read.
+ * Reads a file in /proc or /sys. Returns an empty string if the process has just exited or the kernel lacks the cgroup
+ * controller. The read is synchronous, because these files are in memory and using the thread pool would cost more than
+ * the read itself.
  */
 export function readKernelFile(path: string): string {
   try {

@@ -27,19 +27,19 @@ export interface RecorderOptions {
 }
 
 /**
- * How often the history is saved, in minutes. A crash loses at most this much local history, and the leader still has a
- * copy of the lost part.
+ * How often the usage history is saved, in minutes. A crash loses at most this many minutes of local history. The
+ * leader still has a copy of the lost part.
  */
 const saveIntervalMinutes = 30;
 /**
- * The current usage is reported as the average since the previous usage request, if the time since that request is
- * within these bounds. If more time has passed, usage is measured over the next second instead.
+ * If the time since the previous usage request is within these bounds, the average over that time is reported as the
+ * current usage. If more time has passed, usage is measured over the next second instead.
  */
 const averagingWindowMs = { least: 1_000, most: 20_000 } as const;
 
 /**
- * Samples this host and its tasks at the end of each minute, keeps one day of history, and serves the leader's usage
- * requests.
+ * Samples the resource usage of this host and its tasks at the end of each minute. Keeps one day of history, and
+ * handles the leader's usage requests.
  */
 export class UsageRecorder {
   readonly topics: Topics = {
@@ -64,7 +64,10 @@ export class UsageRecorder {
     this.#loaded = this.#load();
   }
 
-  /** Runs until the signal aborts, and then saves. Call it once the running tasks are known. */
+  /**
+   * Records samples until the signal aborts, and then saves the history. Call this method once the running tasks are
+   * known.
+   */
   async run(): Promise<void> {
     const { clock, signal } = this.#options;
     while (!signal.aborted) {
@@ -150,8 +153,8 @@ export class UsageRecorder {
     const { engineDirectory, stateDir, imageStore, spaceOf = getDiskSpace, log } = this.#options;
     const check = async (): Promise<void> => {
       const directories = [await engineDirectory(), stateDir];
-      // Check the image store's directory separately. It may be on its own disk, and with autolock, `stateDir` is in
-      // memory.
+      // Check the image store's directory separately, because it may be on a different disk than `stateDir`. For
+      // example, `stateDir` is in memory when autolock is enabled.
       if (imageStore !== undefined && imageStore.bytes() > 0) directories.push(imageStore.directory);
       const disks = await Promise.all(
         directories.map(async (directory) => ({ directory, ...(await spaceOf(directory)) })),

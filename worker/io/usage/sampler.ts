@@ -26,7 +26,7 @@ interface TaskReading extends RunningTask, Reading {
 
 /** The usage counters of the host and its tasks at one point in time. */
 export interface Snapshot {
-  /** In seconds since boot, so it is unaffected by clock changes. */
+  /** The host's uptime in seconds. Unlike the wall clock, the uptime is not affected by clock changes. */
   readonly uptime: number;
   readonly machine: Reading;
   readonly tasks: ReadonlyMap<string, TaskReading>;
@@ -66,8 +66,8 @@ interface IntervalUsage {
 }
 
 /**
- * Returns the usage between two snapshots. A task that is only in the second snapshot is omitted, unless it has just
- * started.
+ * Returns the resource usage between two snapshots. A task that appears only in the second snapshot is included only if
+ * it has just started.
  */
 export function computeIntervalUsage(before: Snapshot, after: Snapshot): IntervalUsage {
   const seconds = after.uptime - before.uptime;
@@ -75,8 +75,8 @@ export function computeIntervalUsage(before: Snapshot, after: Snapshot): Interva
     const previousReading = before.tasks.get(task.task);
     if (previousReading?.pid === task.pid)
       return { ...task, usage: computeUsage(previousReading.counters, task, seconds) };
-    // A new container may have started before the previous snapshot, because it runs briefly before the worker detects
-    // it.
+    // A newly detected container may have started before the previous snapshot, because the worker detects containers
+    // with a short delay.
     const age = after.uptime - task.meter.startedAt;
     return age <= 2 * seconds ? { ...task, usage: computeUsage(zeroCounters, task, Math.max(age, 1)) } : [];
   });

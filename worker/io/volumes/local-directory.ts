@@ -4,8 +4,8 @@ import { SkeinError } from "../../../base/error.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 
 /*
- * Validates and confines volume directories. External programs such as rsync and restic must access a volume's files
- * only through this module.
+ * Validates volume directories, and restricts commands to them. External programs such as rsync and restic must access
+ * a volume's files only through this module.
  */
 
 declare const checked: unique symbol;
@@ -17,8 +17,8 @@ export interface LocalVolume extends EngineVolume {
 }
 
 /**
- * Returns the volume if it is a plain volume of the `local` driver. The directory is the mount point that the engine
- * reports, and must have the form `…/NAME/_data`. Throws PRECONDITION otherwise.
+ * Returns the volume, or throws PRECONDITION if it is not a plain volume of the `local` driver. The volume's directory
+ * is the mount point that the engine reports, and must have the form `…/NAME/_data`.
  */
 export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: string): Promise<LocalVolume> {
   const reject = (cause: string): SkeinError => new SkeinError("PRECONDITION", { reason: `volume ${name} ${cause}` });
@@ -33,7 +33,8 @@ export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: s
   const stats = hasDockerVolumeLayout ? await lstat(directory).catch(() => undefined) : undefined;
   if (stats?.isDirectory() !== true)
     throw reject(`has the mount point "${directory}", which is not a volume directory`);
-  // Docker's data directory may be behind a symbolic link. Containers cannot change that part of the path.
+  // Resolve symbolic links, because the path to Docker's data directory may contain one. This is safe, because
+  // containers cannot change that part of the path.
   return { ...volume, directory: (await realpath(directory)) as VolumeDirectory };
 }
 

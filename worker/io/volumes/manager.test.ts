@@ -9,7 +9,7 @@ import { until, WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane } from "../test/recording-data-plane.ts";
 import type { Worker } from "../worker.ts";
 
-/* Tests volumes that already exist with different options than a task requests. */
+/* Tests what happens when a volume already exists, but its options differ from the options that a task requests. */
 
 let engine: MemoryEngine;
 let harness: WorkerHarness;

@@ -17,9 +17,7 @@ interface VolumeCheck {
   readonly assignments: Assignments;
 }
 
-/**
- * Thrown when a volume cannot be recreated with new options until the previous task, which still uses it, has stopped.
- */
+/** Thrown when a volume must be recreated with new options, but the previous task is still using it. */
 export class VolumeInUseError extends Error {
   override readonly name = "VolumeInUseError";
 }
@@ -35,9 +33,9 @@ export class VolumeManager {
   }
 
   /**
-   * Call this before creating the task's container. Removes volumes that have different options and hold no data, so
-   * that the engine recreates them as requested. Throws PRECONDITION if a volume must be kept, and VolumeInUseError if
-   * it can be removed once the previous task has stopped.
+   * Call this before creating the task's container. If a volume's options differ from the requested options and the
+   * volume holds no data, this method removes it, so that the engine recreates it. Throws PRECONDITION if such a volume
+   * must be kept. Throws VolumeInUseError if the volume can be removed only after the previous task has stopped.
    */
   async reconcile({ plan, task, hostname, assignments }: VolumeCheck): Promise<void> {
     if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
@@ -67,8 +65,8 @@ export class VolumeManager {
   }
 
   /**
-   * Checks the volumes of a task that is pinned to this node because its data is here. Throws PRECONDITION if the task
-   * would start without that data, or could corrupt it.
+   * Checks the volumes of a task that is pinned to this node because the node stores its data. Throws PRECONDITION if
+   * the task would start without that data, or could corrupt the data.
    */
   async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
@@ -76,7 +74,8 @@ export class VolumeManager {
         `the Docker data directory on node ${hostname} is not the directory that contains the task's volume data`,
       );
     }
-    // If a host lost its state and rejoined the swarm, containers from its previous node ID may still be running.
+    // If a host lost its state and rejoined the swarm, containers that it started under its previous node ID may still
+    // be running.
     const isFromPreviousNodeId = ({ state, labels }: VolumeUser): boolean =>
       state === "running" &&
       label.managed in labels &&
@@ -109,7 +108,9 @@ function formatHint(name: string): string {
   return `${renameHint}, or run "docker volume rm ${name}" on that node if the data is no longer needed`;
 }
 
-/** Whether the container will never run again, because it has exited or its task was canceled before the start. */
+/**
+ * Returns true if the container will never run again, because it has exited or its task was canceled before it started.
+ */
 function isFinished({ state, labels }: VolumeUser, assignments: Assignments): boolean {
   if (state === "running" || !(label.managed in labels) || !(label.taskId in labels)) return false;
   const item = assignments.get(`task/${labels[label.taskId]}`);
@@ -118,8 +119,8 @@ function isFinished({ state, labels }: VolumeUser, assignments: Assignments): bo
 }
 
 /**
- * Returns whether the container belongs to the task that the new task replaces. Such a task has the same service, and
- * the same slot or node.
+ * Returns true if the container belongs to the task that is being replaced. That task has the same service as the new
+ * task, and the same slot or node.
  */
 function isPredecessor({ labels }: VolumeUser, plan: ContainerPlan): boolean {
   const isSameService = labels[label.serviceId] === plan.labels[label.serviceId];

@@ -23,9 +23,9 @@ const retryMs = 1_000;
 const measureTimeoutMs = 8_000;
 
 /**
- * Handles the leader's requests about volumes. The `volumes` request is a long poll: the reply is sent as soon as the
- * list of volumes differs from the version in the request, so an idle node sends nothing. The reporter starts watching
- * the engine on the first request.
+ * Handles the leader's requests about volumes. The `volumes` request is a long poll. The node replies only when its
+ * volume list differs from the version in the request, so an idle node sends nothing. The reporter starts watching the
+ * engine when it receives the first request.
  */
 export class VolumeReporter {
   readonly topics: Topics = {
@@ -50,7 +50,7 @@ export class VolumeReporter {
   async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
     this.#watchLoop ??= this.#watch();
     const poll = ++this.#pollCount;
-    // Wake up any long poll from an earlier session. That poll then fails, because this request replaces it.
+    // Wake up any long poll from an earlier session. This request replaces the earlier poll, so that poll fails.
     this.#notify();
     while (this.#inventory === undefined || known === this.#version) {
       await this.#changed.promise;
@@ -75,7 +75,7 @@ export class VolumeReporter {
         lastLoggedReason = reason;
       }
       this.#inventory = undefined;
-      await wait(retryMs, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
+      await wait(retryMs, signal).catch(() => undefined); // The wait rejects only when the worker stops. The loop then ends anyway, so ignore the error.
     }
   }
 

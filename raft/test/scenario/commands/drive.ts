@@ -50,7 +50,10 @@ function deliverMessages(cluster: ScenarioCluster, args: Arguments): void {
   if (handled === 0) cluster.output.print("no messages");
 }
 
-/** Delivers or drops the selected messages and returns their count. With `keep`, a copy of each stays in flight. */
+/**
+ * Delivers or drops the selected messages, and returns how many there were. If `keep` is set, a copy of each message
+ * stays in flight.
+ */
 function deliver(cluster: ScenarioCluster, selection: Selection, mode = { reverse: false, keep: false }): number {
   const taken = cluster.network.take(selection);
   if (mode.keep) cluster.network.send(taken);
@@ -80,7 +83,10 @@ function stabilize(cluster: ScenarioCluster, args: Arguments): void {
   }
 }
 
-/** Does all pending work once, in the order that the scenario language defines. Returns false if there was none. */
+/**
+ * Performs one round of all pending work, in the order that the scenario language defines. Returns false if no work was
+ * pending.
+ */
 function stabilizeOnce(cluster: ScenarioCluster, members: readonly Member[]): boolean {
   let busy = false;
   const round = (due: (member: Member) => boolean, label: string, work: (member: Member) => void): void => {

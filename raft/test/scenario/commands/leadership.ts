@@ -17,8 +17,8 @@ export const leadCommands: Readonly<Record<string, Handler>> = {
   },
   "forget-leader": (cluster, args) => {
     const member = cluster.member(args.number(0));
-    // Ignored for lease-based members, because lease reads are only safe if members do not switch to another leader
-    // early.
+    // Members with lease-based reads ignore this command. Lease reads are only safe if members do not switch to another
+    // leader before the lease expires.
     if (!member.options.leaseBased) member.act((core) => core.forgetLeader());
   },
   "suspect-leader": (cluster, args) => {
@@ -49,7 +49,7 @@ function reportSnapshot(cluster: ScenarioCluster, args: Arguments): void {
   cluster.member(args.number(0)).act((core) => core.reportSnapshot(args.number(1), status === "delivered"));
 }
 
-/** Sends the newest snapshot without a request from the core, as an application may do. */
+/** Sends the newest snapshot although the core has not requested it. An application is allowed to do this. */
 function sendSnapshot(cluster: ScenarioCluster, args: Arguments): void {
   const member = cluster.member(args.number(0));
   const to = cluster.member(args.number(1)).id;

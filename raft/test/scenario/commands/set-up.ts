@@ -24,7 +24,7 @@ export function setLevel(cluster: ScenarioCluster, word: string): void {
   cluster.output.level = level;
 }
 
-/** The options of etcd's scenario language, followed by our own. */
+/** The options of etcd's scenario language, followed by the options that raft-ts adds. */
 const addNodesOptions = [
   ...["voters", "learners", "index", "content", "inflight", "async-storage-writes", "prevote", "checkquorum"],
   ...["max-committed-size-per-ready", "disable-conf-change-validation", "read-only", "step-down-on-removal"],

@@ -9,7 +9,7 @@ export const showCommands: Readonly<Record<string, Handler>> = {
   status: (cluster, args) => cluster.output.print(...describeProgress(cluster.member(args.number(0)))),
 };
 
-/** Prints the member's saved log. */
+/** Prints the log that the member has saved to disk. */
 export function showLog(cluster: ScenarioCluster, { storage }: Member): void {
   const { firstIndex, lastIndex, entries } = storage;
   if (entries.length > 0) cluster.output.print(...entries.map(describeEntry));

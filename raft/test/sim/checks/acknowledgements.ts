@@ -12,7 +12,7 @@ export class AcknowledgementCheck {
     this.highest = Math.max(this.highest, index);
   }
 
-  /** `before` is the highest acknowledged index at the time the read started. */
+  /** Checks a completed read. `before` is the highest index that had been acknowledged when the read started. */
   checkRead(id: number, checkRead: { readonly point: number; readonly applied: number }, before: number): void {
     checkInvariant(
       checkRead.point >= before,
@@ -26,7 +26,7 @@ export class AcknowledgementCheck {
     );
   }
 
-  /** Final check that every acknowledged value is still at its acknowledged index. */
+  /** Checks at the end of the run that every acknowledged value is still stored at its original index. */
   checkNoneLost(valueAt: (index: number) => string | undefined): void {
     for (const [value, index] of this.#acknowledged) {
       checkInvariant(

@@ -14,7 +14,7 @@ import { MatchCheck } from "./matches.ts";
 export interface SimulationView {
   /** Returns the currently running processes. */
   processes(): readonly Process[];
-  /** Returns true if a member has durably stored an entry, or a snapshot that covers it. */
+  /** Returns true if a member has durably stored either the entry or a snapshot that includes the entry. */
   readonly hasOnDisk: (id: number, index: number, term: number) => boolean;
   readonly termOnDisk: (id: number) => number;
   onLeader(process: Process): void;
@@ -45,7 +45,7 @@ export class Checks {
     this.matches = new MatchCheck({ has: view.hasOnDisk, term: view.termOnDisk });
   }
 
-  /** Checks that a process starts from the state on its disk. */
+  /** Checks that a process starts with the state that is stored on its disk. */
   checkStart(process: Process, saved: SavedState): void {
     const { id, disk } = process;
     const { hard } = saved;
@@ -106,7 +106,7 @@ export class Checks {
     if (rivals.length > 0) this.#view.onRivals();
   }
 
-  /** Checks that a stale leader serves no lease reads once a leader has been elected in a later term. */
+  /** Checks that an old leader serves no lease reads after another leader has been elected in a later term. */
   checkLease(process: Process): void {
     const { core, id } = process;
     const { term } = core.hard;
@@ -124,8 +124,8 @@ export class Checks {
     if (first === undefined) return;
     const { core, id } = process;
     this.logs.checkAppend(id, entries, core.termAt(first.index - 1));
-    // The new entries may already be committed, but they must not replace a different entry that is committed at the
-    // same index.
+    // An index may already be committed when this member appends an entry there. In that case, the new entry must be
+    // the committed entry.
     for (const { index, term } of entries) {
       const committed = index <= core.hard.commit ? this.commits.termAt(index) : undefined;
       checkInvariant(
@@ -155,7 +155,7 @@ export class Checks {
     this.configs.checkSnapshot(id, mark.index, mark.config);
   }
 
-  /** Final check that every acknowledged write is still at its acknowledged index. */
+  /** Checks at the end of the run that every acknowledged write is still stored at its original index. */
   checkFinalState(): void {
     this.acknowledgements.checkNoneLost((index) => {
       const entry = this.logs.at(index, this.commits.termAt(index) ?? 0);

@@ -7,7 +7,7 @@ interface CommittedEntry {
   readonly by: number;
 }
 
-/** The member state that is needed to verify its commit index. */
+/** The state of a member that this check needs in order to verify the member's commit index. */
 export interface Committer {
   readonly id: number;
   readonly term: number;
@@ -37,12 +37,15 @@ export class CommitCheck {
     this.#committed[index] = { term, by: term };
   }
 
-  /** Checks a member whose commit index has advanced. `rivals` are the other current leaders. */
+  /**
+   * Checks a member whose commit index has advanced. `rivals` lists any other members that currently consider
+   * themselves the leader.
+   */
   checkCommit(member: Committer, from: number, to: number, rivals: readonly Committer[]): void {
     for (let index = from + 1; index <= to; index += 1) {
       const term = member.termAt(index);
       const known = this.#committed[index];
-      // The entry was replaced by a snapshot, and only a snapshot's last entry can be checked.
+      // Skip entries that were replaced by a snapshot. Only the last entry of a snapshot can be checked.
       if (term === undefined) continue;
       if (known !== undefined) {
         checkInvariant(

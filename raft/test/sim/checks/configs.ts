@@ -37,7 +37,7 @@ export class ConfigCheck {
     this.#newest = config;
   }
 
-  /** Checks that a snapshot has the newest configuration up to its index. */
+  /** Checks that a snapshot contains the configuration that was in effect at the snapshot's index. */
   checkSnapshot(id: number, index: number, config: ConfigState): void {
     const known = this.#known.findLast((other) => other.index <= index);
     const text = JSON.stringify(config);
@@ -60,7 +60,7 @@ function quorumsIntersect(left: ConfigState, right: ConfigState): boolean {
   return true;
 }
 
-/** Deliberately implemented differently from the core, as an independent check. */
+/** This function deliberately does not share the core's quorum logic, so that it is an independent check. */
 export function isQuorum(config: ConfigState, members: ReadonlySet<number>): boolean {
   const majority = (voters: readonly number[]): boolean =>
     voters.length === 0 || voters.filter((id) => members.has(id)).length * 2 > voters.length;

@@ -8,7 +8,9 @@ import { checkInvariant } from "../invariant.ts";
 export class DurabilityCheck {
   readonly #votes = new Map<number, number>();
 
-  /** `lastTerm` is the term of the last acknowledged entry in the member's in-memory log. */
+  /**
+   * Checks an outgoing message. `lastTerm` is the term of the last acknowledged entry in the member's in-memory log.
+   */
   checkSend(message: Message, disk: Disk, lastTerm: number | undefined): void {
     switch (message.kind) {
       case "vote":

@@ -1,8 +1,8 @@
 import { checkInvariant } from "../invariant.ts";
 
 /**
- * Checks election safety: a term has at most one leader, and a restarted member never becomes leader of the same term
- * again.
+ * Checks election safety: a term has at most one leader, and a leader that restarts never becomes leader again in the
+ * same term.
  */
 export class ElectionCheck {
   readonly #leaders = new Map<number, { readonly id: number; readonly run: number }>();

@@ -7,8 +7,9 @@ interface KnownEntry {
 }
 
 /**
- * Checks the Log Matching property: entries with the same index and term have the same content and the same
- * predecessor. If that holds for each appended entry, it holds for whole log prefixes by induction.
+ * Checks Raft's Log Matching property: entries with the same index and term have the same content and the same
+ * predecessor. It is enough to check each appended entry, because the property then holds for whole log prefixes by
+ * induction.
  */
 export class LogCheck {
   readonly #known = new Map<number, KnownEntry>();

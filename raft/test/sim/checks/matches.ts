@@ -2,8 +2,8 @@ import { checkInvariant } from "../invariant.ts";
 import type { Process } from "../process.ts";
 
 /**
- * Checks that a member's disk has every entry up to the leader's match index, unless the member has moved to a later
- * term.
+ * Checks that a member has every entry on disk up to the match index that the leader recorded for it. Members that have
+ * moved to a later term are exempt.
  */
 export class MatchCheck {
   readonly #onDisk: (id: number, index: number, term: number) => boolean;
@@ -29,7 +29,8 @@ export class MatchCheck {
     for (const [id, { match }] of core.progress) {
       if (match === 0 || match === seen.matches.get(id)) continue;
       seen.matches.set(id, match);
-      // Skip the leader itself. Its entries are either already saved, or queued ahead of any save that depends on them.
+      // Skip the leader itself. Its entries are either already on disk, or will be written before any data that depends
+      // on them.
       if (id === process.id) continue;
       const entryTerm = core.termAt(match);
       if (entryTerm === undefined) continue;

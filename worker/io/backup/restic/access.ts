@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
 
 /**
- * The restic settings for one repository. Credentials are passed only in `files`, because `ps` can show arguments and
+ * The restic settings for one repository. Credentials are passed only in files, because `ps` can show arguments and
  * environment variables.
  */
 export interface AccessSettings {
@@ -13,8 +13,8 @@ export interface AccessSettings {
 }
 
 /**
- * Builds the restic settings for a repository. The caller must write the returned files into `directory`, which must be
- * private.
+ * Builds the restic settings for a repository. The caller must write the returned files into `directory`. Other users
+ * must not be able to read that directory.
  */
 export function buildAccessSettings(access: RepositoryAccess, directory: string): AccessSettings {
   const kind = getTargetKind(access.targetUrl);
@@ -89,8 +89,8 @@ function buildSftpSettings(
       [knownHostsFile]: `${knownHosts.trim()}\n`,
     },
     env: {},
-    // Ignore the exit code of ssh. Some servers close the session without an exit status, which makes restic 0.14 fail
-    // to create a repository. No errors are hidden, because the server acknowledges every SFTP request.
+    // Ignore the exit code of ssh. Some servers close the session without an exit status, and restic 0.14 then fails to
+    // create a repository. Ignoring the code hides no errors, because the server acknowledges every SFTP request.
     flags: [`--option=sftp.command=sh -c 'IFS=; ssh -F $0 target -s sftp; exit 0' '${configFile}'`],
   };
 }

@@ -32,8 +32,8 @@ export async function removeStaleLocks(restic: Restic, now: Instant, signal: Abo
       return `process ${lock.pid} on ${lock.hostname} has locked the repository since ${lock.time.replace(/\.\d+/, "")}`;
     isPidReused ||= commandLine !== undefined;
   }
-  // Use --remove-all if an unrelated process has reused a lock's PID, as can happen after a reboot. Plain `restic
-  // unlock` would send SIGHUP to that process and keep the lock.
+  // Use --remove-all if a lock's PID now belongs to an unrelated process, which can happen after a reboot. Plain
+  // `restic unlock` would send SIGHUP to that process and keep the lock.
   if (ids.length > 0) await restic.run({ args: ["unlock", ...(isPidReused ? ["--remove-all"] : [])], signal });
   return undefined;
 }

@@ -1,6 +1,6 @@
 /* Parses the output of restic 0.14 and later. Newer versions also print fatal errors as JSON. */
 
-/** A line of `--json` output, with the fields that Skein reads. */
+/** One line of restic's `--json` output. Only the fields that Skein reads are declared. */
 export interface ResticMessage {
   readonly message_type?: string;
   readonly total_bytes?: number;
@@ -31,7 +31,7 @@ export function parseMessage(line: string): ResticMessage | undefined {
 export function formatErrorLine(line: string): string {
   const { message, error, item } = parseMessage(line) ?? {};
   if (item !== undefined) return error?.message ?? `failed to read ${item}`;
-  // Lines that start with a tab, or that are a bare function name, belong to a Go stack trace.
+  // Drop the lines of a Go stack trace. Such a line starts with a tab or contains only a function name.
   if (/^(\t|(github\.com|main|runtime|golang\.org)[\w./*()-]+$)/.test(line)) return "";
   return (message ?? line)
     .replace(/\p{Cc}\[\d*[A-Z]/gu, "")
@@ -40,7 +40,7 @@ export function formatErrorLine(line: string): string {
     .trim();
 }
 
-/** restic exited with an error. */
+/** Thrown when restic exits with an error. */
 export class ResticError extends Error {
   override readonly name = "ResticError";
   readonly exitCode: number;
@@ -52,8 +52,8 @@ export class ResticError extends Error {
 }
 
 /**
- * Returns whether restic failed because the repository does not exist. This matches the specific error text, because
- * restic 0.14 uses one exit code for all errors, and also prints "Is there a repository" after connection errors.
+ * Returns true if restic failed because the repository does not exist. The check has to match the specific error text.
+ * restic 0.14 uses the same exit code for all errors, and prints "Is there a repository" after connection errors too.
  */
 export function isMissingRepository(error: unknown): boolean {
   const missing = /unable to open config file: .*(no such file or directory|(file|key|bucket) does not exist)/i;

@@ -11,11 +11,14 @@ export interface ProcessRequest {
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
   /**
-   * Supplies the standard input. The process receives EOF only if `produce` resolves. `fifo` must be an unused path in
-   * a private directory.
+   * Supplies the standard input. The process receives EOF only if `produce` resolves. `fifo` is the path for a named
+   * pipe. That path must not exist yet, and must be in a private directory.
    */
   readonly input?: { readonly fifo: string; produce(write: Write, signal: AbortSignal): Promise<void> };
-  /** If set, receives the standard output instead of `onLine`. The stream is ended only if the process exits with 0. */
+  /**
+   * If set, standard output is written to this stream instead of being passed to `onLine`. The stream is ended only if
+   * the process exits with code 0.
+   */
   readonly output?: Writable;
   onLine(line: string): void;
   onErrorLine(line: string): void;
@@ -23,15 +26,15 @@ export interface ProcessRequest {
 }
 
 /**
- * A shell snippet that stops the command when file descriptor 3 is closed, which happens when skeind cancels the
- * command or is killed. It sends SIGINT first, so that restic can remove its lock. `$$` is the command's PID, because
- * the shell starts the command with `exec`.
+ * A shell snippet that stops the command when file descriptor 3 is closed. The descriptor is closed when skeind cancels
+ * the command, or when skeind is killed. The snippet sends SIGINT first, so that restic can remove its lock. `$$` is
+ * the command's PID, because the shell starts the command with `exec`.
  */
 const stopWithParentScript = "{ read -r _ <&3; kill -INT $$; sleep 5; kill -KILL 0; } >/dev/null 2>&1 &";
 /**
  * A shell snippet that keeps restic's input open until skeind confirms on file descriptor 4 that the data is complete.
- * Without it, an interrupted dump would be stored, because restic creates a snapshot as soon as its input ends. restic
- * 0.14 cannot run the dump command itself.
+ * restic creates a snapshot as soon as its input ends, so without this snippet it would store an interrupted dump. The
+ * snippet is needed because restic 0.14 cannot run the dump command itself.
  */
 const holdInputOpenScript = [
   'fifo=$1; shift; mkfifo "$fifo" || exit; exec 5<&0',
@@ -105,7 +108,7 @@ export async function runSupervised(request: ProcessRequest): Promise<number> {
 
 /**
  * Kills the helper processes that remain in the command's process group. The group ID cannot have been reused, because
- * these processes keep the group alive.
+ * it stays allocated as long as these processes exist.
  */
 function killGroup(pid: number | undefined): void {
   try {

@@ -33,7 +33,7 @@ export interface VolumeBackup {
    * reads all files.
    */
   readonly parent: string | undefined;
-  /** Which unreadable files are tolerated without failing the backup. */
+  /** Specifies which files may be unreadable without causing the backup to fail. */
   readonly tolerates: "none" | "deleted" | "all";
   readonly onProgress: OnProgress;
   readonly signal: AbortSignal;
@@ -43,16 +43,19 @@ export interface RepositoryOptions {
   readonly restic: Restic;
   readonly clock: Pick<Clock, "now">;
   readonly signal: AbortSignal;
-  /** Called with the reason when a command starts to wait for a lock, and with undefined when the wait is over. */
+  /**
+   * Called when a command starts or stops waiting for a repository lock. The argument is the reason for waiting, or
+   * undefined when the wait is over.
+   */
   onWait(reason: string | undefined): void;
 }
 
-/** The exit code with which restic reports that it stored a snapshot without some of the files. */
+/** restic exits with this code if it stored a snapshot but could not read some of the files. */
 const incompleteExitCode = 3;
 const lockRetryMs = 10_000;
 /**
- * Use a fixed host name that stays the same when a volume moves to another node, because restic's own retention
- * policies group snapshots by host.
+ * Use a fixed host name, because restic's retention policies group snapshots by host. The name must stay the same when
+ * a volume moves to another node.
  */
 const hostFlag = "--host=skein";
 
@@ -64,7 +67,10 @@ export class Repository {
     this.#options = options;
   }
 
-  /** Returns the snapshots that have all of the tags, oldest first, or undefined if the repository does not exist. */
+  /**
+   * Returns the snapshots that have all of the given tags, oldest first. Returns undefined if the repository does not
+   * exist.
+   */
   async list(tags: readonly string[]): Promise<readonly StoredSnapshot[] | undefined> {
     const filter = tags.length === 0 ? [] : [`--tag=${tags.join(",")}`];
     try {
@@ -82,7 +88,7 @@ export class Repository {
     }
   }
 
-  /** Like `list`, but creates a missing repository. */
+  /** Like `list`, but creates the repository if it does not exist. */
   async listOrCreate(tags: readonly string[]): Promise<readonly StoredSnapshot[]> {
     const snapshots = await this.list(tags);
     if (snapshots === undefined) await this.#run(["init"]);
@@ -219,7 +225,7 @@ function checkId(id: string): string {
   return id;
 }
 
-/** Whether restic failed to read a file only because the application deleted that file during the backup. */
+/** Returns true if restic could not read a file because the application deleted it during the backup. */
 async function wasDeleted({ item, error }: ResticMessage, cwd: string, startedAt: Instant): Promise<boolean> {
   if (error?.message !== undefined) return error.message.includes("no such file or directory");
   if (typeof error?.Err === "number") return error.Err === 2;

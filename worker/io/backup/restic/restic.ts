@@ -22,13 +22,13 @@ export interface ResticOptions {
 export interface ResticCommand {
   readonly args: readonly string[];
   /**
-   * The mount point of the volume to operate on. restic runs in the parent directory, and is prevented from following
+   * The mount point of the volume to back up or restore. restic runs in the parent directory, and cannot follow
    * symbolic links inside the volume.
    */
   readonly volume?: VolumeDirectory;
   readonly input?: (write: Write, signal: AbortSignal) => Promise<void>;
   readonly output?: Writable;
-  /** Receives the JSON messages of both standard output and standard error. */
+  /** Receives the JSON messages that restic prints to standard output and standard error. */
   readonly onMessage?: (message: ResticMessage) => void;
   readonly signal: AbortSignal;
 }
@@ -38,10 +38,10 @@ const minMinorVersion = 14;
 const errorLinesMax = 8;
 
 /**
- * Runs restic in its own mount namespace, with the volume mounted `nosymfollow`. restic does not normally follow
- * symbolic links, but it opens files by path, so a running container could replace a directory with a link in between
- * two system calls. Unlike `confineToVolume`, this uses no PID namespace, because restic's PID identifies the owner of
- * a repository lock.
+ * Runs restic in its own mount namespace, where the volume is mounted with `nosymfollow`. restic does not normally
+ * follow symbolic links. However, it opens files by path, so a running container could replace a directory with a link
+ * between two system calls. Unlike `confineToVolume`, this script uses no PID namespace, because repository locks
+ * identify their owner by its PID.
  */
 const confineScript = `set -e
 mount --no-mtab --bind "$1" "$1"
@@ -100,8 +100,8 @@ export class Restic {
   }
 
   /**
-   * Runs restic and returns its standard output, without the JSON status messages. Throws ResticError unless restic
-   * exits with 0.
+   * Runs restic and returns its standard output, excluding the JSON status messages. Throws ResticError if the exit
+   * code is not 0.
    */
   async run({ args, volume, input, output, onMessage, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
@@ -150,8 +150,7 @@ export class Restic {
 }
 
 /**
- * Checks that restic and the target's other requirements are available on this host, and returns restic's minor
- * version.
+ * Checks that this host has restic and everything else that the backup target requires. Returns restic's minor version.
  */
 async function checkRequirements(targetUrl: string, env: Readonly<Record<string, string>>): Promise<number> {
   const readVersion = async (program: string, flag: string, packages: string): Promise<string> => {

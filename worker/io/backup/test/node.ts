@@ -25,7 +25,7 @@ export class BackupNode {
     password: "repository-password",
     credentials: {},
   };
-  /** Programs in the directory `bin` take precedence over the host's. */
+  /** Executables in the `bin` directory take precedence over the host's executables. */
   readonly environment = { PATH: `${this.directory}/bin:${process.env["PATH"]}` };
   containerId = "";
   #stop = new AbortController();
@@ -70,7 +70,7 @@ export class BackupNode {
     writeFileSync(`${this.directory}/bin/restic`, text, { mode: 0o755 });
   }
 
-  /** Replaces the assigned job with this job, and returns its ID. */
+  /** Assigns the given job to the node in place of any previous job, and returns the job's ID. */
   assign(job: BackupJob): string {
     this.#jobs += 1;
     const id = `job-${this.#jobs}`;

@@ -64,7 +64,9 @@ export function sampleImage(...layers: readonly Buffer[]): SampleImage {
   };
 }
 
-/** A node's image store with an in-memory engine. Its channels are direct connections to the other nodes. */
+/**
+ * The image store of one test node, with an in-memory engine. Its channels connect directly to the other test nodes.
+ */
 export class TestNode {
   static readonly #nodes = new Map<string, TestNode>();
   readonly id = asId<"node">(`node${TestNode.#nodes.size + 1}`);
@@ -76,7 +78,10 @@ export class TestNode {
   readonly warnings: string[] = [];
   readonly statuses: PullStatus[] = [];
   monotonic = 0;
-  /** The disk space in bytes that is available for blobs, in addition to the reserve that the store leaves free. */
+  /**
+   * The disk space in bytes that is available for blobs. This does not include the space that the store always leaves
+   * free.
+   */
   capacity = 1e9;
   isReachable = true;
   /** Replaces the handler of the next incoming channel. */
@@ -114,13 +119,13 @@ export class TestNode {
     return await sendBlob(stream, Buffer.isBuffer(source) ? Readable.from([source]) : source);
   }
 
-  /** Assigns the image to this node for storage. */
+  /** Assigns the image to this node, so that the node stores a copy. */
   async hold(image: SampleImage, sources: readonly TestNode[] = []): Promise<void> {
     for (const content of image.contents) await this.upload(content);
     this.assign(image.item(sources, { isTarget: true }));
   }
 
-  /** Prepares a task with the image. */
+  /** Pulls the image as if a task needed it. */
   pull({ digest }: SampleImage, name = "app", signal = this.#abort.signal): Promise<void> {
     const task = { ...taskWith("t1", { Image: `${name}:v1@${digest}` }), storedImage: digest };
     return this.images.ensure(task, signal, (status) => this.statuses.push(status));

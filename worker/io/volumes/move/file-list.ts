@@ -9,7 +9,10 @@ export const pathEncoding = "latin1";
 interface ListedFile {
   /** Relative to the volume's root. */
   readonly path: string;
-  /** A string that changes whenever the file changes. It includes the path, the inode and the change time. */
+  /**
+   * A string that changes whenever the file changes. The string includes the path, the inode number and the change
+   * time.
+   */
   readonly version: string;
   readonly changedAtMs: number;
   readonly bytes: number;
@@ -28,7 +31,10 @@ export interface VolumeListing {
 }
 
 interface ListOptions {
-  /** If true, errors are ignored, because a running container may remove directories during the walk. */
+  /**
+   * True if a container may be using the volume. Errors are then ignored, because the container may remove directories
+   * while they are being listed.
+   */
   readonly isLive: boolean;
   readonly signal: AbortSignal;
   /** Called for each regular file. */
@@ -38,8 +44,8 @@ interface ListOptions {
 const recordPattern = /^(\d+) ((.) \d+ (\S+) (\d+) (\d+) (.*))$/s;
 
 /**
- * Lists all files in the volume. This uses `find`, which is several times faster than Node.js, because the time adds to
- * the task's downtime.
+ * Lists all files in the volume. Listing adds to the task's downtime, so this function uses `find`, which is several
+ * times faster than Node.js.
  */
 export async function listVolumeFiles(
   directory: VolumeDirectory,
@@ -50,10 +56,11 @@ export async function listVolumeFiles(
   const hash = createHash("sha256");
   let [bytes, diskBytes] = [0, 0];
   for await (const record of splitRecords(assertPresent(child.stdout, "the output of find"))) {
-    // Exclude the block count from the file's version, because it can change when the kernel writes back cached data.
+    // Exclude the block count from the file's version string. The count can change when the kernel writes cached data
+    // to disk.
     const [, blocks, version = "", type, changedAt, size, links, path = ""] = recordPattern.exec(record) ?? [];
-    // For the root directory, hash only the type and inode, because Docker Engine changes its owner when it creates a
-    // container.
+    // For the root directory, hash only the type and inode number. Docker Engine changes that directory's owner
+    // whenever it creates a container.
     hash.update(path === "" ? version.split(" ", 2).join() : version, pathEncoding).update("\0");
     const linkCount = type === "f" ? Math.max(1, Number(links)) : 1;
     diskBytes += (Number(blocks) * 512) / linkCount;

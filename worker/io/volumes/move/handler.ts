@@ -23,7 +23,8 @@ interface MoveHandlerOptions {
 }
 
 /**
- * The source node is not notified when a volume move ends, so it discards the move's state after this much idle time.
+ * The source node discards the state of a volume move after the move has been idle for this long. A timeout is needed
+ * because the source node is not notified when a move ends.
  */
 const idleTimeoutMs = 10 * 60_000;
 

@@ -25,8 +25,8 @@ export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIt
     }
     const stats = parent.isCanonical ? await lstat(encode(path)).catch(ignoreMissing) : undefined;
     if (stats?.isFile() !== true) continue;
-    // Delete a file that has several hard links. The source may have replaced just one link, but an in-place update
-    // would change all of them.
+    // If the file has several hard links, delete it instead. The source may have replaced just one of the links, but
+    // updating the file in place would change all links.
     if (stats.nlink > 1) await unlink(encode(path));
     else await lutimes(encode(path), sentinelModificationTime, sentinelModificationTime);
   }

@@ -8,8 +8,9 @@ import type { VolumeDirectory } from "../local-directory.ts";
 import { createExitError, createPreconditionError, type ExitResult, runInVolume, spawnInVolume } from "./process.ts";
 
 /*
- * Each node builds its own rsync arguments, with "." as the only path, and never runs a command line from the other
- * node. The command line that the sending rsync passes to its remote shell is discarded.
+ * Each node builds its own rsync arguments, and "." is the only path in them. A node never runs a command line that it
+ * receives from the other node. The sending rsync passes a command line to its remote shell, but that command line is
+ * discarded.
  */
 
 const commonOptions = [
@@ -22,8 +23,8 @@ const commonOptions = [
   "--timeout=600",
 ];
 /**
- * The rsync 3.2 protocol features, which the rsync client would normally pass to the server. Incremental recursion is
- * disabled.
+ * The rsync 3.2 protocol features to enable. Normally the rsync client passes this option to the server. Incremental
+ * recursion is disabled.
  */
 const protocolFeatures = "-e.LsfxCIv";
 /**
@@ -32,12 +33,15 @@ const protocolFeatures = "-e.LsfxCIv";
  */
 const remoteShellCommand = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3' sh";
 
-/** Exit codes 23 and 24 mean that some files were skipped, which is normal while the application removes and truncates files. */
+/**
+ * Exit codes 23 and 24 mean that rsync skipped some files. That is normal if the application is removing or truncating
+ * files at the same time.
+ */
 function hasSkippedFiles({ code }: ExitResult): boolean {
   return code === 23 || code === 24;
 }
 
-/** Throws PRECONDITION unless a supported rsync can run in the volume. */
+/** Throws PRECONDITION unless a supported version of rsync can run in the volume. */
 export async function requireRsync(directory: VolumeDirectory, signal: AbortSignal): Promise<void> {
   const [, major, minor] =
     /version v?(\d+)\.(\d+)/.exec(await runInVolume(directory, ["rsync", "--version"], signal)) ?? [];
@@ -51,8 +55,8 @@ interface SendOptions {
 }
 
 /**
- * Sends the volume's files with rsync. Returns false if some files could not be read, which is tolerated in every pass
- * except the final pass.
+ * Sends the volume's files with rsync. Returns false if some files could not be read. Unreadable files are an error
+ * only in the final pass.
  */
 export async function sendVolume(directory: VolumeDirectory, stream: Duplex, options: SendOptions): Promise<boolean> {
   const { isFinal, signal, onProgress } = options;
@@ -90,7 +94,8 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
   const targetFailure = await targetResult;
   const hasFailed = result.code !== 0 && (isFinal || !hasSkippedFiles(result));
   if (targetFailure instanceof SkeinError && targetFailure.code === "UNAVAILABLE") throw targetFailure;
-  // If rsync fails on one node, it also exits on the other node, so report both errors to show the cause.
+  // When rsync fails on one node, the rsync on the other node exits too. Report both errors, because either error may
+  // show the cause.
   const causes = [
     ...(targetFailure === undefined ? [] : [`on the target, ${getErrorMessage(targetFailure)}`]),
     ...(hasFailed ? [`on the source, ${createExitError("rsync", result).message}`] : []),
@@ -101,8 +106,8 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
 }
 
 /**
- * Receives the volume's files with rsync. The request cannot pass arbitrary options, and can only turn the options
- * below on or off.
+ * Receives the volume's files with rsync. The request cannot pass arbitrary rsync options. It can only enable or
+ * disable the options below.
  */
 export async function receiveVolume(
   directory: VolumeDirectory,
@@ -114,8 +119,8 @@ export async function receiveVolume(
     // Use --sparse only if the volume has sparse files. It is slow, and would also turn preallocated files into sparse
     // files.
     ...(hasHoles === true ? ["--sparse"] : []),
-    // Use a block size that matches the page size of databases, except for huge files, whose block checksums would need
-    // too much memory.
+    // Use a block size that matches the usual page size of databases. Do not use it for huge files, because their block
+    // checksums would need too much memory.
     ...(hasHugeFile === true ? [] : ["--block-size=8192"]),
   ];
   const command = ["rsync", "--server", "--msgs2stderr", protocolFeatures, ...commonOptions, ...options, ".", "."];

@@ -20,7 +20,7 @@ import { requireRsync, sendVolume } from "./rsync.ts";
 
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
 
-/** The files in one volume that an rsync pass must send, even if their size and modification time are unchanged. */
+/** The files of one volume that an rsync pass must send even if their size and modification time are unchanged. */
 interface ChangedFiles {
   readonly paths: string[];
   bytes: number;
@@ -31,8 +31,9 @@ interface ChangedFiles {
 }
 
 /**
- * A file that changed within this time before a pass is not treated as copied, because it may change again without
- * getting a new change time. File timestamps are coarse, and a write updates them before it stores its data.
+ * If a file changed less than this long before an rsync pass, it is not recorded as copied. It could change again
+ * without getting a new change time, because file timestamps are coarse, and a write updates them before it stores the
+ * data.
  */
 const recentChangeWindowMs = 2_000;
 /**
@@ -44,9 +45,9 @@ const hugeFileBytes = 8 * 1024 ** 3;
 
 /**
  * The sending side of one volume move. rsync skips a file whose size and modification time match, so it could miss a
- * write that happened during the previous pass. This class therefore records each file's inode and change time, which a
- * container cannot set. The target node compares all changed or unrecorded files by content. After a restart of skeind,
- * no files are recorded.
+ * write that happened during the previous pass. This class therefore records each file's inode number and change time,
+ * which a container cannot forge. If a file has changed or has no record, the target node compares it by content. The
+ * records are lost when skeind restarts.
  */
 export class MoveSource {
   progress: MoveProgress = noProgress;
@@ -127,8 +128,8 @@ export class MoveSource {
   }
 
   /**
-   * Returns the volume. Throws if a running container uses it, unless the container belongs to the service with the ID
-   * `allowed`.
+   * Returns the volume. Throws if a running container uses the volume. Containers of the service whose ID is given in
+   * `allowed` are exempt.
    */
   async #open(name: string, allowed: string | undefined): Promise<LocalVolume> {
     const volume = await requireLocalVolume(this.#engine, name);
@@ -142,8 +143,9 @@ export class MoveSource {
   }
 
   async #findChanges(name: string, { directory }: LocalVolume, isFinal: boolean, signal: AbortSignal) {
-    // A write through a memory mapping updates the change time only if the page is clean, so flush the volume to clean
-    // all pages. That does not work on tmpfs, so files there are never treated as unchanged.
+    // A write through a memory mapping updates the file's change time only if the page is clean. The volume is
+    // therefore flushed, which makes all pages clean. Flushing has no effect on tmpfs, so files on tmpfs are never
+    // treated as unchanged.
     const recentChangeCutoff = isInMemory(directory) ? 0 : realClock.now() - recentChangeWindowMs;
     if (!isFinal) await flushVolume(directory, signal);
     const sentVersions = this.#sentVersions.get(name);

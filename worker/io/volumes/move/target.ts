@@ -26,7 +26,7 @@ import { describeRemappedRoot } from "./source.ts";
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
 
 /**
- * The extra disk space that a move requires, because the volume may grow during the move, and a node with a full disk
+ * The extra disk space that a volume move requires. The volume may grow during the move, and a node with a full disk
  * accepts no tasks.
  */
 const spaceMargin = { factor: 1.1, bytes: 64 * 1024 * 1024 } as const;
@@ -34,9 +34,9 @@ const spaceMargin = { factor: 1.1, bytes: 64 * 1024 * 1024 } as const;
 const flushIntervalMs = 1_000;
 
 /**
- * The receiving side of volume moves. Data is copied into a staging volume, which the node does not report to the
- * leader. The volume with the final name is created only when the copy is complete and on disk. All state is kept in
- * the engine's volumes, so it survives a restart.
+ * The receiving side of volume moves. Data is first copied into a staging volume, and the node does not report that
+ * volume to the leader. The volume with the final name is created only when the copy is complete and on disk. All state
+ * is kept in the engine's volumes, so a move survives a restart.
  */
 export class MoveTarget {
   readonly #engine: Engine;
@@ -111,8 +111,8 @@ export class MoveTarget {
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";
     if (found.labels[movedByLabel] !== moveId) return "unrelated";
-    // Keep the volume if it is in use or was modified. After the cluster state is restored from a backup, the leader
-    // may treat a completed move as failed.
+    // Keep the volume if it is in use or was modified. The move may in fact have completed: after the cluster state is
+    // restored from a backup, the leader may treat a completed move as failed.
     const { directory, users } = await requireLocalVolume(this.#engine, name);
     const findModifiedCommand = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
     if (users.length > 0 || (await runInVolume(directory, findModifiedCommand, signal)) !== "") return "modified";
@@ -140,8 +140,8 @@ export class MoveTarget {
   }
 
   /**
-   * Returns the existing volume with this name, if any. Throws unless that volume is empty or is an unmodified copy
-   * left by an earlier move.
+   * Returns the existing volume with this name, if there is one. That volume must be empty, or be an unmodified copy
+   * from an earlier move. Otherwise this method throws.
    */
   async #requireReplaceable(
     name: string,
@@ -175,7 +175,7 @@ export class MoveTarget {
  */
 async function flushUntil(done: AbortSignal, directory: LocalVolume["directory"], signal: AbortSignal): Promise<void> {
   for (let isLast = false; !isLast; ) {
-    await wait(flushIntervalMs, done).catch(() => undefined); // Rejects only when `done` aborts.
+    await wait(flushIntervalMs, done).catch(() => undefined); // The wait rejects only when the `done` signal aborts, so ignore the error.
     isLast = done.aborted;
     await flushVolume(directory, signal);
   }
