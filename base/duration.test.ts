@@ -18,12 +18,12 @@ test("parses a duration as the sum of its components", () => {
 });
 
 test.each(["", "-", "5", "1.5.5s", "1s ", " 1s", "1s\n", "1 s", ".s", "1e3s", "1x", `${"1".repeat(64)}s`])(
-  "rejects %j as a duration",
+  "rejects the invalid duration %j",
   (text) => {
     expect(parseDurationNanos(text)).toBeUndefined();
   },
 );
 
-test.each(["", "64q", "1.m", "m", "-1m", `${"1".repeat(64)}b`])("rejects %j as a size", (text) => {
+test.each(["", "64q", "1.m", "m", "-1m", `${"1".repeat(64)}b`])("rejects the invalid size %j", (text) => {
   expect(parseSize(text)).toBeUndefined();
 });

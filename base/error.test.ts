@@ -5,7 +5,7 @@ test("fills in every placeholder in the message", () => {
   expect(new SkeinError("NOT_FOUND", { kind: "service", name: "web" }).message).toBe("service web not found");
 });
 
-test("adds swarmkit's RPC prefix only to errors where Docker clients expect it", () => {
+test("adds SwarmKit's RPC prefix to an error only if Docker clients expect the prefix", () => {
   expect(invalid("name must be provided").clientText).toBe(
     "rpc error: code = InvalidArgument desc = name must be provided",
   );
@@ -15,20 +15,23 @@ test("adds swarmkit's RPC prefix only to errors where Docker clients expect it",
   );
 });
 
-test.each(Object.keys(errorDefinitions) as ErrorCode[])("maps %s to matching HTTP and gRPC statuses", (code) => {
-  const { http, grpc } = errorDefinitions[code];
-  const allowedStatuses: Record<string, readonly number[]> = {
-    InvalidArgument: [400],
-    FailedPrecondition: [400, 503],
-    Unauthenticated: [401],
-    PermissionDenied: [403],
-    NotFound: [404],
-    AlreadyExists: [409],
-    Unknown: [500],
-    Internal: [500],
-    Unimplemented: [501],
-    Unavailable: [503],
-    ResourceExhausted: [503],
-  };
-  expect(allowedStatuses[grpc]).toContain(http);
-});
+test.each(Object.keys(errorDefinitions) as ErrorCode[])(
+  "maps the error code %s to matching HTTP and gRPC statuses",
+  (code) => {
+    const { http, grpc } = errorDefinitions[code];
+    const allowedStatuses: Record<string, readonly number[]> = {
+      InvalidArgument: [400],
+      FailedPrecondition: [400, 503],
+      Unauthenticated: [401],
+      PermissionDenied: [403],
+      NotFound: [404],
+      AlreadyExists: [409],
+      Unknown: [500],
+      Internal: [500],
+      Unimplemented: [501],
+      Unavailable: [503],
+      ResourceExhausted: [503],
+    };
+    expect(allowedStatuses[grpc]).toContain(http);
+  },
+);

@@ -58,7 +58,7 @@ const hostPort: AssignmentItem = {
 };
 const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
-test("keeps only the buckets that the leader confirms as unchanged", () => {
+test("keeps a bucket of assignments only if the leader confirms that it is unchanged", () => {
   const held = setOf(sampleTask("a"), peer("1a"), peer("1b"), hostPort);
   // After this session began, the previous leader assigned more items. The new leader has not seen these items.
   const current = setOf(sampleTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);

@@ -22,7 +22,7 @@ test.each([
   },
 );
 
-test("mounts the read-only API socket as read-only", () => {
+test("uses a read-only mount for the read-only API socket", () => {
   const Mounts = [{ ...bind("/var/run/docker.sock"), ReadOnly: false }];
   const ContainerSpec = { Image: "traefik", Labels: { "skein.docker-socket": "view" }, Mounts };
   const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };

@@ -107,7 +107,7 @@ describe("dial order", () => {
     expect([2_100, 2_300, 2_500].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
-  test("tries the leader next when a follower redirects to it", () => {
+  test("dials the leader next when a follower redirects to the leader", () => {
     const leaderSearch = searching(["a", "b"]);
     getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("x");
@@ -148,7 +148,7 @@ describe("dial order", () => {
     expect([0, 200, 400].flatMap((later) => getDialedAddresses(leaderSearch, 60_000 + later))).toEqual(["b", "c", "a"]);
   });
 
-  test("adopts the leader's manager list unless it is empty", () => {
+  test("uses the manager list from the leader unless that list is empty", () => {
     const leaderSearch = searching(["a"]);
     leaderSearch.setManagers([]);
     expect(leaderSearch.known).toEqual(["a"]);
@@ -273,7 +273,7 @@ describe("when the leader's host disappears", () => {
     },
   );
 
-  test("finds the only live manager of seven within one round of attempts", () => {
+  test("finds the only live manager out of seven within one round of attempts", () => {
     const names = ["d1", "d2", "d3", "d4", "d5", "d6"];
     const hosts: Record<string, Host> = { live: () => ({ afterMs: 20, says: "welcome" }) };
     expect(search(new LeaderSearch([...names, "live"], createFixedRandom(0)), hosts, 0)).toBe(6 * 200 + 20);

@@ -19,7 +19,7 @@ test("does not report the container as started until its health check has passed
   expect(collectReports(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
 });
 
-test("reports a hostname that an older Skein version omitted", () => {
+test("reports the hostname if an older Skein version did not report it", () => {
   expect(collectReports(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
 });
 

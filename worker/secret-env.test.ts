@@ -40,7 +40,7 @@ test.each([
   expect(expand(template, secretOf(data))).toBe(`A=${value}`);
 });
 
-test("expands a secret that is a template", () => {
+test("expands a secret that is itself a template", () => {
   expect(expand('{{secret "key"}}', { ...secretOf("on {{.Node.Hostname}}"), template: true })).toBe("A=on alpha");
 });
 
@@ -49,7 +49,7 @@ test.each([
   [Buffer.from([...Buffer.from("opal"), 0xff]), "secret key-v2 is not UTF-8 text"],
   ["opal".repeat(32 * 1024), "the value is larger than 128 KiB"],
 ])(
-  "rejects a value that the container runtime cannot pass, without including the value in the error (%#)",
+  "rejects a value that the container runtime cannot accept, and keeps the value out of the error (%#)",
   (data, reason) => {
     const error = getError('{{secret "key"}}', secretOf(data));
     expect(error).toContain(`expanding Env A failed: ${reason}`);
@@ -57,7 +57,7 @@ test.each([
   },
 );
 
-test("accepts the largest value that Linux can pass", () => {
+test("accepts the largest value that Linux allows in an environment variable", () => {
   expect(expand('{{secret "key"}}', secretOf("x".repeat(128 * 1024 - 3)))).toHaveLength(128 * 1024 - 1);
 });
 

@@ -104,7 +104,7 @@ describe("standalone container", () => {
     expect(formatStep(nextStep({ ...context(given), item: item(desired) }, now))).toBe(expected);
   });
 
-  test("releases the attachment when the container is never created", () => {
+  test("releases the network attachment when the container is never created", () => {
     const late = { ...context({ state: "running", reportedAt: now - 30_000 }), item: item("running") };
     expect(formatStep(nextStep(late, now))).toBe("complete: detached");
   });
@@ -333,7 +333,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("delays the stop signal until the task is drained from other nodes", () => {
+  test("delays the stop signal until the other nodes have stopped sending traffic to the task", () => {
     const draining = { ...stopping, item: sampleTask("t1", { desiredState: "shutdown", isDraining: true }) };
     expect(timeline(draining, () => true)[0]).toBe(`+${drainWaitMs + times.drainMs} signal SIGTERM`);
     const released = { ...stopping, stop: { because: "wanted", since: now - 700 } } as const;
@@ -355,7 +355,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("reports a container that survives SIGKILL only once", () => {
+  test("sends only one report for a container that survives SIGKILL", () => {
     const lines = timeline(stopping, () => false);
     const killedAt = times.drainMs + times.stopGraceMs;
     const runningReports = lines.filter((line) => line.includes("running: "));
@@ -389,7 +389,7 @@ describe("stopping", () => {
     expect(timeline(starting, () => true)).toEqual(["+0 signal SIGTERM", "+0 shutdown: shutdown"]);
   });
 
-  test("delays the stop until the data plane has applied the change", () => {
+  test("delays stopping the container until the data plane has applied the change", () => {
     const lines = timeline({ ...stopping, path: { ready: false, since: now } }, () => true);
     expect(lines[0]).toBe("+3500 signal SIGTERM");
   });

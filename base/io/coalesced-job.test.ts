@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CoalescedJob } from "./coalesced-job.ts";
 
-test("resolves a request only after a run that started after the request", async () => {
+test("resolves a request only when a run that started after the request has finished", async () => {
   let running = 0;
   let started = 0;
   let maxRunning = 0;
@@ -25,7 +25,7 @@ test("resolves a request only after a run that started after the request", async
   expect(running).toBe(0);
 });
 
-test("serves all requests that arrive during a run with a single follow-up run", async () => {
+test("combines all requests that arrive during a run into one follow-up run", async () => {
   let started = 0;
   let release: () => void = () => undefined;
   const job = new CoalescedJob(() => {
@@ -44,7 +44,7 @@ test("serves all requests that arrive during a run with a single follow-up run",
   expect(started).toBe(2);
 });
 
-test("rejects only the requests that were waiting for a failed run", async () => {
+test("rejects only the requests that were waiting for the run that failed", async () => {
   let started = 0;
   const job = new CoalescedJob(async () => {
     started += 1;

@@ -79,7 +79,7 @@ test("sends a request field when the engine's API version supports the field", a
   });
 });
 
-test("names the required API version when it rejects an unsupported field", async () => {
+test("names the required API version in the error for an unsupported field", async () => {
   offered = "1.41";
   await expect(create(withStartInterval)).rejects.toThrow(
     "Healthcheck.StartInterval needs engine API 1.44 (Docker Engine 25); this node's engine supports 1.41",
@@ -131,7 +131,7 @@ describe("an unresponsive engine", () => {
   });
   afterEach(() => shortTimeoutEngine.close());
 
-  test.each(["/_ping", "/events"])("is reported as unavailable when %s times out", async (path) => {
+  test.each(["/_ping", "/events"])("reports the engine as unavailable when %s times out", async (path) => {
     ignored = path;
     await expect(events()).rejects.toMatchObject(timeoutError);
   });
@@ -218,7 +218,7 @@ describe("a slow container start", () => {
     });
   });
 
-  test("is canceled when its signal aborts", async () => {
+  test("cancels the request when its signal aborts", async () => {
     controller.abort();
     await expect(start).rejects.toMatchObject({ kind: "away" });
   });

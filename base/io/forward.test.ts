@@ -39,7 +39,7 @@ test("pauses the source until a slow destination has drained", async () => {
   }
 });
 
-test("writes the pending chunks but no later chunks when forwarding is stopped", async () => {
+test("flushes the pending chunks and forwards no more chunks after forwarding is stopped", async () => {
   const [from, { to, writes, complete }] = [new PassThrough(), createDestination()];
   const stop = forward(from, to);
   await nextIteration();

@@ -35,7 +35,7 @@ test("follows a redirect without sending the token to the other server", async (
   expect(registry.leakedHeaders).toEqual([]);
 });
 
-test("requests a new token when the token has expired", async () => {
+test("requests a new token when the current token has expired", async () => {
   const { digest } = registry.push(["a"]);
   const client = connect();
   await client.resolveTag("latest", signal);

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { contains, deriveMac, formatAddress, overlaps, parseAddress, parseSubnet, subnetSize } from "./ipv4.ts";
 
-test("round-trips an address between string and number", () => {
+test("converts an address from a string to a number and back", () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 32 - 1 }), (address) => {
       expect(parseAddress(formatAddress(address))).toBe(address);
@@ -11,14 +11,14 @@ test("round-trips an address between string and number", () => {
 });
 
 test.each(["", "10.0.0", "10.0.0.256", "10.0.0.01", "10.0.0.0.0", "10.0.0.x", "fd00::1"])(
-  "rejects %j as an address",
+  "rejects the invalid address %j",
   (text) => {
     expect(() => parseAddress(text)).toThrow(`"${text}" is not an IPv4 address`);
   },
 );
 
 test.each(["10.0.0.0", "10.0.0.0/33", "10.0.0.0/", "10.0.0.0/8/8", "/24", "10.0.0.0/-1"])(
-  "rejects %j as a subnet",
+  "rejects the invalid subnet %j",
   (text) => {
     expect(() => parseSubnet(text)).toThrow(/is not an IPv4/);
   },

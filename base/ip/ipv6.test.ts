@@ -28,13 +28,13 @@ test("normalizes every spelling of an address to the form used in URLs", () => {
 });
 
 test.each(["fd00::", "fd00::/129", "fd00::/064", "fd00::/64/1", "10.0.0.0/8", "fe80::%eth0/64", "1::2::/64"])(
-  "rejects %s as a subnet",
+  "rejects the invalid subnet %s",
   (text) => {
     expect(() => parseSubnet6(text)).toThrow("is not an IPv6 subnet");
   },
 );
 
-test("allows host bits only in an interface address", () => {
+test("allows nonzero host bits in an interface address, but not in a subnet", () => {
   expect(() => parseSubnet6("fd00:1::5/64")).toThrow("did you mean fd00:1::/64?");
   expect(formatSubnet6(parseInterface6("FD00:1::5/64"))).toBe("fd00:1::/64");
 });

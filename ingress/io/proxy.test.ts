@@ -46,7 +46,7 @@ test("changes tasks, routes and certificates without a reload", async () => {
   expect([getWorkerPid(), warnings]).toEqual([pid, []]);
 });
 
-test("takes over a running HAProxy after skeind restarts, and restarts HAProxy if it has died", async () => {
+test("takes control of a running HAProxy after skeind restarts, and restarts HAProxy if it has died", async () => {
   const { apply, get, getWorkerPid, options } = createProxy();
   const [old, replacement] = [await startTask("old"), await startTask("new")];
   await apply([createRoute("shop.test", [old])]);
@@ -61,7 +61,7 @@ test("takes over a running HAProxy after skeind restarts, and restarts HAProxy i
   expect((await get("http://shop.test/")).body).toBe("new /");
 });
 
-test("keeps WebSockets open and fails no request while other routes force reloads", async () => {
+test("keeps WebSockets open and serves every request while changes to other routes force reloads", async () => {
   const { apply, get, getWorkerPid, address, options } = createProxy();
   const task = await startTask("chat");
   new WebSocketServer({ server: task.server }).on("connection", (socket) =>
@@ -114,7 +114,7 @@ test("delays a request while the only replica restarts, but not when the service
   expect((await response).body).toBe("back /");
 });
 
-test("retries on another task, but never repeats a POST request that was sent", async () => {
+test("retries a failed request on another task, unless it is a POST request that was already sent", async () => {
   const { apply, get } = createProxy();
   const methods = [];
   const crashing = await startTask("", (request) => {
@@ -170,7 +170,7 @@ test("keeps its counters when HAProxy is killed", async () => {
   await expect.poll(countRequests).toBe(2);
 });
 
-test("serves the new state when skeind was killed during a reload", async () => {
+test("serves the new routes after skeind was killed during a reload", async () => {
   const { apply, get, options, proxy } = createProxy();
   const [a, b] = [createRoute("a.test", [await startTask("a")]), createRoute("b.test", [await startTask("b")])];
   await apply([a, b]);
@@ -184,7 +184,7 @@ test("serves the new state when skeind was killed during a reload", async () => 
   expect(await restarted.isHealthy()).toBe(true);
 });
 
-test("explains how to fix a missing or outdated HAProxy", async () => {
+test("explains the fix when HAProxy is missing or outdated", async () => {
   const { options } = createProxy();
   const binary = `${dirname(options.directory)}/haproxy`;
   const apply = () => new IngressProxy({ ...options, binary }).apply({ ...empty, routes: [createRoute("a.test", [])] });
@@ -193,7 +193,7 @@ test("explains how to fix a missing or outdated HAProxy", async () => {
   await expect(apply()).rejects.toThrow("version 2.2 is too old; install 2.4 or later");
 });
 
-test("does not share its ports with another HAProxy of the same user", async () => {
+test("does not share its ports with another HAProxy that runs as the same user", async () => {
   const [first, second] = [createProxy(), createProxy()];
   const routes = [createRoute("shop.test", [])];
   await first.apply(routes);

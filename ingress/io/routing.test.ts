@@ -48,7 +48,7 @@ test("redirects HTTP to HTTPS and one host to another", async () => {
   expect((await get("https://shop.test/a", { ca: certificates[0].pem })).body).toBe("shop /a");
 });
 
-test("serves a certificate only for the host that it was configured for, even if it lists other names", async () => {
+test("serves a certificate only for its configured host, even if the certificate lists other names", async () => {
   const { apply, get } = createProxy();
   const certificate = createCertificate("a.test", "b.test");
   const tasks = [await startTask("task")];
@@ -193,7 +193,7 @@ test("serves a maintenance page exactly as written", async () => {
   expect((await get("http://b.test/")).body).toContain("Down for maintenance");
 });
 
-test("responds to ACME HTTP-01 challenges, and echoes only a valid token from the path", async () => {
+test("responds to an ACME HTTP-01 challenge only if the token in the path is valid", async () => {
   const { apply, get } = createProxy();
   const acmeThumbprint = "t".repeat(43);
   await apply([createRoute("shop.test", [], { isHttps: true })], { acmeThumbprint });
@@ -225,7 +225,7 @@ test("forwards HTTP/2 streams in both directions with trailers, as gRPC requires
   expect((await trailers)[0]["grpc-status"]).toBe("0");
 });
 
-test("rejects routes and certificates that are invalid or contain HAProxy syntax, and keeps serving the valid ones", async () => {
+test("rejects invalid routes and certificates, including HAProxy syntax injection, without affecting valid routes", async () => {
   const { apply, get } = createProxy();
   const tasks = [await startTask("task")];
   const [good, other] = [createCertificate("good.test"), createCertificate("bad.test")];

@@ -16,7 +16,7 @@ function getFactorAfter(gaps: readonly number[], later = 0): number {
   return slowness.factor(now + later);
 }
 
-test("does not extend timeouts when heartbeats are at most half an interval late", () => {
+test("does not extend timeouts when heartbeats are late by at most half the heartbeat interval", () => {
   expect(getFactorAfter(Array.from({ length: 100 }, (_, at) => 1 + (at % 6) / 10))).toBe(1);
 });
 
@@ -68,7 +68,7 @@ test("extends the election timeout when heartbeats are late", () => {
   expect(slow.core(3).soft.role).toBe("leader");
 });
 
-test("delays the leader's quorum check by a limited time when responses are late", () => {
+test("postpones the leader's quorum check for a limited time when responses are late", () => {
   const fastNet = createSlowCluster(1);
   fastNet.tick(1, 20);
   expect(fastNet.core(1).soft.role).toBe("follower");
@@ -79,7 +79,7 @@ test("delays the leader's quorum check by a limited time when responses are late
   expect(slow.core(1).soft.role).not.toBe("leader");
 });
 
-test("when a slow leader's process exits, elects a new leader immediately", () => {
+test("elects a new leader immediately when the process of a slow leader exits", () => {
   const net = createSlowCluster(8);
   for (const id of [2, 3]) net.core(id).suspectLeader(id - 2);
   net.tick(2, 1);

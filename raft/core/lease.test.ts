@@ -34,7 +34,7 @@ function heartbeats(net: CoreNetwork): readonly Message[] {
   return net.seen.filter((message) => message.kind === "heartbeat");
 }
 
-test("serves a read without messages while the lease is valid", () => {
+test("serves a read without contacting other members while the lease is valid", () => {
   const net = createLedCluster();
   net.tick(1, 1);
   net.passes = () => false;
@@ -57,7 +57,7 @@ test("starts the lease when the heartbeat is sent, not when the response arrives
   expect(heartbeats(net)).toHaveLength(2);
 });
 
-test("expires the lease when time passes without ticks", () => {
+test("lets the lease expire when time passes, even if no ticks run", () => {
   const net = createLedCluster();
   net.tick(1, 1);
   net.passes = () => false;
@@ -114,6 +114,6 @@ test("grants no votes for one election timeout after startup", () => {
   expect(core.hard.vote).toBe(3);
 });
 
-test("rejects a lease that is not shorter than the election timeout", () => {
+test("rejects a lease duration that is equal to or longer than the election timeout", () => {
   expect(() => createCore(1, threeVoters, { leaseTicks: 10 })).toThrow("leaseTicks must be less than electionTicks");
 });

@@ -36,7 +36,7 @@ test("never overwrites committed entries", () => {
   expect(() => log.appendAfter({ index: 1, term: 1 }, [entry(2, 2)], 0)).toThrow("must be after the commit index");
 });
 
-test("commits entries from an older term only along with a current-term entry", () => {
+test("commits entries from an older term only together with an entry from the current term", () => {
   const log = createLog([1, 2]);
   expect(log.maybeCommit(2, 3)).toBe(false);
   log.append([entry(3, 3)]);
@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test("does not mark entries as durable when the completed save was for the entries that they replaced", () => {
+test("does not mark entries as durable when only the entries that they replaced have been written", () => {
   const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);
@@ -88,7 +88,7 @@ test("applies nothing while a snapshot is waiting to be installed", () => {
   expect(log.takeApplicable(false, 1_000).map(({ index }) => index)).toEqual([11]);
 });
 
-test("keeps the remaining entries and the last discarded term after compaction", () => {
+test("keeps the remaining entries and the term of the last discarded entry after compaction", () => {
   const log = createLog([1, 1, 2, 2], 4);
   log.takeApplicable(true, 1_000);
   log.appliedTo(3);

@@ -16,7 +16,7 @@ function member(kind: MemberChange["kind"], id: number): MemberChange {
   return { kind, id, address: `host-${id}:1` };
 }
 
-test("grants a vote only after it is saved", () => {
+test("grants a vote only after the vote is saved to disk", () => {
   const core = createCore(2, threeVoters);
   core.step({ kind: "vote", from: 1, to: 2, term: 2, lastIndex: 1, lastTerm: 1, forced: false });
   const ready = core.ready();
@@ -102,7 +102,7 @@ test("grants at most one vote per term", () => {
   ]);
 });
 
-test("does not campaign while a committed membership change is unapplied", () => {
+test("does not campaign until a committed membership change has been applied", () => {
   const core = createCore(2, threeVoters);
   const change = { transition: "auto", changes: [member("remove", 3)] } as const;
   const entry = { kind: "change", index: 2, term: 1, change } as const;
@@ -170,7 +170,7 @@ test("delays a read until the leader has confirmed its leadership", () => {
   expect(net.core(2).read(9)).toBe(false);
 });
 
-test("delays a read on a single member until the term's first commit", () => {
+test("delays a read in a single-member cluster until an entry of the current term is committed", () => {
   const core = createCore(1, { voters: [1] });
   core.campaign();
   for (let round = 0; round < 2; round += 1) core.saved(core.ready().sequence);
@@ -242,7 +242,7 @@ test("allows only one pending membership change", () => {
   expect(net.core(4).config.voters).toEqual([1, 3, 4]);
 });
 
-test("notifies a stale leader of the newer term when the member with the newer term cannot campaign", () => {
+test("sends its newer term to a stale leader when the member cannot campaign", () => {
   const withoutPreVote = { preVote: false, checkQuorum: false };
   const append = { kind: "heartbeat", from: 1, term: 2, commit: 1, read: 0 } as const;
   const responses = [2, 4].map((id) => {
@@ -255,7 +255,7 @@ test("notifies a stale leader of the newer term when the member with the newer t
   expect(responses).toEqual([[], ["append-reply to 1 in term 9"]]);
 });
 
-test("rejects a proposal with two membership changes, and leaves neither change pending", () => {
+test("rejects a proposal that contains two membership changes, without leaving either change pending", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   const changes = [4, 5].map(
@@ -282,7 +282,7 @@ test("requires both majorities of a joint configuration for commits and election
   expect(net.texts(1)).toEqual(["a"]);
 });
 
-test("enters and automatically leaves a joint configuration when replacing two voters", () => {
+test("uses a joint configuration to replace two voters, and leaves it automatically", () => {
   const net = new CoreNetwork([1, 2, 3, 4], threeVoters);
   net.elect(1);
   net.change(1, member("remove", 2), member("add-voter", 4));
@@ -301,7 +301,7 @@ test("transfers leadership to the most up-to-date voter when the leader is remov
   expect(net.core(2).config.voters).toEqual([2, 3]);
 });
 
-test("rejects a proposal that exceeds a size limit, reports the reason, and appends nothing", () => {
+test("rejects an oversized proposal with a reason, without appending anything", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters, { maxProposalBytes: 10, maxUncommittedBytes: 15 });
   expect(net.propose(2, "x")).toMatchObject({ kind: "refused", refusal: "not-leader" });
   net.elect(1);
@@ -360,7 +360,7 @@ test("accepts a second pending change when checkChanges is off", () => {
   expect(net.core(2).config.learners).toEqual([4, 5]);
 });
 
-test("cancels a transfer when the target is the leader itself", () => {
+test("cancels a pending leadership transfer when the new target is the leader itself", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = between(1, 3);

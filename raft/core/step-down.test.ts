@@ -16,7 +16,7 @@ test("sends TimeoutNow to the most up-to-date voter when stepping down", () => {
   expect(net.texts(2)).toEqual(["a"]);
 });
 
-test("waits for a normal election when no voter is reachable at step-down", () => {
+test("steps down without a leadership transfer when no voter is reachable", () => {
   const net = new CoreNetwork([1], { voters: [1] });
   net.elect(1);
   net.core(1).stepDown();
@@ -54,7 +54,7 @@ test("elects a new leader immediately when the leader's process exits", () => {
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("follows the leader again after a false report of its exit", () => {
+test("follows the leader again after the leader was wrongly reported as exited", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).suspectLeader(3);

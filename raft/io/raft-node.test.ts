@@ -22,7 +22,7 @@ async function followers(): Promise<readonly TestMember[]> {
   return cluster.members.filter((member) => member !== leader && member.node !== undefined);
 }
 
-test("elects a single member immediately and applies its proposals", async () => {
+test("makes the only member of a cluster leader immediately, and applies its proposals", async () => {
   const member = await cluster.bootstrap();
   const first = await member.running.propose(bytes("a"));
   const second = await member.running.propose(bytes("b"));
@@ -31,7 +31,7 @@ test("elects a single member immediately and applies its proposals", async () =>
   expect(await member.running.readIndex()).toBeGreaterThanOrEqual(second);
 });
 
-test("replicates to three members and reports the leader and members on followers", async () => {
+test("replicates entries to three members, and followers report the leader and the members", async () => {
   const members = await threeMembers();
   const leader = await cluster.leader();
   await Promise.all(Array.from({ length: 50 }, (_, at) => leader.running.propose(bytes(String(at)))));
@@ -71,7 +71,7 @@ test("makes all earlier writes visible on a follower that has applied the read i
   await refused;
 });
 
-test("does not starve the event loop when a rejected caller retries immediately", async () => {
+test("does not starve the event loop when a caller immediately retries a rejected call", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const follower = cluster.members.find(({ id }) => id !== leader.id);
@@ -286,7 +286,7 @@ test("ignores messages from an unauthorized peer", async () => {
   expect(first.running.status().members.find(({ id }) => id === untrusted.id)?.learner).toBe(true);
 });
 
-test("rejects and notifies a peer that `authorize` reports as removed", async () => {
+test("rejects a peer and notifies it of its removal when `authorize` reports the peer as removed", async () => {
   const members = await threeMembers();
   const [victim] = await followers();
   if (victim === undefined) throw new Error("two of three follow");
@@ -314,7 +314,7 @@ test("stops the member when the state machine throws", async () => {
   await expect(member.running.propose(bytes("y"))).rejects.toMatchObject({ code: "STOPPED" });
 });
 
-test("rejects all pending calls on stop", async () => {
+test("rejects all pending calls when the member stops", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   await Promise.all(cluster.members.filter((member) => member !== leader).map((member) => member.stop()));
@@ -335,7 +335,7 @@ test("lets the leader of a busy two-member cluster remove itself", async () => {
   expect(second.recorder.values.at(-1)).toBe("alone");
 });
 
-test("delays a removed leader's leadership transfer until the followers have applied the removal", async () => {
+test("transfers leadership from a removed leader only after the followers have applied the removal", async () => {
   await threeMembers();
   const old = await cluster.leader();
   let isDone = false;

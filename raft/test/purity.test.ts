@@ -29,7 +29,7 @@ const pure = readdirSync(packageDirectory, { withFileTypes: true })
   )
   .filter((file) => file.endsWith(".ts") && !file.endsWith(".d.ts") && !file.endsWith(".test.ts"));
 
-test("uses no external modules, clocks, randomness or async code outside io/, test/ and bench/", () => {
+test("uses external modules, clocks, randomness and async code only in io/, test/ and bench/", () => {
   expect(pure.length).toBeGreaterThan(15);
   const wrong = pure.flatMap((file) => {
     const code = readFileSync(join(packageDirectory, file), "utf8").replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");

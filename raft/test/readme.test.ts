@@ -28,7 +28,7 @@ function getInterfaceBody(name: string): string {
   return new RegExp(`^export interface ${name} .*\\{\\n([\\s\\S]*?)^\\}`, "m").exec(source("io/types.ts"))?.[1] ?? "";
 }
 
-test("documents exactly the existing options in the README", () => {
+test("documents every option in the README, and no other options", () => {
   const options = [...getInterfaceBody("RaftOptions").matchAll(/^ {2}readonly (\w+)(\??):/gm)];
   expect(options.length).toBeGreaterThan(15);
   const required = options.filter(([, , optional]) => optional === "").map(([, name]) => name);
@@ -64,7 +64,7 @@ test("documents the actual default values in the README", () => {
   expect(none.filter(([cell]) => extractName(cell) in settings)).toEqual([]);
 });
 
-test("lists exactly the existing error codes and classes in the README", () => {
+test("lists every error code and error class in the README, and no others", () => {
   const text = source("io/errors.ts");
   const errors = [...text.matchAll(/^export class (\w+) extends RaftError \{[\s\S]*?super\(\s*"([A-Z_]+)"/gm)];
   expect(errors.length).toBe([...text.matchAll(/ extends RaftError /g)].length);
@@ -72,7 +72,7 @@ test("lists exactly the existing error codes and classes in the README", () => {
   expect(rows.sort()).toEqual(errors.map(([, name, code]) => `${code} ${name}`).sort());
 });
 
-test("lists exactly the existing methods and events in the README", () => {
+test("lists every method and event in the README, and no others", () => {
   const body = getInterfaceBody("RaftNode");
   const methods = new Set([...body.matchAll(/^ {2}(\w+)\(/gm)].map(([, name]) => name));
   expect(

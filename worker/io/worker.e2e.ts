@@ -128,7 +128,7 @@ test("kills a container after its grace period when it ignores the stop signal",
   expect(leader.lastOf("stubborn")?.exitCode).toBe(137);
 });
 
-test("mounts readable secrets, and streams logs", async () => {
+test("mounts secrets so that the container can read them, and streams logs", async () => {
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o444 };
   const reader = {
     Command: ["/bin/sh", "-c", "cat /run/secrets/key /etc/app.conf; echo; exec sleep 1000"],

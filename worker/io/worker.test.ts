@@ -195,7 +195,7 @@ describe("when a task publishes a port", () => {
   });
 });
 
-test("reports an exit, and does not restart the task", async () => {
+test("reports that a container has exited, and does not restart the task", async () => {
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
   await harness.untilState("t1", "running");
@@ -217,7 +217,7 @@ test("reports a healthy task as running, and an unhealthy task as failed", async
   expect(harness.leader.lastOf("t1")?.error).toBe("task: non-zero exit (143): dockerexec: unhealthy container");
 });
 
-test("rejects a task and reports why when its image cannot be pulled", async () => {
+test("rejects a task with a reason when its image cannot be pulled", async () => {
   harness.leader.assign(taskWith("t1", { Image: "absent:1" }));
   await harness.start();
   await harness.untilState("t1", "rejected");
@@ -233,7 +233,7 @@ test("pulls a missing image only once", async () => {
   expect(engine.calls.filter((call) => call.startsWith("pull"))).toEqual(["pull remote:1"]);
 });
 
-test("remembers across a restart which images were pulled for tasks", async () => {
+test("still knows which images were pulled for tasks after a restart", async () => {
   engine.registry.add("remote:1");
   harness.leader.assign(sampleTask("t1"), { ...taskWith("t2", { Image: "remote:1" }), slot: 2 });
   const images = async (): Promise<readonly string[]> => {

@@ -49,7 +49,7 @@ test("catches up on at most one missed tick", () => {
   ticker.stop();
 });
 
-test("wakes a leader only for heartbeats, and a follower for every tick", () => {
+test("wakes a leader only when a heartbeat is due, but wakes a follower on every tick", () => {
   const net = new CoreNetwork([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks: 3 });
   expect(net.core(1).ticksTogether).toBe(1);
   net.elect(1);

@@ -97,7 +97,7 @@ test("handles short reads and writes", async () => {
 });
 
 test.each([0, 1, 39, 40, 41, 200, 350])(
-  "waits for free space when the disk fills up %i bytes into a write",
+  "waits for free space when the disk fills up after %i bytes of a write",
   async (part) => {
     let isFailing = false;
     let freeBytes = 0;
@@ -185,7 +185,7 @@ const faults: readonly Fault[] = [
   },
 ];
 
-test.each(faults)("stops confirming saves after a disk error ($code from $label)", async (fault) => {
+test.each(faults)("confirms no more writes after a disk error ($code from $label)", async (fault) => {
   for (const healthy of [0, 1, 2, 3, 5, 8]) {
     await rm(directory, { recursive: true, force: true });
     let armed = false;

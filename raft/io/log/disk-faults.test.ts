@@ -81,7 +81,7 @@ test.each(variants)("reads back the sample log ($name)", (variant) => {
   expect(cut?.reason).toBeUndefined();
 });
 
-test.each(variants)("keeps all complete saves when the last segment is truncated at any byte ($name)", (variant) => {
+test.each(variants)("keeps all complete writes when the last segment is truncated at any byte ($name)", (variant) => {
   const keys = new KeyRing(variant.key);
   const random = new Random(2);
   const log = writeLog(variant.groups, { ...variant, random });

@@ -108,7 +108,7 @@ describe.runIf(isRoot)("on a tiny file system", () => {
   });
 
   test.each([undefined, new Uint8Array(32).fill(7)])(
-    "returns DISK_FULL on a single member and recovers automatically",
+    "returns DISK_FULL in a single-member cluster, and recovers when space is freed",
     async (key) => {
       const member = await createSmallDiskMember(512);
       const options = key === undefined ? {} : { encryptionKey: key };
@@ -128,7 +128,7 @@ describe.runIf(isRoot)("on a tiny file system", () => {
     },
   );
 
-  test("loses nothing when stopped and restarted on a full disk", async () => {
+  test("loses no data when the member is stopped and restarted while its disk is full", async () => {
     const member = await createSmallDiskMember(512);
     await bootstrapMember(member);
     const written = await writeUntilRejected(member, "before");

@@ -79,7 +79,7 @@ async function flip(file: string, offset: number): Promise<void> {
 }
 
 for (const key of [undefined, randomBytes(32)]) {
-  test(`reads back saves across segments (${key ? "encrypted" : "unencrypted"})`, async () => {
+  test(`reads back data that spans several segments (${key ? "encrypted" : "unencrypted"})`, async () => {
     const options = key === undefined ? {} : { key };
     const first = await open(options);
     for (let index = 1; index <= 300; index += 1) await append(first.log, [entry(index)]);
@@ -109,7 +109,7 @@ test("stores no plaintext in an encrypted log, and rejects other keys", async ()
   await expect(open()).rejects.toThrow("does not match any of the provided keys (plain)");
 });
 
-test("batches concurrent saves into few fdatasync calls", async () => {
+test("batches concurrent writes, so that they need few fdatasync calls", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const { log } = await open({ files: { fdatasync: sync } });
   sync.mockClear();
@@ -178,7 +178,7 @@ test("detects corruption of the last entry after a clean shutdown", async () => 
   await expect(open()).rejects.toBeInstanceOf(DamagedError);
 });
 
-test("marks the last save as durable when the log becomes idle", async () => {
+test("records that the last write is durable when the log becomes idle", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { fdatasync: sync, write } });
@@ -232,7 +232,7 @@ test("removes whole segments on compaction and keeps the hard state", async () =
   await again.close();
 });
 
-test('delays an "after-sending" save until the next event loop iteration', async () => {
+test('delays an "after-sending" write until the next event loop iteration', async () => {
   // Use fake timers, because on a busy host the idle timer could start the write.
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const write = vi.fn(realFiles.write);
@@ -260,7 +260,7 @@ test('delays an "after-sending" save until the next event loop iteration', async
   await again.close();
 });
 
-test('writes a "with-next" save along with the next save, or after an idle timeout', async () => {
+test('defers a "with-next" write until the next write or an idle timeout', async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const { log } = await open();
   const done: number[] = [];
@@ -285,7 +285,7 @@ test('writes a "with-next" save along with the next save, or after an idle timeo
   await again.close();
 });
 
-test("confirms no more saves after an fdatasync fails", async () => {
+test("confirms no more writes after an fdatasync fails", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const { log, errors } = await open({ files: { fdatasync: sync } });
   sync.mockRejectedValue(new Error("EIO: i/o error"));

@@ -28,7 +28,7 @@ async function loseQuorum(snapshotEntries = 10_000): Promise<readonly [TestMembe
 }
 
 test.each([10_000, 2])(
-  "forces a single-member cluster that keeps all acknowledged entries (snapshot every %i entries)",
+  "creates a new single-member cluster that keeps all acknowledged entries (snapshot every %i entries)",
   async (every) => {
     const [survivor] = await loseQuorum(every);
     await survivor.stop();
@@ -49,7 +49,7 @@ test.each([10_000, 2])(
   },
 );
 
-test("keeps members that joined the forced cluster when restarted with the same `formerIds`", async () => {
+test("keeps members that joined the new cluster when the survivor restarts with the same `formerIds`", async () => {
   const [survivor] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
@@ -64,7 +64,7 @@ test("keeps members that joined the forced cluster when restarted with the same 
   expect(again.status().members.map(({ id }) => id)).toEqual([newMember.id, newId]);
 });
 
-test("notifies old members of their removal when they return", async () => {
+test("notifies members of the old cluster that they were removed when they reconnect", async () => {
   const [survivor, ...lost] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });

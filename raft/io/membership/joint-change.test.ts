@@ -67,7 +67,7 @@ test("removes two of five members in one step and keeps the other three running"
   expect(membersSeenBy(first)).toHaveLength(3);
 });
 
-test("allows the leader to be among the removed members", async () => {
+test("allows a joint change to remove the leader", async () => {
   const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const newMembers = [await startNonMember(), await startNonMember()];
   await first.running.changeMembers([remove(first), ...newMembers.map(add)]);
@@ -83,7 +83,7 @@ test("allows the leader to be among the removed members", async () => {
   ]);
 });
 
-test("is idempotent and skips membership changes that are already applied", async () => {
+test("skips membership changes that have already been applied", async () => {
   const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const third = await startNonMember();
   const changes = [add(third), remove(second), add(first)];
@@ -108,7 +108,7 @@ test("removes all new learners when one of them never catches up", async () => {
   ]);
 });
 
-test("neither promotes nor removes members when aborted while learners are catching up", async () => {
+test("neither promotes nor removes members if the call is aborted while learners are catching up", async () => {
   const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const controller = new AbortController();
   const changes = [add(await cluster.prepare()), remove(second)];

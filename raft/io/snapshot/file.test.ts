@@ -45,13 +45,16 @@ test.each([
   { bytes: 0, size: 1, encrypted: false },
   { bytes: 700_000, size: 1_000, encrypted: false },
   { bytes: 3_000_000, size: 1_500_000, encrypted: true },
-])("round-trips $bytes bytes in chunks of $size (encrypted: $encrypted)", async ({ bytes, size, encrypted }) => {
-  const store = { directory, files: realFiles, keys: new KeyRing(encrypted ? randomBytes(32) : undefined) };
-  const content = randomBytes(bytes);
-  const path = await published(store, content, 7, size);
-  expect((await readContent(store, path)).equals(content)).toBe(true);
-  expect((await findNewestSnapshot(store))?.header).toEqual(header(7));
-});
+])(
+  "writes $bytes bytes in chunks of $size and reads them back (encrypted: $encrypted)",
+  async ({ bytes, size, encrypted }) => {
+    const store = { directory, files: realFiles, keys: new KeyRing(encrypted ? randomBytes(32) : undefined) };
+    const content = randomBytes(bytes);
+    const path = await published(store, content, 7, size);
+    expect((await readContent(store, path)).equals(content)).toBe(true);
+    expect((await findNewestSnapshot(store))?.header).toEqual(header(7));
+  },
+);
 
 test("replaces older snapshots with a newer snapshot", async () => {
   const store = { directory, files: realFiles, keys: new KeyRing(undefined) };

@@ -213,7 +213,7 @@ test("resumes from the end of the partial file after the receiver restarts", asy
   expect(await installedDigest()).toBe(computeDigest(content));
 });
 
-test("starts over and removes the partial file when a different file is offered", async () => {
+test("discards the partial file and starts over when the sender offers a different snapshot", async () => {
   const content = randomBytes(10 * mebibyte);
   const first = await createSnapshot(content, 7);
   await attemptUpTo(first, 3 * mebibyte);
@@ -260,7 +260,7 @@ test.each([
 });
 
 test.each([0, 30, 64, 90, 64 * 1024, 2 * mebibyte - 1])(
-  "resumes a partial file that was truncated to %d bytes",
+  "resumes the transfer when the partial file was truncated to %d bytes",
   async (size) => {
     const content = randomBytes(10 * mebibyte);
     const { snapshot, path } = await createPartialSnapshot(content);

@@ -37,7 +37,7 @@ const messages: readonly OutgoingMessage[] = [
   { kind: "timeout-now", ...at },
 ];
 
-test.each(messages)("round-trips a message of kind $kind", (message) => {
+test.each(messages)("encodes and decodes a message of kind $kind without loss", (message) => {
   const { requestSerialize, requestDeserialize } = raftService.deliver;
   const batch = requestDeserialize(requestSerialize({ messages: [toWire(message)] }));
   const [wire = {}] = batch.messages ?? [];
@@ -53,6 +53,6 @@ test("throws on malformed bytes instead of decoding them partially", () => {
   expect(() => raftService.deliver.requestDeserialize(bytes.subarray(0, bytes.length - 1))).toThrow();
 });
 
-test("round-trips configuration changes through the log encoding", () => {
+test("encodes and decodes configuration changes for the log without loss", () => {
   expect(decodeChange(encodeChange(change))).toEqual(change);
 });

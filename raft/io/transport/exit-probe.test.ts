@@ -5,7 +5,7 @@ import { freePort } from "../../test/free-port.ts";
 import { TcpProxy } from "../../test/tcp-proxy.ts";
 import { isConnectionRefused } from "./exit-probe.ts";
 
-test("treats only a refused connection as a process exit", async () => {
+test("concludes that a process has exited only if the connection is refused", async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const bound = server.address();
@@ -69,7 +69,7 @@ async function waitForNewLeader(others: readonly TestMember[]): Promise<void> {
   expect(next?.recorder.values).toEqual(["before", "after"]);
 }
 
-test("when the leader's process exits, elects a new leader immediately", async () => {
+test("elects a new leader immediately when the leader's process exits", async () => {
   const { leader, others } = await threeMembers();
   // Close connections and ports without a final message, as the kernel does for a killed process.
   proxies.get(leader.id)?.close();
@@ -77,7 +77,7 @@ test("when the leader's process exits, elects a new leader immediately", async (
   await waitForNewLeader(others);
 });
 
-test("elects a new leader immediately when the leader stops inside a running process", async () => {
+test("elects a new leader immediately when the leader stops but its process keeps running", async () => {
   const { leader, others } = await threeMembers();
   await leader.stop();
   await waitForNewLeader(others);

@@ -36,7 +36,7 @@ test("replaces a leader that receives no messages", async () => {
   expect(isolated.running.status().role).toBe("follower");
 });
 
-test("acknowledges nothing during a total partition, and recovers afterwards", async () => {
+test("acknowledges no writes while all members are partitioned, and recovers afterwards", async () => {
   for (const start of [() => cluster.bootstrap(), () => cluster.join(), () => cluster.join()]) await start();
   const leader = await cluster.leader();
   for (const proxy of proxies.values()) proxy.freeze();

@@ -155,7 +155,7 @@ test("limits the send queue of a stalled peer", async () => {
   expect(slowLink.lost()).toBeGreaterThan(0);
 });
 
-test("keeps committing while one of three members is stalled with a backlog", async () => {
+test("keeps committing while one of three members is stalled and its messages pile up", async () => {
   const proxies: TcpProxy[] = [];
   const cluster = await TestCluster.create(async (_id, address) => {
     const { proxy, address: proxyAddress } = await TcpProxy.to(address);
@@ -184,7 +184,7 @@ test("keeps retrying when the wrong member responds at a peer's address", async 
   ]);
 });
 
-test("sends removal notices only to old members after a new cluster is forced", async () => {
+test("sends removal notices only to members of the old cluster after a new cluster is forced", async () => {
   const { address } = await listener(2, [1, 9]);
   createLink(9, address);
   await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");

@@ -17,7 +17,7 @@ function findProblems(history: History, list: string): string {
   return verifyRun(history, { appliedIndex: 1, members: [1], values: [["list", list]] }).problems.join("\n");
 }
 
-test("accepts a history that contains each acknowledged append once", () => {
+test("accepts a history in which each acknowledged append was applied exactly once", () => {
   const history = appends({ a: ok, b: { kind: "unknown" }, c: { kind: "failed" }, d: ok });
   expect(findProblems(history, "a,d")).toBe("");
   expect(findProblems(history, "a,b,d")).toBe("");

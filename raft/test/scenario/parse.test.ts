@@ -70,7 +70,7 @@ test.each([
   expect(() => parseScenario(text)).toThrow(message);
 });
 
-test("changes only the outputs when rewriting", () => {
+test("changes only the expected outputs when it rewrites a scenario file", () => {
   const text =
     "# story\n\ncampaign 1\n----\nold\n\n# then\nraft-log 1\n----\n\nraft-state\n----\n----\na\n\nb\n----\n----\n";
   const rewritten = rewriteScenario(text, parseScenario(text), [["ok"], ["x", "", "y"], ["z"]]);

@@ -85,7 +85,7 @@ test("sets the container's first network and DNS servers", () => {
   });
 });
 
-test("lets the engine assign addresses on its own networks", () => {
+test("lets the engine assign addresses on networks that the engine manages", () => {
   const host = { ...network, name: "host", driver: "host", subnet: "" };
   const plan = { ...createPlan({}), networking: { attachments: [{ network: host, address: "" }], dns: [] } };
   expect(createBody(plan)).toMatchObject({
@@ -101,7 +101,7 @@ test("mounts secrets and configs as read-only binds", () => {
   });
 });
 
-test("passes mount options that only newer engines support", () => {
+test("passes on the mount options that only newer engines support", () => {
   const bind = { CreateMountpoint: true, ReadOnlyNonRecursive: true, ReadOnlyForceRecursive: true };
   const mounts = [
     { Type: "bind", Source: "/a", Target: "/b", BindOptions: bind } as const,

@@ -9,7 +9,7 @@ test.each([
   ["shows", IPAM, []],
   ["hides", { Config: null }, []],
   ["hides, after a crash,", { Config: null }, ["skein_config_lan"]],
-])("copies the subnets of a config-only network (engine %s them)", async (_, shown, left) => {
+])("copies the subnets of a config-only network when the engine %s them", async (_, shown, left) => {
   const networks = new Map(left.map((Name) => [Name, { Name }]));
   networks.set("config", { Name: "config", ConfigOnly: true, IPAM: shown, Options: { parent: "eth0" } });
   const call = async ({ method, path, body }) => {

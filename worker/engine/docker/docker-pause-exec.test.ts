@@ -70,7 +70,7 @@ test("exec returns exactly the command's output and exit code", async () => {
   expect(await dump(engine, `cat; printf '%s' "it's"; exit 4 # comment`)).toEqual([4, "it's"]);
 });
 
-test("exec fails when the engine drops the end of the output of a successful command", async () => {
+test("exec fails when the command succeeds but the engine drops the end of its output", async () => {
   const { engine } = await startEngine(50);
   await expect(dump(engine, "seq 100")).rejects.toThrow("truncated");
 });

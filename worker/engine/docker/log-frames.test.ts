@@ -36,7 +36,7 @@ test("splits a TTY container's log into lines, although it has no frame headers"
   ]);
 });
 
-test("splits an unterminated TTY line into parts with the same timestamp", () => {
+test("splits a TTY line that has no newline into parts with the same timestamp", () => {
   const frames = new LogFrames(true);
   const longLine = encode(`T1 ${"x".repeat(limits.logLineBytesMax)}`);
   const [first, ...others] = frames.push(longLine);

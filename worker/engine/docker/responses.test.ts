@@ -17,7 +17,7 @@ test.each([
   ["unhealthy", 3, undefined],
   ["unhealthy", 1, 1],
 ])(
-  "reports health as %s when the engine says unhealthy after %i failed checks (retries: %s), because pausing also sets that status",
+  'reports the health as %s when the engine says "unhealthy" after %i failed checks (retries: %s)',
   (health, FailingStreak, Retries) => {
     const Health = { Status: "unhealthy", FailingStreak };
     const State = { Status: "running", Running: true, Pid: 42, ExitCode: 0, Error: "", OOMKilled: false, Health };

@@ -230,7 +230,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(last.length).toBe(1);
     });
 
-    test("creates a network once, lists it, and removes it only when unused", async () => {
+    test("creates a network only once, and removes it only when it is unused", async () => {
       const { engine, network } = fixture;
       await engine.ensureNetwork(network, ownerLabel);
       await engine.ensureNetwork(network, ownerLabel);

@@ -34,7 +34,7 @@ const summary = `echo '{"message_type":"summary","snapshot_id":"0123abcd"}'`;
 const hangInFinalPass = (): void => fakeBackup(`[ -n "$first" ] || exec sleep 600; ${summary}; exit 0`);
 
 describe("volumes", () => {
-  test("marks only the snapshot taken during the pause as complete, and plain restic restores it with the root directory's metadata", async () => {
+  test("marks only the snapshot from the paused task as complete, and plain restic can restore it, including the root directory's metadata", async () => {
     chmodSync(node.path("data"), 0o710);
     if (isRoot) chownSync(node.path("data"), 999, 998);
     const pause = node.engine.pause.bind(node.engine);
@@ -61,7 +61,7 @@ describe("volumes", () => {
     expect(await node.list()).toEqual(snapshots.slice(1));
   });
 
-  test("makes the final pass read recently written files again, even if their timestamps look unchanged", async () => {
+  test("rereads recently written files in the final pass, even if their timestamps look unchanged", async () => {
     fakeBackup(`stat -c %z _data/rows >> ${node.directory}/times; ${summary}; exit 0`);
     const { mtimeMs, mode } = statSync(node.path("data", "rows"));
     await node.run(paused());
@@ -69,7 +69,7 @@ describe("volumes", () => {
     expect(statSync(node.path("data", "rows"))).toMatchObject({ mtimeMs, mode });
   });
 
-  test("fails and resumes the task when restic exits with code 3 in the final pass", async () => {
+  test("fails the backup and unpauses the task when restic exits with code 3 in the final pass", async () => {
     fakeBackup(`${summary}; exit 3`);
     expect(await node.run(paused())).toEqual({ state: "failed", error: "restic backup failed with exit code 3" });
     expect(node.engine.calls.slice(-2)).toEqual(["pause db", "unpause db"]);
@@ -84,7 +84,7 @@ describe("volumes", () => {
     expect(await node.run(live)).toMatchObject({ state });
   });
 
-  test("fails when the pause expires", async () => {
+  test("fails the backup when the time limit for pausing the task expires", async () => {
     hangInFinalPass();
     const report = node.run(paused());
     await until("the pause", () => node.engine.paused.size > 0);
@@ -99,7 +99,7 @@ describe("volumes", () => {
     expect((await node.run(paused())).error).toContain("was unpaused or stopped");
   });
 
-  test("resumes the task when the job is canceled", async () => {
+  test("unpauses the task when the job is canceled", async () => {
     hangInFinalPass();
     await node.poll(node.assign(paused()), 0);
     await until("the pause", () => node.engine.paused.size > 0);
@@ -108,7 +108,7 @@ describe("volumes", () => {
     expect(node.engine.paused.size).toBe(0);
   });
 
-  test("unpauses the task after skeind restarts without a leader, if the engine was unavailable before", async () => {
+  test("unpauses the task after skeind restarts, even without a leader, if the engine was unavailable for the first attempt", async () => {
     hangInFinalPass();
     await node.poll(node.assign(paused()), 0);
     await until("the pause", () => node.engine.paused.size > 0);
@@ -161,13 +161,13 @@ describe("dumps", () => {
     };
   };
 
-  test("stores no snapshot when the command fails after some output", async () => {
+  test("stores no snapshot when the dump command fails after writing some output", async () => {
     exitAfterOutput(() => 2);
     expect((await node.run(dump())).error).toBe("the dump command exited with code 2: server closed the connection");
     expect(await node.list()).toEqual([]);
   });
 
-  test("stores no snapshot when the engine fails during the command", async () => {
+  test("stores no snapshot when the engine fails while the dump command is running", async () => {
     exitAfterOutput(() => {
       throw new EngineError("away", "the engine is unavailable");
     });
@@ -175,7 +175,7 @@ describe("dumps", () => {
     expect(await node.list()).toEqual([]);
   });
 
-  test("fails when the command writes nothing", async () => {
+  test("fails when the dump command produces no output", async () => {
     expect((await node.run(dump())).error).toContain("wrote nothing");
   });
 
@@ -199,7 +199,7 @@ describe("restic", () => {
     expect((await node.run(live)).error).toContain("install restic 0.14 or later");
   });
 
-  test("returns an empty list for a missing repository, but fails for a missing target directory or a wrong password", async () => {
+  test("lists no snapshots if the repository is missing, but fails if the target directory is missing or the password is wrong", async () => {
     node.access = { ...node.access, password: "another-password" };
     await expect(node.list()).rejects.toThrow("wrong password");
     rmSync(node.repository, { recursive: true });
@@ -228,7 +228,7 @@ describe("restic", () => {
     expect((await node.run({ kind: "commit", snapshotIds: [] })).error).toBe("the backup has no snapshots");
   });
 
-  test("removes the lock of a restic process that was killed on this host", async () => {
+  test("removes the repository lock of a restic process that was killed on this host", async () => {
     const { snapshotIds = [] } = await node.run(live);
     node.wrapRestic(`echo $$ > ${node.directory}/pid`);
     node.engine.onExec = async ({ onOutput }) => {

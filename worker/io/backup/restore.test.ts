@@ -46,7 +46,7 @@ async function createVolume(name: string, rows: string): Promise<void> {
 }
 
 describe("restore", () => {
-  test("restores into a staging volume, then swaps it with the service's volume and keeps the previous data", async () => {
+  test("restores into a staging volume, and then swaps it with the service's volume without deleting the previous data", async () => {
     chmodSync(node.path("data"), 0o710);
     symlinkSync("/etc", node.path("data", "link"));
     const snapshot = toSnapshot(await node.run({ kind: "volumes", volumes: [{ name: "data", tags: [] }] }));
@@ -96,7 +96,7 @@ describe("restore", () => {
     expect(read("staging")).toBe("restored");
   });
 
-  test("pipes a dump into the restore command, runs the check, and stops the scratch container", async () => {
+  test("pipes a dump into the restore command, runs the check command, and stops the temporary container", async () => {
     node.engine.onExec = async ({ onOutput }) => {
       await onOutput?.(Buffer.from("insert"));
       return { exitCode: 0, messages: "" };
@@ -133,7 +133,7 @@ describe("restore", () => {
     expect(isEnded).toBe(false);
   });
 
-  test("isolates the scratch container from everything that the service uses", () => {
+  test("isolates the temporary container from everything that the service uses", () => {
     const { spec } = taskWith("db", {
       Labels: { "skein.pid": "host", "traefik.enable": "true" },
       Mounts: [
@@ -182,7 +182,7 @@ describe("install", () => {
   });
 
   test.each([0, 1, 2])(
-    "finishes swapping the volumes on startup when skeind was killed after %i renames",
+    "finishes swapping the volumes at startup if skeind was killed after %i renames",
     async (renames) => {
       await node.engine.createVolume("data.before", {});
       const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) =>
@@ -203,7 +203,7 @@ describe("install", () => {
     },
   );
 
-  test("changes no volume while the planned renames cannot be saved to disk", async () => {
+  test("changes no volume if the planned renames cannot be saved to disk", async () => {
     mkdirSync(`${node.directory}/state/jobs.json`, { recursive: true });
     const id = node.assign(install("data"));
     await expect.poll(async () => (await node.poll(id, 20)).message, { timeout: 20_000 }).toContain("failed to switch");

@@ -53,7 +53,7 @@ test("fails immediately when the engine is unavailable", async () => {
   );
 });
 
-test("removes a task's container even if it has the standalone label", async () => {
+test("removes a task's container even if it has the label of a standalone container", async () => {
   const task = sampleTask("t1");
   const plan = { spec: task.spec, networking: { attachments: [], dns: [] }, files: [] };
   const labels = { [label.attachment]: "other", ...containerLabels(task, asId("node1")) };

@@ -90,7 +90,7 @@ test("handles other containers' events while one inspection is slow", async () =
   expect(notifications).toEqual(["synced", "looks at t1", "looks at t2"]);
 });
 
-test("watches a task's container even if it has the standalone label", async () => {
+test("watches a task's container even if it has the label of a standalone container", async () => {
   engine.images.add("busybox:latest");
   const task = sampleTask("t1");
   const labels = { "skein.attachment": "other", ...containerLabels(task, asId("node1")) };

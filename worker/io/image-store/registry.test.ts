@@ -55,7 +55,7 @@ test("responds to the API version check", async () => {
 test.each([
   ["manifests", manifest, mediaTypes.manifest],
   ["blobs", layer, "application/octet-stream"],
-])("serves %s byte for byte, and responds to HEAD without a download", async (kind, content, contentType) => {
+])("serves %s unchanged, and responds to HEAD without downloading the content", async (kind, content, contentType) => {
   const path = `/v2/a/app/${kind}/${digestOf(content)}`;
   const headers = {
     "content-type": contentType,
@@ -114,7 +114,7 @@ test("gives the same response to every request without a valid token", async () 
   expect(prepare).not.toHaveBeenCalled();
 });
 
-test("grants a token access to only its own image, even if another image is served under the same name", async () => {
+test("limits a token to its own image, even if another image is served under the same name", async () => {
   await registry.withAccess(createGrant(otherImage), async (otherAccess) => {
     for (const path of [`manifests/${otherImage.digest}`, `blobs/${digestOf(otherLayer)}`]) {
       expect((await read(await send(otherAccess, `/v2/a/app/${path}`))).status).toBe(200);
@@ -128,7 +128,7 @@ test("responds with status 503 and the cause when the blob cannot be downloaded"
   expect(await call(layerPath)).toMatchObject({ status: 503, body: expect.stringContaining("the node is down") });
 });
 
-test("sends the headers while a slow download continues, and closes the response when the token expires", async () => {
+test("sends the response headers early during a slow download, and closes the response when the token expires", async () => {
   const isPreparing = Promise.withResolvers<void>();
   prepare.mockImplementation(() => new Promise(() => isPreparing.resolve()));
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });

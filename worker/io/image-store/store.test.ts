@@ -69,7 +69,7 @@ describe("uploads", () => {
     expect(await node.store.blobs.list()).toEqual([]);
   });
 
-  test("removes partial files left by a crash on startup", async () => {
+  test("removes partial files at startup if a crash left them behind", async () => {
     await node.upload(top);
     writeFileSync(`${node.directory}/tmp/partial`, base);
     await node.restart();
@@ -133,14 +133,14 @@ describe("pulls", () => {
     expect([...node.engine.images]).toEqual([v1, v2].map(({ digest }) => getEngineImageName("app", digest)));
   });
 
-  test("shares one download between concurrent pulls and replication to this node", async () => {
+  test("downloads a blob only once when several pulls and the replication to this node need it", async () => {
     await first.hold(v2);
     node.assign(v1.item([first], isTarget), v2.item([first]));
     await Promise.all([node.pull(v1), node.pull(v1), node.pull(v1, "other"), node.pull(v2)]);
     expect([base, top, newTop].map(countRequests)).toEqual([1, 1, 1]);
   });
 
-  test("uses the image that the engine already has after a restart, when neither the leader nor a node with the image is reachable", async () => {
+  test("uses the engine's existing image after a restart, even if the leader and the nodes that store the image are unreachable", async () => {
     await node.pull(v1);
     await node.restart();
     first.isReachable = second.isReachable = false;
@@ -153,7 +153,7 @@ describe("pulls", () => {
     ["truncated", () => truncateSync(first.pathOf(base), 300_000)],
     ["missing", () => rmSync(first.pathOf(base))],
   ])(
-    "downloads from the second node when a layer is %s on the first node, which then repairs its copy",
+    "downloads from the second node when a layer is %s on the first node, and the first node repairs its copy",
     async (_, damage) => {
       damage();
       await node.pull(v1);
@@ -204,7 +204,7 @@ describe("pulls", () => {
     await node.pull(v1);
   });
 
-  test("waits with a warning while the nodes with the image are unreachable, and then downloads from a new node", async () => {
+  test("waits with a warning while the nodes that store the image are unreachable, and downloads it once another node has it", async () => {
     first.isReachable = false;
     node.assign(v1.item([first]));
     const pull = node.pull(v1);
@@ -221,7 +221,7 @@ describe("pulls", () => {
     expect([countRequests(base), node.listPartialFiles()]).toEqual([0, []]);
   });
 
-  test("rejects a task that has no access to a stored image but refers to it by ID or by its name in the engine", async () => {
+  test("rejects a task that refers to a stored image by ID or local name without having access to that image", async () => {
     await node.pull(v1);
     const name = getEngineImageName("app", v1.digest);
     for (const Image of [name, `127.0.0.1:5000/${name}`, (await node.engine.imageId(name)) ?? ""])
@@ -243,7 +243,7 @@ describe("pulls", () => {
 });
 
 describe("copies", () => {
-  test("reports an assigned image as complete once all its blobs are stored, and responds to the pending long poll", async () => {
+  test("reports an assigned image as complete in the pending long poll once all its blobs are stored", async () => {
     const { version, images } = await node.report();
     expect(images).toEqual([]);
     await first.hold(v1);
@@ -316,7 +316,7 @@ describe("garbage collection", () => {
     expect(node.store.bytes).toBe(base.length);
   });
 
-  test("deletes nothing until a leader that supports the image store has sent the assignments", async () => {
+  test("deletes no blobs until it has received assignments from a leader that supports the image store", async () => {
     await node.hold(v1);
     await node.restart();
     expect(await collectAfter(gracePeriodMs)).toEqual([true, true, false]);
@@ -326,7 +326,7 @@ describe("garbage collection", () => {
     expect(await collectAfter(gracePeriodMs)).toEqual([false, false, false]);
   });
 
-  test("deletes a removed image at once when the disk is full, but keeps a new upload", async () => {
+  test("deletes a removed image immediately when the disk is full, but keeps a newly uploaded blob", async () => {
     await node.hold(v1);
     node.assign();
     await node.upload(newTop);

@@ -38,7 +38,7 @@ test("removes nothing while disk usage is below the limit", async () => {
   expect(engine.images.size).toBe(5);
 });
 
-test("removes the least recently needed images until disk usage is below the limit", async () => {
+test("removes the images that have been unused the longest, until disk usage is below the limit", async () => {
   await cleaner(0.85).clean();
   expect([...engine.images]).toEqual(["app:3", "app:4", "by-hand"]);
   expect([...pulled.keys()]).toEqual(["sha256:app:3", "sha256:app:4"]);

@@ -30,7 +30,7 @@ test.each([
   ["skein.pull=always", 2, [app(), app()].map((task) => labelled(task, "always"))],
   ["skein.pull=missing", 0, [app(), app()].map((task) => labelled(task, "missing"))],
   ["an image pinned by digest", 0, [taskWith("t1", { Image: "app@sha256:1" })]],
-])("pulls a cached image only as often as required (%s)", async (_, pulls, tasks) => {
+])("pulls an image that is already on the node only when necessary (%s)", async (_, pulls, tasks) => {
   expect(await countPulls(...tasks)).toBe(pulls);
 });
 
@@ -38,7 +38,7 @@ function labelled(task: TaskItem, rule: string): TaskItem {
   return { ...task, serviceLabels: { "skein.pull": rule } };
 }
 
-test("keeps tracking a task's image after its tag moves", async () => {
+test("keeps tracking a task's image after its tag is moved to another image", async () => {
   engine.registry.add("remote:1");
   await countPulls(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
   for (const image of ["remote:1", "app:1"]) engine.moveTag(image, `sha256:${image} moved`);

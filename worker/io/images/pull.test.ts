@@ -63,7 +63,7 @@ async function startTask(Image = image, ForceUpdate = 0) {
 }
 
 describe("when the image is not on the node", () => {
-  test("pulls without a timeout while the pull makes progress", async () => {
+  test("does not time out a pull that keeps making progress", async () => {
     const task = await startTask();
     for (let step = 1; step <= 100; step += 1) {
       engine.pulls[0]?.download(step * 1e6);

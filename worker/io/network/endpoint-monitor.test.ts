@@ -113,7 +113,7 @@ test("sends no request to the engine while a container's routing table is unchan
   expect(engine.inspections).toBe(0);
 });
 
-test("reconnects a disconnected container with its previous address", async () => {
+test("reconnects a disconnected container and restores its previous address", async () => {
   const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   expect(await check(5)).toBeUndefined();
@@ -138,7 +138,7 @@ test("fails the task when reconnecting keeps failing", async () => {
   expect(await check(3)).toMatch(/disconnected from network blue, and reconnecting it failed: address in use$/);
 });
 
-test("fails the task when the engine reports a disconnected container as connected", async () => {
+test("fails the task when its container is disconnected although the engine reports it as connected", async () => {
   const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   engine.connectError = new EngineError("refused", "endpoint with name web.1.t1 already exists in network blue");
@@ -189,7 +189,7 @@ test.each<[Partial<SandboxState>, string]>([
 test.each([
   ["veth", "network endpoint lost: interface eth0 of network blue has no carrier"],
   ["macvlan", undefined],
-])("fails the task only when a veth interface loses its carrier (%s)", async (kind, error) => {
+])("fails the task after a loss of carrier only if the interface is a veth (%s)", async (kind, error) => {
   const { kernel, check } = await startMonitor({ attachments: [blue] });
   kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };
   kernel.now += 30_000;

@@ -76,7 +76,7 @@ function createController({ isRunning = false } = {}) {
   return { controller, fake, load, update };
 }
 
-test("loads no proxy and sets no timer without routes", async () => {
+test("does not load a proxy or set a timer when there are no routes", async () => {
   const { update, load } = createController();
   await update();
   expect([load.mock.calls.length, vi.getTimerCount()]).toEqual([0, 0]);
@@ -104,7 +104,7 @@ test("starts the proxy from saved assignments, and restarts it when it exits", a
   expect(fake.applied).toHaveLength(2);
 });
 
-test("coalesces updates that arrive during an update", async () => {
+test("combines the updates that arrive while another update is running", async () => {
   const { controller, fake, update } = createController();
   for (let last = 2; last < 50; last += 1) controller.update(assign(createRoutes([`10.0.1.${last}`])));
   expect((await update(createRoutes(["10.0.2.2"])))?.routes[0]?.endpoints).toEqual([{ address: "10.0.2.2", port: 80 }]);
@@ -159,7 +159,7 @@ test("assigns a hostname to the older service when two services claim it", async
   ]);
 });
 
-test("reports a task as busy while the proxy routes to it or it is serving a request", async () => {
+test("reports a task as busy while it can receive requests from the proxy or is still handling a request", async () => {
   const { controller, fake, update } = createController();
   const query = () => controller.topics[proxyDrainTopic]?.({ tasks: [{ id: "10.0.1.2", address: "10.0.1.2" }] });
   await update(createRoutes(["10.0.1.2"]));
@@ -171,7 +171,7 @@ test("reports a task as busy while the proxy routes to it or it is serving a req
   expect(await query()).toEqual([]);
 });
 
-test("responds to thumbprint and access log requests", async () => {
+test("responds to requests for the ACME thumbprint and the access log", async () => {
   const { controller, update } = createController();
   await update(createRoutes([]), { kind: "proxySettings", trustedProxies: [], acmeThumbprint: "print" });
   expect(await controller.topics[proxyStatusTopic]?.(null)).toEqual({ routes: {}, acmeThumbprint: "print" });

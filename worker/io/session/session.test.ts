@@ -43,7 +43,7 @@ test("leaves containers untouched and resends all reports after a worker restart
   expect(engine.calls.filter((call) => !call.startsWith("apply"))).toEqual([]);
 });
 
-test("checks the engine before reporting a task from the saved state as running", async () => {
+test("checks the engine before reporting that a task from the saved state is running", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -128,7 +128,7 @@ test("reports every task to a new leader without touching any container", async 
   expect(engine.calls).toEqual([]);
 });
 
-test("reconnects within the leader's reconnect window", async () => {
+test("reconnects within the time window that the leader specified", async () => {
   const next = await harness.startLeader();
   harness.leader.spreadMs = 600;
   const worker = await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0.5 });
@@ -150,7 +150,7 @@ test("closes the session when the leader stops responding", async () => {
   await until("another session", () => harness.leader.sessions > 1);
 });
 
-test("aligns periodic work with heartbeats", async () => {
+test("runs periodic work at the same time as heartbeats", async () => {
   vi.mocked(finishDueWaits).mockClear();
   harness.leader.heartbeatMs = 50;
   await harness.start();
@@ -191,7 +191,7 @@ describe("when a manager's host disappears", () => {
     for (const proxy of proxies.splice(0)) await proxy.close();
   });
 
-  test("finds the leader without waiting for the dead hosts to time out", async () => {
+  test("finds the leader without waiting for connections to dead hosts to time out", async () => {
     // If the worker tried these addresses one after another, the test would exceed the timeout of `until`.
     const dead = await Promise.all(Array.from({ length: 20 }, () => openProxy()));
     const inOrder = { ...realRandom, fraction: () => 0 };
@@ -283,7 +283,7 @@ test.each([
   expect(harness.leader.leaveReasons).toEqual([farewell]);
 });
 
-test("does not announce a restart when the engine stopped first", async () => {
+test("does not announce a restart if the engine stopped before the worker", async () => {
   const worker = await harness.start();
   await until("a session", () => worker.leader() !== undefined);
   engine.setUnavailable(true);
@@ -343,7 +343,7 @@ test("reuses one connection for repeated session attempts while there is no lead
   await proxy.close();
 });
 
-test("removes unknown tasks' containers once all assignments have arrived", async () => {
+test("removes the containers of unknown tasks once all assignments have arrived", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");

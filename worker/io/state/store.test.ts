@@ -43,7 +43,7 @@ async function openDisk(): Promise<{ readonly disk: StateStore; save(state: Save
   return { disk, save };
 }
 
-test("writes only the changes on each save, even after a crash", async () => {
+test("writes only the changes each time the state is saved, even after a crash", async () => {
   const items = [config("c1", 2_000_000), sampleTask("t1")];
   await (await openDisk()).save(createState(items));
   const before = statSync(journal);
@@ -55,7 +55,7 @@ test("writes only the changes on each save, even after a crash", async () => {
   expect(await load()).toEqual(createState(items, "change 9"));
 });
 
-test("recovers the previous save when the last save is truncated at any byte", async () => {
+test("recovers the previous state when the last write is truncated at any byte", async () => {
   const { save } = await openDisk();
   const [first, third] = [createState([sampleTask("t1"), config("c1", 5)]), createState([sampleTask("t3")])];
   await save(first);
@@ -72,7 +72,7 @@ test("recovers the previous save when the last save is truncated at any byte", a
   expect(await load()).toEqual(third);
 });
 
-test("loads no assignments when an earlier save is corrupt", async () => {
+test("loads no assignments when data before the last write is corrupt", async () => {
   const { save } = await openDisk();
   await save(createState([sampleTask("t1")]));
   const { size } = statSync(journal);
@@ -88,7 +88,7 @@ test("keeps the journal size proportional to the state when configs are added an
   expect(await load()).toEqual(createState([config("c19", 500_000)]));
 });
 
-test("recreates a deleted journal on the next save", async () => {
+test("recreates a deleted journal the next time the state is saved", async () => {
   const { save } = await openDisk();
   await save(createState([sampleTask("t1")]));
   rmSync(journal);
@@ -96,7 +96,7 @@ test("recreates a deleted journal on the next save", async () => {
   expect(await load()).toEqual(createState([sampleTask("t1"), sampleTask("t2")]));
 });
 
-test("never writes a secret", async () => {
+test("never writes a secret to disk", async () => {
   const { disk, save } = await openDisk();
   await save(createState([sampleTask("t1"), { kind: "secret", id: "s1", name: "key", data: "opensesame" }]));
   expect(readFileSync(journal, "utf8")).not.toContain("opensesame");
@@ -123,7 +123,7 @@ test("ignores the journal when an older version has rewritten worker.json in the
   expect(await load()).toEqual(createState([sampleTask("t3")]));
 });
 
-test("stores the proxy's routes separately and never writes its keys", async () => {
+test("stores the proxy's routes separately and never writes its keys to disk", async () => {
   const memory = join(directory, "memory");
   const key: AssignmentItem = { kind: "proxyFile", id: "secret/site", content: "PRIVATE" };
   const settings: AssignmentItem = { kind: "proxySettings", trustedProxies: [] };

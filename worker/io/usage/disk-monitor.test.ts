@@ -22,7 +22,7 @@ test.each([
   expect(isExhausted(space, false)).toBe(expected);
 });
 
-test("reports recovery only when twice the minimum space is free", async () => {
+test("reports that a disk has recovered only when twice the minimum space is free", async () => {
   const reports: (readonly string[])[] = [];
   let free = 0;
   const monitor = new DiskMonitor({

@@ -59,7 +59,7 @@ describe.runIf(process.getuid?.() === 0)("with mount namespaces", () => {
     expect(fs.readdirSync(root)).toEqual(["outside"]);
   });
 
-  test("keeps a volume after a failed move if the move did not create it or it has since been modified", async () => {
+  test("keeps a volume after a failed move if the volume existed before the move or was modified afterwards", async () => {
     const discard = (moveId: string) => target().discard({ kind: "discard", name: "data", moveId }, signal);
     fs.utimesSync(`${root}/data`, 1_000, 1_000);
     expect([await discard("move2"), await discard("move1")]).toEqual(["unrelated", "modified"]);
