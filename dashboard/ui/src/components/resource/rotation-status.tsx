@@ -49,8 +49,10 @@ interface Progress {
 function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps): ReactNode {
   // Fetch each service's previous spec, to determine whether its update is part of the rotation or an unrelated change.
   const filters = encodeURIComponent(JSON.stringify({ id: candidates.map(({ id }) => id) }));
+  // A long list of IDs would exceed the server's limit on the request header size, so fetch all services instead.
+  const path = filters.length > 8_000 ? "/services" : `/services?filters=${filters}`;
   const revisions = candidates.map(({ revision }) => revision).join();
-  const { data = [] } = useFetch<readonly Service[]>(`/services?filters=${filters}`, revisions);
+  const { data = [] } = useFetch<readonly Service[]>(path, revisions);
   const usedOlderVersion = ({ id }: LiveService): boolean => {
     const previousSpec = data.find(({ ID }) => ID === id)?.PreviousSpec;
     const names = previousSpec === undefined ? [] : listUses(kind, previousSpec).map(({ name }) => name);
