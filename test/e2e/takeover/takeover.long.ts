@@ -77,7 +77,7 @@ it("`takeover plan` lists the objects and changes nothing", async () => {
   expect(output).toMatch(/data_db +data +1 +w1/);
   expect(output).toContain("Expected downtime");
   expect(await lab.listTasks()).toEqual(tasks);
-  expect(await lab.sh("m1", "ls -d /var/lib/skein* 2>/dev/null || :")).toBe("");
+  expect(await lab.sh("m1", "ls /var/lib | grep ^skein | grep -vx skein-lab || :")).toBe("");
 });
 
 it("moves the services to Skein even if `takeover start` is interrupted after every step", async () => {
