@@ -75,7 +75,7 @@ test("spreads a service's tasks evenly, and breaks ties by node ID", () => {
   expect(counts(buildGroup(7, sampleSpec()), hosts(["c", "b", "a"]))).toEqual({ a: 3, b: 2, c: 2 });
 });
 
-test("ranks nodes by service task count, then by total task count", () => {
+test("ranks nodes by their number of the service's tasks, then by their total number of tasks", () => {
   const own = [sampleTask("own", { node: "a", state: "running" })];
   const foreign = ["x", "y", "z"].map((id) =>
     sampleTask(id, { node: "b", state: "running", serviceId: asId("other") }),
@@ -126,7 +126,7 @@ test("counts both named and discrete generic resources", () => {
   ]).toEqual([3, 1, 2, 0]);
 });
 
-test("sorts the filters in the error message by rejected node count", () => {
+test("sorts the filters in the error message by the number of nodes that they rejected", () => {
   const paused = sampleNode("p", { spec: { Labels: {}, Role: "worker", Availability: "pause" } });
   const arm = (id: string) => sampleNode(id, {}, { architecture: "aarch64" });
   const all = [paused, arm("x"), arm("y")].map((node) => hostOf(node));

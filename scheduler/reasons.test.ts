@@ -88,7 +88,7 @@ test("never rounds the requested and free amounts to the same value", () => {
 });
 
 describe.each(filters.map((filter, index) => [index, filter] as const))("filter %i", (_, filter) => {
-  test.each([greedy, sampleSpec()])("returns reasons if and only if it rejects the node", (spec) => {
+  test.each([greedy, sampleSpec()])("returns reasons exactly when the filters reject the node", (spec) => {
     for (const live of [0, 1]) {
       const requirements = requirementsFor(spec, live);
       for (const host of hosts().filter(() => filter.appliesTo(requirements))) {

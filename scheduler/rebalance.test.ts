@@ -171,7 +171,7 @@ describe("for any cluster", () => {
     );
   });
 
-  test("moves a task only if its replacement fits alongside it", () => {
+  test("moves a task only if there is capacity for its replacement while the task is still running", () => {
     fc.assert(
       fc.property(cases, (given) => {
         let tasks = getTasks(given);
@@ -219,7 +219,7 @@ describe("for any cluster", () => {
 describe("examples", () => {
   const summary = (given: Case) => computeMoves(given).map(({ task, to }) => `${task.id} to ${to}`);
 
-  test("moves only enough tasks to a new node to even out the spread", () => {
+  test("moves only as many tasks to a new node as are needed for an even spread", () => {
     expect(summary({ spec: getSpec(), spots: [spot("m", { own: 3 }), spot("n", { own: 3 }), spot("o")] })).toEqual([
       "m2 to o",
       "n2 to o",

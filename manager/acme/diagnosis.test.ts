@@ -12,7 +12,7 @@ test.each<[string | undefined, string, readonly AddressProbe[], string]>([
   ["wrong-a-record", "the address is unusable", [{ address: "0.0.0.0", outcome: "unusable" }], "10.0.0.1"],
   ["port-closed", "a node is unreachable", [{ address: node, outcome: "unreachable" }], node],
   ["port-closed", "the address may be a NAT gateway", [{ address: other, outcome: "unreachable" }], "10.0.0.1"],
-])("reports %s when %s", (code, _condition, probes, nodeAddress) => {
+])("reports the diagnosis %s when %s", (code, _condition, probes, nodeAddress) => {
   expect(diagnoseProbes("shop.test", probes, [nodeAddress])?.code).toBe(code);
 });
 

@@ -39,12 +39,12 @@ function plan(rows: readonly CertificateState[], input: Partial<PlanInput> = {})
   return planCertificates({ now, ingress, rows, required: rows, isSuspended: false, running: new Map(), ...input });
 }
 
-test("plans no work and sets no timer when there are no routes", () => {
+test("stays idle when there are no routes", () => {
   expect(plan([])).toEqual({ jobs: [], internal: [], saved: [], removed: [], wakeAt: never });
 });
 
 test.each(["shop.example.com", "example.org", "shop.test", "db.internal", "intranet"])(
-  "records a single failure instead of ordering %s from Let's Encrypt",
+  "does not order %s from Let's Encrypt, and records the failure once",
   (host) => {
     const first = plan([createRow(host)]);
     expect(first).toMatchObject({ jobs: [], saved: [{ failure: { message: expect.stringContaining("internal") } }] });
@@ -57,7 +57,7 @@ test("issues internal certificates while the cluster is suspended", () => {
   expect(plan(rows, { isSuspended: true })).toMatchObject({ jobs: [], saved: [], internal: [{ host: "a.test" }] });
 });
 
-test("keeps job slots free for new hosts when many other hosts are failing", () => {
+test("reserves job capacity for new hosts when many other hosts are failing", () => {
   const failing = createRows(40, "bad").map((row) => recordSetback(row, rejection, ingress, now - hourMs));
   const { jobs } = plan(failing);
   expect(jobs).toHaveLength(backgroundJobsMax);
@@ -83,7 +83,7 @@ describe("renewal", () => {
   test.each([
     ["is in the past on arrival", -5 * dayMs, hourMs],
     ["is after the expiry", 200 * dayMs, 81 * dayMs],
-  ])("bounds the renewal time when the window %s", (_title, start, expected) => {
+  ])("limits the renewal time when the CA's renewal window %s", (_title, start, expected) => {
     const schedule = updateSchedule(
       undefined,
       { start: now + start, end: now + start + 1, retryAfterMs: undefined },
@@ -96,13 +96,13 @@ describe("renewal", () => {
     [59, 0],
     [60, 1],
     [-5, 1],
-  ])("decides whether to reissue an internal certificate by its age (%i days old, %i reissued)", (age, count) => {
+  ])("reissues an internal certificate based on its age (%i days old, %i reissued)", (age, count) => {
     expect(
       plan([createRow("a.test", { issuer: "internal", issued: createIssued(now - age * dayMs) })]).internal,
     ).toHaveLength(count);
   });
 
-  test("clears the failure when the ACME directory is changed back to the CA that issued the certificate", () => {
+  test("clears the failure when the user switches back to the CA that issued the current certificate", () => {
     const staging = { settings: { acmeDirectory: stagingAcmeDirectory } };
     const row = createRow("shop.com", { issued });
     expect(plan([recordSetback(row, rejection, staging, now)]).saved).toEqual([row]);
@@ -110,7 +110,7 @@ describe("renewal", () => {
 });
 
 describe("backoff", () => {
-  test("doubles the delay after each rejection up to a day", () => {
+  test("doubles the retry delay after each rejection, up to a maximum of one day", () => {
     let row = createRow("shop.com");
     const delays = Array.from({ length: 12 }, () => {
       row = recordSetback(row, rejection, ingress, now);
@@ -119,7 +119,7 @@ describe("backoff", () => {
     expect(delays).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1440, 1440]);
   });
 
-  test("ignores the backoff and the attempts when the clock has been set back", () => {
+  test("ignores the stored backoff and recorded attempts when the clock has been set back", () => {
     const future = now + 365 * dayMs;
     const row = recordSetback(
       createRow("shop.com", { attempts: createAttempts("validation", 4, future) }),
@@ -130,7 +130,7 @@ describe("backoff", () => {
     expect(listOrdered(plan([row]))).toEqual(["shop.com"]);
   });
 
-  test("retries immediately when a suspension ends", () => {
+  test("retries immediately when a suspended cluster is resumed", () => {
     const { saved } = plan([recordSetback(createRow("shop.com"), rejection, ingress, now)], { isSuspended: true });
     expect(listOrdered(plan(saved))).toEqual(["shop.com"]);
   });
@@ -162,13 +162,13 @@ describe("budgets", () => {
     ).toEqual([]);
   });
 
-  test("finishes an order even if its own attempt exhausted the rate limit", () => {
+  test("finishes an order even if that order used up the rate limit", () => {
     const order = { directory, key: "", url: "url", recorded: ["order", "validation", "issuance"] } as const;
     const row = createRow("shop.com", { order, attempts: createAttempts("issuance", 5, now) });
     expect(listOrdered(plan([row]))).toEqual(["shop.com"]);
   });
 
-  test("limits new orders for the whole account", () => {
+  test("applies the limit on new orders to the whole ACME account", () => {
     const busy = createRows(300, "old", { attempts: createAttempts("order", 1, now - hourMs) });
     expect(plan(busy, { required: [createRow("blog.com")] })).toMatchObject({ jobs: [], wakeAt: now + 2 * hourMs });
   });

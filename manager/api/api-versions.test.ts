@@ -118,7 +118,7 @@ test("caps the API version in a URL forwarded to an older leader", async () => {
   expect(older.value).not.toHaveProperty("Status");
 });
 
-test("includes reserved addresses and virtual IPs in a network's count of used addresses", () => {
+test("counts reserved addresses and virtual IPs as used addresses of a network", () => {
   const plain = sample.network("n".repeat(25), "front");
   const Config = [{ Subnet: "10.1.0.0/24", IPRange: "10.1.0.128/25", AuxiliaryAddresses: { nas: "10.1.0.9" } }];
   const spec = { ...plain.spec, IPAM: { ...plain.spec.IPAM, Config } };

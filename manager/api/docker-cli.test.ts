@@ -92,7 +92,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     expect(out).toMatch(/nodetwonodetwonodetwonode\s+two\s+Ready\s+Active\s+20\.10\.24/);
   });
 
-  test("works over SSH with the socket path in the URL, as documented", async () => {
+  test("connects over SSH when the URL contains the socket path, as documented", async () => {
     // A fake ssh, which runs the command on this machine.
     const program = '#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift 2\nunset DOCKER_HOST\nexec sh -c "$*"\n';
     await writeFile(`${endpoint.directory}/ssh`, program, { mode: 0o755 });
@@ -128,7 +128,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     expect({ out, err }).toEqual({ out: "busybox:latest busybox:latest\n", err: "" });
   });
 
-  test("warns without failing when a flag removes a value that is not set", async () => {
+  test("prints a warning and succeeds when a flag removes a value that is not set", async () => {
     const { code, err } = await run("service", "update", "--detach", "--secret-rm", "idofasecret", "shop_web");
     expect({ code, err }).toEqual({
       code: 0,
@@ -192,7 +192,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ]);
   });
 
-  test("`service scale` sends the object version from its earlier inspect request", async () => {
+  test("`service scale` sends the object version that it read when inspecting the service", async () => {
     await run("service", "scale", "--detach", "shop_web=5");
     expect(endpoint.manager.commands).toMatchObject([
       {

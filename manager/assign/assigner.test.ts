@@ -70,7 +70,7 @@ describe("registry credentials", () => {
   }
 
   test.each(["registry.corp:5000", "https://registry.corp/v2/", "another.name", ""])(
-    "sends registry credentials only to the image's registry, regardless of their server address (%j)",
+    "sends registry credentials only to the image's registry, even if they name another server (%j)",
     (server) => {
       const { world } = new ScenarioRunner();
       world.mustRun({

@@ -57,7 +57,7 @@ describe("a task that has started but not opened its ports", () => {
 });
 
 describe("a task whose start has not been reported to the leader yet", () => {
-  test("includes the task's own address when it looks up its service's tasks in DNS", () => {
+  test("includes a task's own address in the DNS response when the task looks up the tasks of its service", () => {
     run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
     const own = [getAddress(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
     expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);
@@ -114,7 +114,7 @@ describe("container names", () => {
 });
 
 describe("a standalone container on a node that is down", () => {
-  test("removes the container from DNS until its node reports it again", () => {
+  test("removes the container from DNS until the node reports the container again", () => {
     const task = attach();
     run("kill w1");
     expect([resolve("box"), resolve("ledger"), reverse(task)]).toEqual([[], undefined, undefined]);

@@ -86,7 +86,7 @@ test("adds the route's port to running tasks without replacing them", () => {
   ]);
 });
 
-test("keeps the previous port for tasks that an update will replace", () => {
+test("keeps the previous route port for tasks that an update is about to replace", () => {
   scenario.runAll(`create web order=start-first ${route("a.test")}`, "work", "update web skein.http.port=4000");
   expect(listBackendPorts()).toEqual([4000]);
   scenario.run("update web image=web:2 skein.http.port=5000");
@@ -109,7 +109,7 @@ test("assigns only the certificates and secrets that routes use", () => {
   expect(listFiles()).toEqual({});
 });
 
-test("reads and changes only the affected service among 1,000 routes", () => {
+test("reads and updates only the affected service in a cluster with 1,000 routes", () => {
   isCompared = false;
   for (let index = 0; index < 1_000; index += 1) scenario.run(`create s${index} replicas=0 ${route(`s${index}.test`)}`);
   const { state } = scenario.world;

@@ -4,7 +4,7 @@ import type { VolumeMove } from "../../model/volume/move.ts";
 import { FakeManager, sample } from "../api/test/fake-manager.ts";
 import { authorizeMoveData } from "./move-channel.ts";
 
-test("allows volume data to be sent only from an active move's source node to its destination node", () => {
+test("allows volume data transfers only from the source node to the destination node of an active move", () => {
   const isAllowed = ({ from = "w1", to = "w2", state = "copying" as VolumeMove["state"], ...fields }): boolean => {
     const manager = new FakeManager();
     const move: VolumeMove = {

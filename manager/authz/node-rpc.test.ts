@@ -72,7 +72,7 @@ beforeAll(async () => {
 });
 afterAll(() => singleManager.close());
 
-test("the rule table lists exactly the served RPCs", () => {
+test("the rule table lists every served RPC, and no other RPCs", () => {
   expect(methods.map(({ path }) => path).sort()).toEqual(Object.keys(allowedCallers).sort());
   expect(allowedCallers).toEqual(expectedRules);
 });

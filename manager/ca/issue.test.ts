@@ -20,12 +20,12 @@ const caller = (id: string, role: Role) => ({ nodeId: asId<"node">(id), role, cl
 const request = (part: Partial<IssueRequest>) => decideIssue({ cluster, now, token: "", ...part });
 
 describe("certificate issuance", () => {
-  test("grants the role of the join token", () => {
+  test("assigns a joining node the role of its join token", () => {
     expect(request({ token: tokens.manager })).toEqual({ kind: "join", role: "manager" });
     expect(request({ token: tokens.worker })).toEqual({ kind: "join", role: "worker" });
   });
 
-  test("grants a derived join token's role and labels until the token expires or its parent token is rotated", () => {
+  test("accepts a derived join token with its role and labels until it expires or its parent token is rotated", () => {
     const derivedTokens = [{ id: "t1", role: "worker", labels: { zone: "b" }, expiresAt: now + 1 }] as const;
     const token = deriveJoinToken(tokens.worker, "t1");
     const valid = { cluster: { ...cluster, derivedTokens }, token };
@@ -41,7 +41,7 @@ describe("certificate issuance", () => {
       expect(() => request({ ...valid, ...change })).toThrow("A valid join token is necessary");
   });
 
-  test("keeps the node ID and uses the current desired role on renewal", () => {
+  test("renews a certificate with the same node ID and the node's current desired role", () => {
     const response = request({ caller: caller("n1", "worker"), node: row("n1", "manager") });
     expect(response).toEqual({ kind: "renew", nodeId: "n1", role: "manager" });
   });
@@ -88,7 +88,7 @@ describe("certificate renewal", () => {
     expect(getRenewalTime(validity, 0.999_999)).toBeLessThan(validity.notBefore + length * 0.8);
   });
 
-  test("backs off from five seconds to an hour", () => {
+  test("increases the renewal retry delay from five seconds up to one hour", () => {
     expect([0, 1, 2, 20].map(renewalRetryMs)).toEqual([5_000, 10_000, 20_000, 3_600_000]);
   });
 

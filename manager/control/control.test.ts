@@ -73,7 +73,7 @@ test.each<[string, Partial<NetworkSpec>, string]>([
   expect(createNetwork(part)).toContain(expected);
 });
 
-test("attaches standalone containers only to attachable networks", () => {
+test("attaches a standalone container only if the network is attachable", () => {
   const harness = new TestLeader();
   const attach = (Target: string) =>
     outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target }], ports: [] });
@@ -140,7 +140,7 @@ test.each<[string, (harness: TestLeader, spec: ServiceSpec) => ServiceSpec, stri
   expect(harness.state.index).toBe(before);
 });
 
-test("rejects publishing the cluster's own ports", () => {
+test("rejects a published port that the cluster itself uses", () => {
   const harness = new TestLeader();
   harness.mustRun({ kind: "setManager", nodeId: asId("m1"), manager: { raftId: 1, address: "192.168.0.1:2377" } });
   const create = (published: number, part: Partial<PortConfig>) => {
@@ -284,7 +284,7 @@ test.each([
   ["web:1", "docker.io/library/web:2", "two"],
   ["one.example/web:1", "two.example/web:1", "one"],
   ["localhost/web:1", "web:1", "one"],
-])("uses the registry's newest credentials after a rollback (images %s and %s)", (previous, image, expected) => {
+])("uses the newest credentials for the image's registry after a rollback (images %s and %s)", (previous, image, expected) => {
   const harness = new TestLeader();
   const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
   harness.mustRun({ kind: "createService", spec: imaged(previous), registryAuth: "one" });

@@ -23,7 +23,7 @@ function report(draft: Draft, state: TaskState, nodeId = "n1"): TaskState | unde
   return draft.task(asId("t"))?.status.state;
 }
 
-test("advances a task's state with the leader's timestamp and all reported fields", () => {
+test("stores a task's new state with all reported fields and the leader's timestamp", () => {
   const draft = draftWith("ready");
   expect(report(draft, "running")).toBe("running");
   expect(draft.task(asId("t"))?.status).toEqual({
@@ -62,7 +62,7 @@ test("records a repeated stop error only once", () => {
   expect(say("it cannot be killed").empty).toBe(true);
 });
 
-test("ignores a report about another node's task or from a removed node", () => {
+test("ignores a report from a removed node, and a report about another node's task", () => {
   const draft = draftWith("ready");
   expect(report(draft, "running", "n2")).toBe("ready");
   expect(report(draft, "running", "n3")).toBe("ready");
@@ -81,7 +81,7 @@ test("keeps the time at which a node was first marked down", () => {
   expect(downSince()).toBeUndefined();
 });
 
-test("writes nothing for a repeated report", () => {
+test("does not write to the cluster state when a report is repeated", () => {
   const draft = draftWith("ready");
   const again = { kind: "nodeStatus", nodeId: asId<"node">("n1"), state: "ready", message: "" } as const;
   observe(draft, again, context);

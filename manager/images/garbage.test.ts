@@ -20,7 +20,7 @@ const remove = (name: string, tags: readonly string[], { stack = "", force = fal
   scenario.submit({ kind: "removeImage", stack, digest: digestOf(name), tags, force });
 
 describe("garbage collection", () => {
-  test("deletes an image after the grace period once its tag points to another image", () => {
+  test("deletes an image one grace period after its tag has moved to another image", () => {
     scenario.push("v1", "app:1");
     expect(collectAfter(10 * unusedImageGraceMs)).toEqual(["v1"]);
     scenario.push("v2", "app:1");
@@ -28,7 +28,7 @@ describe("garbage collection", () => {
     expect(collectAfter(1)).toEqual(["v2"]);
   });
 
-  test("keeps the images in a service's history, and deletes the images of older revisions", () => {
+  test("keeps images that appear in a service's history, and deletes images of revisions that have left the history", () => {
     const names = Array.from({ length: limits.revisionsMax + 3 }, (_, index) => `v${index + 10}`);
     for (const name of names) {
       scenario.push(name, "app:1");
@@ -56,7 +56,7 @@ describe("garbage collection", () => {
     expect(collectAfter(0)).toEqual([]);
   });
 
-  test("does not keep an image that is referenced only by digest from a stack without access to it", () => {
+  test("deletes an image whose only reference is a digest in a stack that has no access to the image", () => {
     scenario.stage("a", { stack: "bank" });
     scenario.deploy("shop_web", "a", { stack: "shop" });
     expect(collectAfter(unusedImageGraceMs)).toEqual([]);
@@ -77,7 +77,7 @@ describe("garbage collection", () => {
     expect(collectAfter(unusedImageGraceMs - 1)).toEqual(["a"]);
   });
 
-  test("deletes the cached images of earlier revisions when a node that stores them has a nearly full disk", () => {
+  test("deletes cached images of earlier revisions when a node that stores them is low on disk space", () => {
     scenario.push("pushed", "app:1");
     for (const name of ["old", "running", "current"]) scenario.stage(name, { source: "postgres" });
     scenario.place();
@@ -111,7 +111,7 @@ describe("removal", () => {
     expect(scenario.image("a")).toBeUndefined();
   });
 
-  test("rejects removing an image that a service uses, and removes only the tag when forced", () => {
+  test("rejects removing an image that is in use, but removes its tag when the removal is forced", () => {
     scenario.push("a", "app:1");
     scenario.deploy("shop_web", "a", { stack: "shop", isShared: true });
     expect(remove("a", ["app:1"])).toMatch(/^409 failed to remove image app:1: service shop_web uses it/);
@@ -120,7 +120,7 @@ describe("removal", () => {
     expect(remove("a", [], { stack: "shop", force: true })).toMatch(/^409/);
   });
 
-  test("does not remove another stack's copy of the same image, even while that stack is still pushing it", () => {
+  test("keeps another stack's copy of the same image, even if that stack's push is still in progress", () => {
     scenario.push("a", "app:1", { stack: "shop" });
     scenario.stage("a", { stack: "bank" });
     expect(remove("a", ["app:1"], { stack: "shop" })).toBe("ok");

@@ -7,7 +7,7 @@ beforeEach(() => {
   scenario = new ImageScenario();
 });
 
-test("stores an image on the leader and one other node, and then releases the node that received the upload", () => {
+test("stores an image on the leader and one other node, and then removes it from the node that received the upload", () => {
   scenario.stage("a", { seed: "w4" });
   scenario.place();
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: [], seeds: ["w4"] });
@@ -19,7 +19,7 @@ test("stores an image on the leader and one other node, and then releases the no
   expect(scenario.place()).toBe(0);
 });
 
-test("stores a new image version on the nodes that have its layers, and an unrelated image on the emptiest node", () => {
+test("prefers nodes that already have an image's layers, and otherwise selects the emptiest node", () => {
   const layers = [blobOf("base", 100)];
   scenario.push("v1", "app:1", { layers });
   scenario.push("other", "db:1");
@@ -34,7 +34,7 @@ test("ignores a report from a node that was not selected to store the image", ()
   expect(scenario.image("a")?.holders).toEqual([]);
 });
 
-test("adds a copy when a node that stores the image goes down, and removes the extra copy when that node returns", () => {
+test("keeps an extra copy of an image only while one of the nodes that store it is down", () => {
   scenario.push("a", "app:1");
   scenario.setState("down", "w1");
   scenario.place();
@@ -59,7 +59,7 @@ test("selects no new node while all nodes that store the image are down", () => 
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: ["m1", "w1"] });
 });
 
-test("changes nothing after a leader change, when no node has reported yet", () => {
+test("changes nothing when no node has reported since a leader change", () => {
   scenario.push("a", "app:1");
   scenario.world.changeLeader();
   scenario.reports.clear();
@@ -67,13 +67,13 @@ test("changes nothing after a leader change, when no node has reported yet", () 
   expect(scenario.place("w4")).toBe(0);
 });
 
-test("lets a node download an image again after it loses its files", () => {
+test("lets a node download an image again after the node has lost the image files", () => {
   scenario.push("a", "app:1");
   scenario.report("a", "fetching", "m1");
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: ["w1"] });
 });
 
-test("replaces a node that fails to copy the image, and writes nothing when that node retries", () => {
+test("selects another node when a copy fails, and does not write again when the failed node retries", () => {
   scenario.stage("a");
   scenario.place();
   scenario.report("a", "complete", "m1");
@@ -112,7 +112,7 @@ test("keeps one copy on a single node, and adds the second copy when another nod
   expect(scenario.image("a")?.targets).toEqual(["m1", "w3"]);
 });
 
-test("selects a node that is reconnecting when no other node can store the second copy", () => {
+test("selects a reconnecting node when no other node can store the second copy", () => {
   scenario.setState("down", "w1", "w2", "w3");
   scenario.setState("unknown", "w4");
   scenario.stage("a");
@@ -131,7 +131,7 @@ test("keeps the extra copy on a ready node until the other nodes that store the 
   expect(scenario.image("a")?.holders).toContain("w1");
 });
 
-test("keeps a newly added platform on the node that downloaded it until the other nodes have its blobs", () => {
+test("keeps a newly added platform on the downloading node until the other nodes have copied the new blobs", () => {
   const cached = { source: "postgres", seed: "w4" };
   const reportComplete = (): void => scenario.report("a", "complete", ...(scenario.image("a")?.targets ?? []));
   scenario.stage("a", { ...cached, seed: "w1" });
@@ -151,7 +151,7 @@ test("keeps a cached image on the node that downloaded it, and does not copy it 
   expect(scenario.image("a")?.targets).toEqual(["w4", "w1"]);
 });
 
-test("makes no second copy of a cached image on a nearly full disk", () => {
+test("does not store a second copy of a cached image on a nearly full disk", () => {
   for (const node of ["m1", "w1", "w2", "w3"]) scenario.describe(node, { fullDisks: ["/var/lib/skein"] });
   scenario.stage("a", { source: "postgres", seed: "w4" });
   scenario.place();

@@ -53,7 +53,7 @@ test.each(["bank", ""])("denies a task in stack %j access to another stack's ima
   expect(mayDownload("w4", "m1", { image: digestOf("a"), digest: digestOf("layer") })).toBe(false);
 });
 
-test("gives a waiting task the image when its stack pushes that image", () => {
+test("assigns the image to a waiting task when the task's stack pushes that image", () => {
   scenario.deploy("bank_web", "a", { stack: "bank", options: onW4 });
   expect(getItems("w4", "image")).toEqual([]);
   scenario.push("a", "app:1", { stack: "bank" });

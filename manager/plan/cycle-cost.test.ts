@@ -287,7 +287,7 @@ test("reads only the terminated task while a large service is being removed", ()
   expect(world.state.service(id)).toBe(undefined);
 });
 
-test("searches an exhausted network for a free address only once", () => {
+test("searches a full network for a free address only once", () => {
   let view: CountingView | undefined;
   const world = new TestLeader({
     wrapView: (state) => {

@@ -78,7 +78,7 @@ test("places thousands of pending tasks within the entry size limit", () => {
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("stays within the entry size limit when allocating many freed addresses", () => {
+test("stays within the entry size limit when many freed addresses are allocated again", () => {
   const world = cluster(10);
   world.mustRun({ kind: "createNetwork", spec: networkSpec("net", ["subnet=10.9.0.0/22"]) });
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
@@ -126,7 +126,7 @@ test("creates a service of the maximum size over consecutive cycles", () => {
   }
 });
 
-test("does not write other services when one service changes", () => {
+test("leaves other services untouched when one service changes", () => {
   const world = cluster(3);
   for (const name of ["a", "b", "c"]) world.mustRun({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
   const { changes } = world.mustRun({ kind: "createService", spec: serviceSpec("d", ["replicas=2"]) });
@@ -168,7 +168,7 @@ function addressesAfterRestarts(replicas: number, times: number) {
   return { all: [...world.state.tasks()].map(addressOf), living: living().map(addressOf) };
 }
 
-test("places many simultaneous replacements on their predecessors' nodes", () => {
+test("places each replacement task on its predecessor's node when many tasks are replaced at once", () => {
   const world = cluster(200);
   const args = ["replicas=200", "cpus=3", "constraint=node.role==worker", "parallel=0"];
   world.mustRun({ kind: "createService", spec: serviceSpec("web", args) });

@@ -85,7 +85,7 @@ test("places tasks on a manager whose only peer is down", () => {
   expect(deploy()).toEqual([m1, m1]);
 });
 
-test("keeps tasks off an unreachable manager while another node is reachable", () => {
+test("does not place tasks on an unreachable manager while another node is reachable", () => {
   report(m1, "none");
   report(m2, "workers");
   expect(deploy()).toEqual([m2, m2]);

@@ -82,7 +82,7 @@ test("sends a node's NAT source addresses to its peers", () => {
   ]);
 });
 
-test("keeps tasks with unencrypted networks off a node behind a router", () => {
+test("does not place tasks with unencrypted networks on a node behind a router", () => {
   const world = withWorker();
   createService(world, "overlay");
   report(world, { meshReach: "managers" }, behindRouter);

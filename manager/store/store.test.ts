@@ -35,7 +35,7 @@ function commit(state: State, write: (draft: Draft) => void): ReturnType<typeof 
   return apply(state, { index: state.index + 1, nowMs: 5_000, changes: draft.changes() });
 }
 
-test("`apply` stamps every row with the entry's index and time", () => {
+test("`apply` sets the entry's index and time on every written row", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(state.config(asId("a"))?.meta).toEqual({ version: 1, createdAt: 1, updatedAt: 5_000 });
   const before = state.config(asId("a"));
@@ -92,7 +92,7 @@ test("records no change for a row that is created and deleted in the same draft"
   expect([draft.empty, draft.changes()]).toEqual([true, []]);
 });
 
-test("decodes an encoded entry to the original value", () => {
+test("returns the original entry after encoding and decoding it", () => {
   const changes = [
     { table: "config", id: "ä", row: config("ä") },
     { table: "task", id: "t", row: sampleTask("t") },
@@ -145,7 +145,7 @@ const move = fc.tuple(
   fc.boolean(),
 );
 
-test("returns the same rows from an index as from a full scan", () => {
+test("returns the same rows for an index lookup and for a full scan", () => {
   fc.assert(
     // A draft builds an index on first use, which may happen before, between or after its writes.
     fc.property(fc.array(fc.tuple(fc.constantFrom(0, 1, 2), move, fc.boolean()), { maxLength: 30 }), (moves) => {

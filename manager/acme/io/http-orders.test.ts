@@ -154,7 +154,7 @@ describe("orders", () => {
     expect(cluster.getRow(host).failure?.message).toContain("does not match");
   });
 
-  test("replaces the certificate when the directory changes", async () => {
+  test("replaces the certificate when the ACME directory URL changes", async () => {
     await deploy();
     const first = expectIssued();
     const production = await useOtherCa();
@@ -174,7 +174,7 @@ describe("orders", () => {
     expectIssued();
   });
 
-  test("requests no validation until every ready ingress node reports the thumbprint", async () => {
+  test("waits until every ready ingress node reports the account thumbprint before requesting validation", async () => {
     closePort();
     cluster = new CertificateCluster({ challengePort: httpPort });
     cluster.configure({ ...ca.settings, dnsResolver: resolver.address });
@@ -225,7 +225,7 @@ describe("accounts", () => {
     expect(JSON.parse(update?.response.body ?? "{}").contact).toEqual(["mailto:ops@corp.test"]);
   });
 
-  test("does not trust a private CA without its certificate", async () => {
+  test("does not trust a private CA whose root certificate is not configured", async () => {
     cluster.configure({ acmeCa: "" });
     await deploy();
     expect(cluster.getRow(host).failure?.message).toContain("--acme-ca");
@@ -304,7 +304,7 @@ describe("diagnoses", () => {
   };
 
   test.each(Object.entries(faults))(
-    "reports %s both before and after the delayed order, and recovers once it is fixed",
+    "reports %s while the order is delayed and after it fails, and recovers after the fix",
     async (code, inject) => {
       await inject();
       await deploy();
@@ -345,7 +345,7 @@ describe("diagnoses", () => {
     expectIssued();
   });
 
-  test("reports a closed port from the CA's error when only the CA cannot connect", async () => {
+  test("derives the closed-port diagnosis from the CA's error when only the CA cannot connect", async () => {
     await useOtherCa({ httpPort: await freePort() });
     await deploy();
     expect(cluster.getRow(host).failure?.code).toBe("port-closed");

@@ -109,7 +109,7 @@ test("hides a token in the default log options from the deploy role", async () =
   expect((await endpoint.get("/containers/c1/json")).text).toContain("MODE=own");
 });
 
-test("shows a service's own log options to the deploy role", async () => {
+test("shows the deploy role the log options that a service sets itself", async () => {
   const LogDriver = { Name: "json-file", Options: { "max-size": "1m" } };
   runWithLogDriver(LogDriver);
   const spec = sample.spec("shop_web", { Labels: getLabels("shop") });

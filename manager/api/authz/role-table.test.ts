@@ -100,7 +100,7 @@ beforeAll(async () => {
 });
 afterAll(() => endpoint.stop());
 
-test("the table lists exactly Skein's and Docker's routes", () => {
+test("the role table lists every Skein and Docker route, and no other routes", () => {
   const log = { warn: () => undefined, error: () => undefined };
   const skeinRoutes = [
     ...createLocalRoutes({ clock: realClock, log }),

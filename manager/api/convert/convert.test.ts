@@ -18,7 +18,7 @@ test.each([
   [1_230, "1970-01-01T00:00:01.23Z"],
   [10_005, "1970-01-01T00:00:10.005Z"],
   [100_000, "1970-01-01T00:01:40Z"],
-])("formats %d as %s", (instant, text) => {
+])("formats the timestamp %d as %s", (instant, text) => {
   expect(formatRfc3339(instant)).toBe(text);
 });
 
@@ -54,7 +54,7 @@ describe("service conversion", () => {
     expect(JSON.stringify(convertService({ ...web, registryAuth: "hidden" }))).not.toContain("hidden");
   });
 
-  test("reports service-level networks in the task template", () => {
+  test("reports networks from the top level of the service spec as part of the task template", () => {
     const [old, Networks] = [sample.spec("web", { Networks: [{ Target: "net1" }] }), [{ Target: "net1" }]];
     const { Spec, PreviousSpec } = convertService({ ...web, spec: old, previousSpec: old });
     for (const shown of [Spec, PreviousSpec]) {
@@ -225,7 +225,7 @@ describe("task conversion", () => {
     },
   );
 
-  test("shows the requested subnet and driver options in the spec of a task's network", () => {
+  test("includes the requested subnet and driver options when it reports a task's network", () => {
     const IPAM = { Driver: "default", Config: [{ Subnet: "10.0.1.0/24", IPRange: "10.0.1.128/25" }] };
     const network = sample.network("net1", "shop", { spec: { IPAM, Options: { encrypted: "" } } });
     const attachments = [{ networkId: network.id, address: "10.0.1.130/24", aliases: [] }];
@@ -276,7 +276,7 @@ test.each([
 });
 
 describe("node conversion", () => {
-  test("omits a worker's manager status and the port in its address", () => {
+  test("omits the manager status and the address port when it converts a worker node", () => {
     const shown = convertNode(
       sample.node("n1", "one", { status: { state: "down", message: "heartbeat failure", address: "10.0.0.1:4242" } }),
       undefined,

@@ -52,7 +52,7 @@ test("groups nodes with the same finding on one line", async () => {
   expect(await doctor("--format", "{{.Nodes}}", "a", "b")).toMatchObject({ exitCode: 0, stdout: "2\n" });
 });
 
-test("reports nodes that are outdated, down or sending invalid responses", async () => {
+test("reports nodes that are outdated, are down, or send invalid responses", async () => {
   addNode("old\u001b[2J", { isFormer: true });
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*older version/) });
   addNode("odd", { reply: { results: [{ kind: "constructor" }] } });

@@ -49,7 +49,7 @@ test.each([
   expect(await engine.translatePath(url)).toBe(requested);
 });
 
-test("caps an unversioned request at Skein's newest API version", async () => {
+test("uses Skein's newest API version for an unversioned request to a newer engine", async () => {
   const engine = await startEngine({ ApiVersion: "1.60", MinAPIVersion: "1.44" });
   expect(await engine.translatePath("/images/json")).toBe("/v1.55/images/json");
 });

@@ -171,7 +171,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("never hijacks the connection for Skein's own routes", async () => {
+  test("never hijacks the connection of a request to one of Skein's own routes", async () => {
     const socket = await dial(
       endpoint.socketPath,
       "GET /v1.41/services HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n",
@@ -208,7 +208,7 @@ describe("clients that disconnect during the container lookup", () => {
     await vi.waitFor(() => expect(endpoint.engine.connections).toBe(0));
   });
 
-  test("sends no response and causes no error after the client disconnects", async () => {
+  test("neither responds nor reports an error after the client disconnects", async () => {
     await endpoint.engine.close();
     for (let round = 0; round < 20; round += 1) {
       const client = await dial(

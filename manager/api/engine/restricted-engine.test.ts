@@ -106,7 +106,7 @@ describe("exec", () => {
     expect((await endpoint.get("/v1.41/containers/hand/logs?stdout=1")).status).toBe(200);
   });
 
-  test("restricts exec sessions to callers who may exec in the container", async () => {
+  test("allows access to an exec session only for callers who may exec in its container", async () => {
     const idOf = (name: string) => containers.get(name)?.Id;
     expect((await endpoint.post(`/v1.41/exec/${idOf("web")}-1/resize?h=1&w=1`, {})).status).toBe(200);
     expect((await endpoint.post(`/v1.41/exec/${idOf("db")}-1/resize?h=1&w=1`, {})).status).toBe(404);
@@ -204,7 +204,7 @@ test("applies the list limit after hiding other stacks' containers", async () =>
   expect((await endpoint.get(`/v1.41/containers/json?filters=${filters}`)).status).toBe(403);
 });
 
-test("removes objects that the caller may not see from a stream", async () => {
+test("filters hidden objects out of a streamed response", async () => {
   endpoint.caller = shopDeployer;
   const event = (name: string, timeNano: number) => {
     const Attributes = { "com.docker.swarm.task.id": `${name}task`, name };

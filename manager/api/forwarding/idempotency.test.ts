@@ -102,7 +102,7 @@ test("rejects a guessable idempotency key", async () => {
   expect((await endpoint.get("/services", headers)).status).toBe(200);
 });
 
-test("submits no idempotency key when the request has none", async () => {
+test("submits the command without an idempotency key when the request has no key", async () => {
   await change("POST /services/create", body, {});
   expect(endpoint.manager.commands[0]).not.toHaveProperty("key");
 });
@@ -121,7 +121,7 @@ function failLeaderOnce(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
   };
 }
 
-test("retries an unapplied change on the next leader", async () => {
+test("retries a change on the next leader when the previous leader did not apply it", async () => {
   failLeaderOnce("NO_LEADER");
   expect((await change("POST /services/create", body, {})).status).toBe(201);
 });

@@ -69,7 +69,7 @@ test("confirms leadership before a read", async () => {
   expect(quorumChecks).toEqual(["before"]);
 });
 
-test("handles the write in the normal way on a manager that is not the leader", async () => {
+test("falls back to normal request handling for a write on a manager that is not the leader", async () => {
   endpoint.node.presumed = undefined;
   await endpoint.post("/secrets/create", secret);
   expect(quorumChecks).toEqual(["before"]);

@@ -13,7 +13,7 @@ async function* endless(): AsyncGenerator<Item> {
   for (;;) yield new Item();
 }
 
-test("does not retain delivered items while one of the streams is idle", async () => {
+test("does not keep delivered items in memory while one of the streams is idle", async () => {
   // This reference keeps the pending read of the idle stream alive, as a real socket would.
   const { promise } = Promise.withResolvers<IteratorResult<Item>>();
   const merged = mergeStreams(endless(), { [Symbol.asyncIterator]: () => ({ next: () => promise }) });

@@ -19,7 +19,7 @@ test("removes the socket and disconnects clients on close", async () => {
   await expect(stat(endpoint.socketPath)).rejects.toThrow("ENOENT");
 });
 
-test("sends server headers with every response and ends JSON with a newline", async () => {
+test("adds the server headers to every response and a trailing newline to JSON bodies", async () => {
   const reply = await endpoint.get("/v1.41/services");
   expect(reply.status).toBe(200);
   expect(reply.headers).toMatchObject({

@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import { ImageScenario } from "../../images/test/image-scenario.ts";
 import { listPushWarnings } from "./push.ts";
 
-test("warns when an image has only one copy or a manager is outdated, but not when a worker is outdated", () => {
+test("warns about a single image copy and about outdated managers, but not about outdated workers", () => {
   const scenario = new ImageScenario();
   const warn = (...holders: readonly string[]) =>
     listPushWarnings(

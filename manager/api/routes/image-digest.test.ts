@@ -49,7 +49,7 @@ test.each([
   expect(await updateImage(stored, requested, query)).toMatchObject(work(requested).TaskTemplate);
 });
 
-test("keeps the pinned digest when the tag still points to it", async () => {
+test("keeps the pinned digest when the tag still points to that digest", async () => {
   const stored = `busybox:latest@${busyboxDigest}`;
   expect(await updateImage(stored, "busybox")).toMatchObject(work(stored).TaskTemplate);
 });

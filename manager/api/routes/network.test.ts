@@ -38,7 +38,7 @@ async function getNames(path: string): Promise<unknown[]> {
 }
 
 describe("network list", () => {
-  test("includes engine and swarm networks once each", async () => {
+  test("lists each engine network and each swarm network exactly once", async () => {
     expect(await getNames("/networks")).toEqual(["bridge", "host", "ingress", "shop"]);
     expect(await getNames("/v1.41/networks/?x=1")).toEqual(["bridge", "host", "ingress", "shop"]);
   });
@@ -64,7 +64,7 @@ describe("network list", () => {
 });
 
 describe("network inspect", () => {
-  test("returns a swarm network with this node's containers", async () => {
+  test("includes this node's containers when it returns a swarm network", async () => {
     for (const key of [shopId, "shop", "netone", engineNetwork.Id]) {
       expect(await endpoint.get(`/networks/${key}`)).toMatchObject({
         status: 200,
@@ -222,7 +222,7 @@ describe("network create", () => {
     expect(endpoint.manager.commands).toMatchObject([{ kind: "createNetwork", spec: { Name: "a", Attachable: true } }]);
   });
 
-  test("creates non-overlay networks on the engine and disallows duplicate names", async () => {
+  test("creates non-overlay networks on the engine with the duplicate name check enabled", async () => {
     await endpoint.post("/v1.50/networks/create", { Name: "a", Driver: "bridge" });
     await endpoint.post("/v1.41/networks/create", { Name: "b" });
     expect(endpoint.engine.bodies).toEqual(['{"CheckDuplicate":true,"Name":"a","Driver":"bridge"}', '{"Name":"b"}']);
@@ -312,7 +312,7 @@ describe("network prune", () => {
     expect(removals).toEqual([`DELETE /v1.41/networks/${"4".repeat(64)}`]);
   });
 
-  test("keeps a network that comes into use during the prune", async () => {
+  test("keeps a network that a container starts using during the prune", async () => {
     endpoint.engine.replyTo = () => ({ status: 403, value: { message: "network own has active endpoints" } });
     endpoint.manager.nextResult = () => {
       throw new SkeinError("BAD_REQUEST", { reason: `network ${shopId} is in use by service x` });

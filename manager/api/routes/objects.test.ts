@@ -90,7 +90,7 @@ describe("services", () => {
     ["nobody", 404, "service nobody not found"],
     ["old", 404, "service old not found"],
     ["gone1aaaaaaaaaaaaaaaaaaaa", 404, "service gone1aaaaaaaaaaaaaaaaaaaa not found"],
-  ])("returns an error for a service reference that is ambiguous or not found: %s", async (key, status, message) => {
+  ])("returns an error when a service reference is ambiguous or matches no service: %s", async (key, status, message) => {
     expect(await endpoint.get(`/services/${key}`)).toMatchObject({ status, value: { message } });
   });
 
@@ -332,7 +332,7 @@ describe("nodes", () => {
     expect(await list("/nodes", { role: ["managr"] })).toMatchObject({ status: 400, value: { message } });
   });
 
-  test("rejects a hostname shared by two nodes as ambiguous", async () => {
+  test("rejects a hostname as ambiguous when two nodes share it", async () => {
     expect(await endpoint.get("/nodes/same")).toMatchObject({
       status: 400,
       value: { message: "node same is ambiguous (2 matches found)" },
@@ -391,7 +391,7 @@ describe.each(["secret", "config"] as const)("%ss", (noun) => {
   });
 });
 
-test("lists a secret that matches any of the given names or IDs", async () => {
+test("lists a secret when it matches any one of the requested names or IDs", async () => {
   const add = (id: string, name: string) => endpoint.manager.put("secret", sample.secret(id, name));
   add("p1aaaaaaaaaaaaaaaaaaaaaaa", "one");
   add("p2aaaaaaaaaaaaaaaaaaaaaaa", "two");

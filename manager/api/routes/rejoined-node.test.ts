@@ -32,7 +32,7 @@ test.each([
   expect((await endpoint.get("/nodes/w1")).value).toMatchObject({ ID });
 });
 
-test("rejects a hostname as ambiguous when two live nodes have it", async () => {
+test("rejects a hostname as ambiguous when two live nodes share it", async () => {
   putEntry("old", "ready", "192.168.9.12");
   expect(await endpoint.get("/nodes/w1")).toMatchObject({ status: 400, text: expect.stringContaining("ambiguous") });
 });
@@ -82,7 +82,7 @@ test("reports the live node's metrics under the shared hostname", async () => {
   expect(text).toContain('reachable{node="old"} 0');
 });
 
-test("reports the old node entry as a warning", () => {
+test("reports a warning for the old node entry", () => {
   const problems = findNodeProblems(endpoint.manager.view(), sample.at).filter(({ about }) => about.kind === "node");
   expect(problems).toMatchObject([{ level: "warning", command: "skein node rm old" }]);
 });

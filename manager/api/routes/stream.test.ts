@@ -176,7 +176,7 @@ describe("logs", () => {
     ]);
   });
 
-  test("ends the log at `until`, unless that time is zero", async () => {
+  test("ends the log at the `until` time, and ignores an `until` of zero", async () => {
     for (const until of ["1767323045.5", "0"])
       await getBytes(await endpoint.open("GET", `/services/web/logs?stdout=1&until=${until}`));
     expect(endpoint.manager.logRequests.map(({ until }) => until)).toEqual(["1767323045.5", undefined]);
@@ -188,7 +188,7 @@ describe("logs", () => {
     expect(getFrames(await getBytes(reply))[0]).toEqual([1, "out\n"]);
   });
 
-  test("does not frame logs from a TTY", async () => {
+  test("does not add frame headers to the logs of a TTY", async () => {
     const spec = sample.spec("tty", {
       TaskTemplate: { ...web.spec.TaskTemplate, ContainerSpec: { Image: "a", TTY: true } },
     });

@@ -193,7 +193,7 @@ describe("a follower", () => {
     });
   });
 
-  test("never forwards a call that was forwarded to it", async () => {
+  test("does not forward an already forwarded call again", async () => {
     leader.node.route = endpoint.node.route;
     const reply = await endpoint.get("/services");
     expect(reply).toMatchObject({
@@ -250,7 +250,7 @@ describe("info, ping, version, status", () => {
     });
   });
 
-  test("/info reports a missing leader without failing", async () => {
+  test("/info succeeds and reports the missing leader when there is no leader", async () => {
     endpoint.node.route = () => {
       throw new SkeinError("NO_LEADER", {});
     };

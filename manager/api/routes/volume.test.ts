@@ -42,7 +42,7 @@ test.each([
   expect(await prune("/v1.50", filters)).toMatchObject({ value: { VolumesDeleted: [left] } });
 });
 
-test("prunes named volumes for `all` requests and older API versions", async () => {
+test("also prunes named volumes when the request sets `all` or uses an older API version", async () => {
   await prune("/v1.50", { all: ["true"], label: ["a"] });
   await prune("/v1.41", {});
   expect(removals().map(decodeURIComponent)).toEqual([

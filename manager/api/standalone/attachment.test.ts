@@ -18,7 +18,7 @@ function manager(gateway: { readonly gatewayAddress?: string } = { gatewayAddres
 
 const document = { Networks: [{ Target: "shop", Aliases: ["db"] }], Ports: [{ TargetPort: 80, PublishedPort: 8080 }] };
 
-test("requests an attachment on the calling node, with host-mode ports only", async () => {
+test("requests an attachment for the calling node and publishes its ports only in host mode", async () => {
   const fake = manager();
   expect(await attach(fake, node, { document, signal })).toEqual({
     id: createdId.id,

@@ -198,7 +198,7 @@ describe("a privileged service created by an admin", () => {
   const onHost = withContainer({ Mounts: [{ Type: "bind", Source: "/srv/{{.Service.Labels.dir}}", Target: "/x" }] });
   const fixed = withContainer({ Mounts: [{ Type: "bind", Source: "/srv", Target: "/x" }] });
 
-  test("lets the deploy role only scale and relabel the service", () => {
+  test("restricts the deploy role to scaling and relabeling the service", () => {
     expect(update(fixed, { ...fixed, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
     expect(update(fixed, { ...fixed, Labels: { ...shopLabels, tier: "a" } })).not.toThrow();
     const { TaskTemplate } = fixed;
@@ -319,7 +319,7 @@ describe("secrets of routes", () => {
     expect(create(shopDeployer, routed(name))).toThrow(`secret ${name} not found`);
   });
 
-  test("lets a deployer use a route secret that an admin set only for the route's existing hosts", () => {
+  test("limits a deployer's use of an admin-configured route secret to the route's existing hosts", () => {
     cluster.put("service", sample.service("web", routed("shop_admin_key")));
     const update = (spec: ServiceSpec) => () =>
       authorizeCommand(
@@ -331,7 +331,7 @@ describe("secrets of routes", () => {
     expect(update(routed("shop_admin_key", "other.test"))).toThrow("not found");
   });
 
-  test("requires the admin role to use a secret that the ingress settings refer to", () => {
+  test("requires the admin role for a secret that is used in the ingress settings", () => {
     expect(create(deployer, routed("shop_admin_key"))).not.toThrow();
     cluster.put("ingress", {
       id: "ingress",
@@ -353,7 +353,7 @@ describe("volume moves", () => {
   const move = (caller: Caller, id: string) => () =>
     authorizeCommand(caller, { kind: "moveService", id: asId(id), nodeId: asId("w2") }, cluster.view());
 
-  test("allows a deployer limited to one stack to move only that stack's services and volumes", () => {
+  test("lets a single-stack deployer move only the services and volumes of that stack", () => {
     cluster.put("service", sample.service("own", mount("shop_data")));
     cluster.put("service", sample.service("mixed", { ...mount("shop_admin_data"), Name: "shop_mixed" }));
     expect(move(shopDeployer, "own")).not.toThrow();

@@ -41,7 +41,7 @@ beforeAll(() => {
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 describe("the root certificate", () => {
-  test("creates a root certificate that openssl accepts as a P-256 CA valid for 20 years", () => {
+  test("creates a P-256 root certificate that is valid for 20 years and accepted by openssl", () => {
     const path = file("root.pem", root.certificate);
     expect(openssl("verify", "-x509_strict", "-CAfile", path, path)).toContain("OK");
     const text = openssl("x509", "-in", path, "-noout", "-text");

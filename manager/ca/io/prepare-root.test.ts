@@ -91,7 +91,7 @@ test.each<[string, () => Partial<CaConfig>, string]>([
   await expect(prepare(config())).rejects.toMatchObject({ http: 400, message: expect.stringContaining(reason) });
 });
 
-test("stores the settings without private keys and with each external CA's root certificate", async () => {
+test("stores the settings without private keys, and fills in the root certificate of each external CA", async () => {
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url }] as const;
   const stays = await prepare({ ExternalCAs }, requested);
   expect(stays).toEqual({

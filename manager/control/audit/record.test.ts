@@ -56,7 +56,7 @@ test("does not record environment variable values or the contents of secrets and
   expect(JSON.stringify(audited(harness))).not.toMatch(/hush|aHVzaA/);
 });
 
-test('names an entry after the command\'s effect, such as "service start"', () => {
+test("names an audit entry after the command's effect, such as \"service start\"", () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   const { id } = serviceIn(harness);
@@ -148,7 +148,7 @@ describe("events", () => {
     expect(changes.flatMap(({ by }) => by ?? [])).toEqual([]);
   });
 
-  test("emits events for settings and grants, including a replaced grant", () => {
+  test("emits events for changes to settings and grants, including the replacement of a grant", () => {
     const harness = new TestLeader();
     const grant = { name: "ci", role: "view", credential: { kind: "token", digest: "00" } } as const;
     expect(eventsOf(harness, { kind: "putGrant", grant, by: "alice" })).toEqual(["grant create ci by alice"]);
@@ -164,7 +164,7 @@ describe("events", () => {
   });
 });
 
-test("keeps the original author of a revision when the service is rolled back to it", () => {
+test("keeps a revision's original author when the service is rolled back to that revision", () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   harness.mustRun(update(harness, ["image=web:2"], { by: "bob" }));

@@ -104,7 +104,7 @@ function checkOutcome(simulation: Simulation, id: string): void {
 }
 
 describe.each(Object.entries(operations))("%s", (_name, operation) => {
-  test.each(Object.entries(faults))("leaves one task with complete data when %s at any step", (_fault, fault) => {
+  test.each(Object.entries(faults))("ends with exactly one task and complete data when %s at any step", (_fault, fault) => {
     let steps = 0;
     for (let isFinished = false; !isFinished; steps += 1) {
       const simulation = new Simulation().deploy(...operation.options);

@@ -41,7 +41,7 @@ describe("schedules", () => {
     expect(simulation.wait(10 * hourMs).state.index).toBe(index);
   });
 
-  test("runs once when the clock jumps ahead by a year, and keeps its schedule when the clock is corrected", () => {
+  test("runs only one backup when the clock jumps ahead by a year, and stays on schedule after the clock is corrected", () => {
     const simulation = new Simulation().deploy(daily, "skein.backup.keep=3d").wait(2 * dayMs);
     simulation.changeLeader(365 * dayMs);
     expect(listDays(simulation.settle())).toEqual(["2027-03-04", "2026-03-04", "2026-03-03"]);
@@ -51,7 +51,7 @@ describe("schedules", () => {
     expect(listProblems(simulation)).toEqual([]);
   });
 
-  test("reports a failed backup immediately and a stale backup after two missed runs, until a backup succeeds", () => {
+  test("reports a failed backup immediately and a stale backup after two missed runs, and clears both after a success", () => {
     const simulation = new Simulation().deploy(daily).wait(dayMs);
     simulation.node("w1").failing = "volumes";
     expect(listProblems(simulation.wait(dayMs))).toEqual(["The last backup of db failed"]);
@@ -66,7 +66,7 @@ describe("schedules", () => {
     expect(listProblems(simulation.wait(hourMs))).toEqual(["There is no recent backup of db"]);
   });
 
-  test("waits for a node that is down, and fails if it does not return in time", () => {
+  test("waits for a down node, and fails the run if the node does not return in time", () => {
     const simulation = new Simulation().deploy(daily);
     simulation.setStatus("w1", "down");
     expect(simulation.wait(12 * hourMs + minuteMs).runs).toMatchObject([{ waitingFor: "node w1 is down" }]);
@@ -92,7 +92,7 @@ describe("schedules", () => {
     expect(listProblems(simulation.wait(7 * dayMs))).toEqual(["The backup of db failed verification"]);
   });
 
-  test("backs up the cluster state on the leader, and starts again on a new leader", () => {
+  test("runs a cluster state backup on the leader, and restarts the backup after a leader change", () => {
     const simulation = new Simulation();
     const target = { ...targetSettings, url: "/mnt", clusterState: { schedule: "@hourly", keep: "2l" } };
     simulation.run({ kind: "addBackupTarget", id: "nas", target });
@@ -105,7 +105,7 @@ describe("schedules", () => {
 });
 
 describe("backups", () => {
-  test("rejects an unknown backup target in a service, and rejects removing a target that is in use", () => {
+  test("rejects a service that names an unknown backup target, and rejects the removal of a target in use", () => {
     const simulation = new Simulation().deploy();
     expect(() => simulation.update("skein.backup.to=ofsite")).toThrow("backup target ofsite does not exist");
     expect(() => simulation.run({ kind: "removeBackupTarget", id: "offsite" })).toThrow("in use by service db");
@@ -125,7 +125,7 @@ describe("backups", () => {
     expect(simulation.listJobs(asId("w2"))).toEqual([]);
   });
 
-  test("restarts the task at the downtime limit even if the backup loop is not running, and discards the late snapshots", () => {
+  test("restarts the task at the downtime limit without the backup loop, and discards snapshots that finish afterwards", () => {
     const simulation = new Simulation().deploy(stopMode, "skein.backup.max-downtime=30s");
     const id = simulation.backUp();
     simulation.stepUntil(id, "store");
@@ -147,7 +147,7 @@ describe("backups", () => {
     expect(simulation.getRun(id).error).toBe("the node reported 1 of 2 snapshots");
   });
 
-  test("starts the task again and raises no alert when the run is cancelled", () => {
+  test("restarts the task without raising an alert when the run is cancelled", () => {
     const simulation = new Simulation().deploy(stopMode);
     const id = simulation.backUp();
     expect(() => simulation.backUp()).toThrow("is in progress");
@@ -218,7 +218,7 @@ describe("restores", () => {
     expect(simulation.node("w1").volumes.get("data")).toBeGreaterThan(before);
   });
 
-  test("restores a service with zero replicas in a new cluster, so that its first task starts with the restored data", () => {
+  test("restores data for a zero-replica service in a new cluster, and starts its first task with that data", () => {
     const simulation = new Simulation();
     simulation.target.snapshots = withBackup().target.snapshots;
     const options = ["volume=data:/data", "volume+=wal:/wal", "skein.backup.to=offsite", "replicas=0"];
@@ -240,7 +240,7 @@ describe("restores", () => {
     expect(() => simulation.restore("restoreService", "w1")).toThrow("set the label skein.backup.restore-command");
   });
 
-  test("does not prune the backup that a restore is waiting for", () => {
+  test("does not prune a backup that a pending restore needs", () => {
     const simulation = withBackup("skein.backup.keep=1l").wait(minuteMs);
     const [old] = simulation.backups;
     simulation.backUp();
@@ -249,7 +249,7 @@ describe("restores", () => {
     expect(simulation.settle().getRun(id).state).toBe("complete");
   });
 
-  test("rejects a recovery while the data is available, and rejects a restore while the data is unavailable", () => {
+  test("allows a recovery only if the data is unavailable, and a restore only if the data is available", () => {
     const simulation = withBackup();
     expect(() => simulation.restore("recoverService", "w2")).toThrow("on node w1, which is available");
     simulation.setStatus("w1", "unknown");
@@ -258,7 +258,7 @@ describe("restores", () => {
     expect(() => simulation.restore("restoreService", "w1")).toThrow("skein service recover db --from-backup");
   });
 
-  test("recovers from a node that went down during a restore", () => {
+  test("recovers a service whose node went down during a restore", () => {
     const simulation = withBackup();
     const id = simulation.restore("restoreService", "w1");
     simulation.stepUntil(id, "install");
@@ -295,7 +295,7 @@ describe("restores", () => {
     expect(listHosts(simulation.wait(minuteMs))).toEqual(["w2"]);
   });
 
-  test("suggests a recovery while the node is down, and removes the suggestion afterwards", () => {
+  test("suggests a recovery only while the node is down", () => {
     const simulation = withBackup();
     const listErrors = () => [...simulation.state.tasks()].map(({ status }) => status.error ?? "").join("");
     simulation.setStatus("w1", "down");
@@ -306,7 +306,7 @@ describe("restores", () => {
     expect(listErrors()).toBe("");
   });
 
-  test("moves another service that shares the volume, and stops its old task when the node returns", () => {
+  test("also moves another service that shares the volume, and stops that service's old task when the node returns", () => {
     const simulation = withBackup();
     simulation.run({ kind: "createService", spec: serviceSpec("app", ["volume=wal:/wal"]) });
     simulation.settle().setStatus("w1", "down");
@@ -331,7 +331,7 @@ describe("restores", () => {
     expect(simulation.state.volume("w9/data")?.isStale).toBe(true);
   });
 
-  test("recovers one of several replicas that use the same volume name, without affecting the other replicas", () => {
+  test("recovers one replica without affecting other replicas that use the same volume name", () => {
     const simulation = withBackup("replicas=2");
     const slot = [...simulation.state.tasks()].find(({ nodeId }) => nodeId === "w1")?.slot;
     const other = listHosts(simulation).find((host) => host !== "w1") ?? "";
@@ -346,7 +346,7 @@ describe("restores", () => {
   });
 });
 
-test("lets a restored cluster recover a volume from a newer backup, and keeps schedules and pruning suspended", () => {
+test("recovers a volume from a newer backup in a restored cluster without resuming schedules or pruning", () => {
   const original = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   const drill = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   drill.stepUntil(drill.backUp(), "store");

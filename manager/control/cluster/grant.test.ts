@@ -37,7 +37,7 @@ test("rejects a credential that another grant already uses", () => {
   expect(namesIn(harness)).toEqual(["ci"]);
 });
 
-test("removes grants that expired a month ago whenever a new grant is stored", () => {
+test("removes grants that expired a month ago when a new grant is stored", () => {
   const harness = new TestLeader();
   put(harness, "old", { expiresAt: harness.now + dayMs });
   put(harness, "newer", { expiresAt: harness.now + 2 * dayMs });

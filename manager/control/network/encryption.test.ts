@@ -68,7 +68,7 @@ test("enables encryption while at least one encrypted network exists", () => {
   expect(harness.encryption?.covers).toBe("nothing");
 });
 
-test("gives an encrypted network a VNI that older versions reject", () => {
+test("assigns an encrypted network a VNI that older versions reject", () => {
   const harness = swarm();
   const [secret, plain] = [harness.network("secret"), harness.network("plain", {})];
   expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
@@ -195,7 +195,7 @@ test("distributes a node's new WireGuard key immediately", () => {
   expect(assigned("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
 });
 
-test("withholds encrypted routing mesh ports from a downgraded node", () => {
+test("does not send the ports of an encrypted routing mesh to a downgraded node", () => {
   const harness = swarm().node("w1", capableNode).set({ "skein.encrypt": "true" }).service("port=8080:80");
   const { told: assigned } = follow(harness);
   expect(assigned("w1", "port/tcp/8080")).toBeDefined();

@@ -35,7 +35,7 @@ test("prevents overlaps between host networks and the routing mesh", () => {
   expect(create("10.1.4.0/24")).toMatchObject({ warnings: [] });
 });
 
-test("rejects a node whose IP family does not match the swarm's", () => {
+test("rejects a node that uses a different IP family from the swarm", () => {
   const harness = new TestLeader();
   const rejection = outcome(harness, { ...joinCommand("w1", "worker", []), dataPathAddress: "fd00::7" });
   expect(rejection).toContain(

@@ -35,7 +35,7 @@ function cluster() {
   return { world: harness, network, submit, create };
 }
 
-test("rejects the second of two containers that start concurrently with the same port", () => {
+test("rejects the second container when two containers with the same port start concurrently", () => {
   const { create } = cluster();
   const [first, second] = [create({ bindings: [http] }), create({ bindings: [http] })];
   first.start();
@@ -66,7 +66,7 @@ test("does not let a running container and the routing mesh publish the same por
   expect(container.start()).toMatchObject({ message: expect.stringContaining("port is already allocated") });
 });
 
-test("treats a network as in use while a container on it is about to start", () => {
+test("treats a network as in use while one of its containers is about to start", () => {
   const { create, submit, network } = cluster();
   create().start();
   expect(submit({ kind: "removeNetwork", id: network })).toMatchObject({ message: expect.stringContaining("in use") });
@@ -81,7 +81,7 @@ test("limits the number of addresses reserved for stopped containers", () => {
   expect(running.task()).toBeDefined();
 });
 
-test("publishes the ports of a container created by an older version only while the container runs", () => {
+test("publishes the ports of a container from an older version only while that container is running", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);

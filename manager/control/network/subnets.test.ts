@@ -159,7 +159,7 @@ test.each([
   expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
 
-test("reuses a removed network's subnets that are still in use only if they are explicitly requested", () => {
+test("reuses the subnets of a removed network that is still in use only when they are requested explicitly", () => {
   const harness = upgraded();
   const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
   const removed = create(harness, Config);

@@ -54,7 +54,7 @@ describe("hosts", () => {
     [route("*.shop.test"), route("secret.shop.test")],
     [route("a.test", "redirect-from=www.test"), route("www.test", "path=/other")],
     [route("www.test"), route("a.test", "redirect-from=www.test")],
-  ])("rejects a host that another stack already uses: %s, then %s", (first, second) => {
+  ])("rejects a hostname that another stack already uses (first %s, then %s)", (first, second) => {
     expect(create("bank_web", `${inStack("bank")} ${first}`)).toBe("ok");
     for (const stack of [inStack("mall"), ""]) {
       const result = create("web", `${stack} ${second}`);
@@ -65,7 +65,7 @@ describe("hosts", () => {
     expect(create("web", second)).toBe("ok");
   });
 
-  test("accepts hosts that a wildcard of another stack does not cover", () => {
+  test("accepts hosts that are not covered by another stack's wildcard", () => {
     create("bank_web", `${inStack("bank")} ${route("*.shop.test")}`);
     expect(create("web", route("shop.test,a.b.shop.test,*.b.shop.test"))).toBe("ok");
   });
@@ -92,7 +92,7 @@ describe("hosts", () => {
     expect(update("b", `${inStack("mall")} ${route("a.test", "path=/b")}`)).toMatch(/^400 .*is in use/);
   });
 
-  test.each(["", inStack("bank")])("rejects a rollback to a host that has been taken (%s)", (stack) => {
+  test.each(["", inStack("bank")])("rejects a rollback when another service has taken the previous route host (%s)", (stack) => {
     create("web", route("a.test"));
     update("web", route("b.test"));
     create("other", `${stack} ${route("a.test")}`);
@@ -100,7 +100,7 @@ describe("hosts", () => {
     expect(submit({ kind: "rollBackService", id: getService("web").id, revision: 1 })).toMatch(/^400 .*in use/);
   });
 
-  test.each(["", inStack("bank")])("pauses an automatic rollback to a host that has been taken (%s)", (stack) => {
+  test.each(["", inStack("bank")])("pauses an automatic rollback when another service has taken the previous route host (%s)", (stack) => {
     create("web", route("a.test"));
     scenario.run("work");
     update("web", `image=web:2 onfail=rollback order=start-first ${route("b.test")}`);
@@ -186,7 +186,7 @@ describe("secrets and configs", () => {
   });
 });
 
-test("keeps tasks with HTTP routes off nodes that the routing mesh cannot reach", () => {
+test("does not schedule tasks with HTTP routes on nodes that the routing mesh cannot reach", () => {
   scenario.describe("w1", { meshReach: "none" });
   create("plain", "constraint=node.hostname==w1");
   create("web", `constraint=node.hostname==w1 ${route("a.test")}`);

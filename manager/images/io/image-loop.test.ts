@@ -60,7 +60,7 @@ async function reply(node: string, report: unknown): Promise<void> {
   await vi.advanceTimersByTimeAsync(0);
 }
 
-test("sets no timer and polls no nodes while the image store is empty", async () => {
+test("stays idle while the image store is empty", async () => {
   scenario.setState("down", "w1");
   await vi.advanceTimersByTimeAsync(0);
   expect([vi.getTimerCount(), listPolledNodes()]).toEqual([0, []]);
@@ -75,7 +75,7 @@ test("polls only the nodes that must store an image, and continues after an inva
   expect(scenario.image("a")?.holders).toEqual(["w1"]);
 });
 
-test("polls a node's new session when the node reconnects without a change to its stored state", async () => {
+test("polls the new session of a node that reconnects without changing its stored state", async () => {
   scenario.stage("a");
   await vi.advanceTimersByTimeAsync(0);
   sessions.set(asId("w1"), new FakeSession());
@@ -91,7 +91,7 @@ test("retries after a failed commit", async () => {
   expect([logs.length, scenario.image("a")?.targets]).toEqual([1, ["m1", "w1"]]);
 });
 
-test("deletes an unused image, and then stops its timer", async () => {
+test("stops its timer after deleting an unused image", async () => {
   scenario.stage("a");
   await vi.advanceTimersByTimeAsync(60_000);
   expect(scenario.image("a")).toBeDefined();

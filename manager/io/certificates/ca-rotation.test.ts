@@ -166,7 +166,7 @@ test("stores each previous root CA with a cross-signed certificate", () => {
   ]);
 });
 
-test("ends a rotation immediately when it is reverted", () => {
+test("finishes immediately when the user reverts a CA rotation", () => {
   const rotation = new TestRotation();
   rotation.completeRotation("second");
   rotation.to("third");

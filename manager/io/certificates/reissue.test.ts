@@ -75,7 +75,7 @@ test.each([
   expect(await reissue(wrong)).toBeUndefined();
 });
 
-test("rejects a node that was removed or has since been issued newer certificates", async () => {
+test("rejects a node that was removed or that has received newer certificates", async () => {
   await expect(reissue({ removed: true })).rejects.toThrow("node m3 was removed from this swarm");
   await expect(reissue({ keys: ["later", "newest"] })).rejects.toThrow(
     "a newer certificate has been issued to this node",

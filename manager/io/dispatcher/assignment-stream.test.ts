@@ -76,7 +76,7 @@ test("prefers a node-specific assignment to a shared assignment with the same ke
   expect(Buffer.from(back?.put[0]?.item ?? []).toString()).toContain("10.0.0.2");
 });
 
-test("removes a whole set of shared assignments from a worker that no longer needs it", () => {
+test("removes a whole set of shared assignments when a worker no longer needs the set", () => {
   const part = new SharedPart();
   for (const id of ["a", "b"]) part.put(peer(id));
   const stream = new AssignmentStream();
@@ -108,7 +108,7 @@ test("sends a reconnecting worker only the assignment buckets that differ", () =
   expect(keysIn(groupsOf(stream, sharing(after)))).toEqual([{ put: ["peer/1c"], drop: [] }]);
 });
 
-test("ignores a worker's initial digests during a later full resync", () => {
+test("ignores the digests that a worker sent at connection time during a later full resync", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const stream = new AssignmentStream(digestSharedBuckets(new Map([["peer/a", peer("a")]])));

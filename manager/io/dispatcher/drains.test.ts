@@ -83,7 +83,7 @@ function createCluster(webOptions = "") {
   return { ...nodes, run, send, changeLeader, countDraining };
 }
 
-test("drains a task until its clients' nodes remove it from their load balancers", async () => {
+test("drains a task until the nodes of its clients have removed the task from their load balancers", async () => {
   const { run, send, countDraining, w2, w3 } = createCluster();
   run("scale web 2");
   await vi.advanceTimersByTimeAsync(1_000); // The drain request reaches the node before its new assignments do.

@@ -37,7 +37,7 @@ function stopTasks(reply: Reply, options = route("a.test"), { replicas = 3, chan
   return { scenario, w2, countDrainingAfter };
 }
 
-test("finishes draining a task once it has no requests in flight", async () => {
+test("finishes draining a task when the task has no requests in flight", async () => {
   const { w2, countDrainingAfter } = stopTasks(busy);
   expect(await countDrainingAfter(20_000)).toBe(2);
   const [slowest] = await new Promise<ProxyDrainRequest["tasks"]>((resolve) => {

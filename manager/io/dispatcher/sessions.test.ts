@@ -51,7 +51,7 @@ test("broadcasts a newly published port after a short delay", async () => {
   expect(takeSent()).toEqual(["w1 peer/w4,port/tcp/8080", "w2 peer/w4,port/tcp/8080"]);
 });
 
-test("batches task starts and sends task removals immediately", async () => {
+test("batches updates for started tasks, but sends task removals immediately", async () => {
   const script = new ScenarioRunner();
   const { takeSent } = leader(["w1"], 0, script.world);
   const run = async (ms: number, ...lines: readonly string[]): Promise<readonly string[]> => {

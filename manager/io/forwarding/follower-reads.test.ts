@@ -30,7 +30,7 @@ function follower(applied = 5) {
   return { reads, questions, state, asked: requested };
 }
 
-test("does not reuse an in-flight read index request for later reads", async () => {
+test("sends a new read index request for reads that arrive while a request is in flight", async () => {
   const { reads, questions, asked: requested } = follower();
   const first = [reads.rows(signal), reads.rows(signal)];
   await requested(1);

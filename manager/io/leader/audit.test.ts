@@ -107,7 +107,7 @@ test("keeps other users' entries when one user floods the log", () => {
   expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
 });
 
-test("keeps the latest 1,000 audit entries plus those of the current planning cycle", () => {
+test("keeps the latest 1,000 audit entries plus the entries of the current planning cycle", () => {
   const cycles = new TestLeader();
   const size = limits.auditedChangesMax;
   const create = (name: string, count: number) =>

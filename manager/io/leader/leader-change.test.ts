@@ -43,7 +43,7 @@ describe("without a quorum", () => {
     expect([...(await namesAt(first))].sort()).toEqual(["later", "web"]);
   });
 
-  test("still reports the manager role and explains the loss of quorum", async () => {
+  test("still reports the manager role after quorum is lost, and explains the cause", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
@@ -112,7 +112,7 @@ describe("the `skein` CLI", () => {
     expect(await namesAt(again)).toEqual(["web"]);
   });
 
-  test("reports that there is no leader and how to recover", async () => {
+  test("reports the missing leader and explains how to recover", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();

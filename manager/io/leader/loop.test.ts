@@ -177,7 +177,7 @@ test("skips corrupt nodes after an election, and logs the problem once", async (
 });
 
 describe("loss of leadership", () => {
-  test("reports an unknown outcome for a proposal still in flight, and rejects queued inputs", async () => {
+  test("reports an unknown outcome for an in-flight proposal, and rejects queued inputs", async () => {
     quorum.automatic = false;
     const inFlight = loop.submit(secret("s1"), signal);
     await quorum.arrival();
@@ -222,7 +222,7 @@ describe("loss of leadership", () => {
 });
 
 describe("a new leader", () => {
-  test("marks nodes as unknown unless they have already connected", async () => {
+  test("sets the state of nodes to unknown unless they have already connected", async () => {
     await loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "" });
     loop.stop();
     await run;
@@ -281,7 +281,7 @@ describe("a new leader", () => {
       expect(await states(12_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
     });
 
-    test("quadruples the timeout if the node never connected to the previous leader either", async () => {
+    test("quadruples the timeout for a node that did not connect to the previous leader either", async () => {
       await succeed({});
       loop.stop();
       await run;
@@ -326,7 +326,7 @@ describe("heartbeats", () => {
 });
 
 describe("the input queue", () => {
-  test("rejects inputs when the queue is full", async () => {
+  test("rejects new inputs when the input queue is full", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();

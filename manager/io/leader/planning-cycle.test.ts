@@ -18,7 +18,7 @@ const onInternalError = (error: unknown): never => {
 };
 const context: Context = { now: 0, mint: () => asId("new"), voters: [] };
 
-test("defers reports that do not fit into the Raft entry to the next cycle", () => {
+test("leaves reports for the next cycle when they do not fit into the Raft entry", () => {
   let plans = 0;
   const plan = (): number => {
     plans += 1;

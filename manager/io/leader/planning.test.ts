@@ -5,7 +5,7 @@ import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { createDraft } from "../../store/draft.ts";
 import { IncrementalPlanner } from "./planning.ts";
 
-test("suspends planning temporarily after an error with an unknown source", () => {
+test("suspends planning temporarily when the cause of an error cannot be identified", () => {
   const world = new TestLeader();
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2"]) });
   const planning = new IncrementalPlanner();

@@ -83,7 +83,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
   };
 }
 
-test("resumes correctly between two lines with the same timestamp", async () => {
+test("resumes correctly when the stream is interrupted between two lines with the same timestamp", async () => {
   const { write, reconnect, requests, received } = setUp();
   write(90, "a");
   write(95.5, "bc");

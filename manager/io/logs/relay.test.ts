@@ -22,7 +22,7 @@ test("sends response headers to the worker immediately", () => {
   expect(sent).toHaveLength(1);
 });
 
-test("reports loss of leadership to a client following a service without tasks", async () => {
+test("reports loss of leadership to a client that is following a service with no tasks", async () => {
   let listeners = 0;
   const relay = new LogRelay({
     now: () => 0,
@@ -105,7 +105,7 @@ test("keeps streaming one node's lines while another node is slow", async () => 
   expect(await lines.next()).toEqual({ done: true, value: undefined });
 });
 
-test("omits the lines after `until`, and cancels the worker's request once the log has passed that time", async () => {
+test("omits lines that are later than `until`, and then cancels the request to the worker", async () => {
   const running = sampleTask("t1", { state: "running", node: "w1" });
   const task = { ...running, status: { ...running.status, containerId: "c1" } };
   const sent: skein.v1.ManagerMessage.$Properties[] = [];

@@ -118,7 +118,7 @@ test("adds a platform when a node with another architecture joins", async () => 
   expect(await claim("w3")).toBe("useStore");
 });
 
-test("downloads the image again when its only copy is on a node that is down", async () => {
+test("downloads the image again when the node with the only copy is down", async () => {
   addNode("w2");
   await download("w1", encode(index, amd));
   leader.observe(nodeStatus(asId("w1"), "down"));
@@ -132,7 +132,7 @@ test("does not cache an image when a node sends different manifests or omits blo
   expect([...leader.state.images()]).toEqual([]);
 });
 
-test("keeps a cached image while a service uses it, until the cache is turned off", async () => {
+test("keeps the cached image of a service until the cache is turned off", async () => {
   await download("w1", encode(index, amd));
   const later = leader.now + 48 * 3_600_000;
   expect(findGarbage(leader.state, later).images).toEqual([]);

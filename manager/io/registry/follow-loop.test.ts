@@ -111,7 +111,7 @@ test("starts no timer when no service follows its tag", async () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("checks the tag with jitter, and writes nothing while its digest is unchanged", async () => {
+test("checks the tag at randomized intervals, and writes nothing while the digest is unchanged", async () => {
   await create();
   const { index } = leader.state;
   await pass(15 * minute);
@@ -180,7 +180,7 @@ test.each<[string, () => void]>([
   expect([getImage(), getProblems()]).toEqual([pinned(3), ["The newest image of web was rolled back"]]);
 });
 
-test("reports an automatic rollback as one problem, which explains that the digest is skipped", async () => {
+test("reports an automatic rollback as a single problem and explains that the digest will be skipped", async () => {
   await create();
   registry.release = 2;
   brokenImage = pinned(2);
@@ -201,7 +201,7 @@ test("does not undo a user's update to the previous image", async () => {
   expect(getImage()).toBe(pinned(1));
 });
 
-test("updates the service when the tag returns to an earlier digest that was not rolled back", async () => {
+test("updates the service when the tag points back to an earlier digest that was never rolled back", async () => {
   await create();
   for (const release of [2, 1, 2]) {
     registry.release = release;
@@ -220,7 +220,7 @@ test("does not interrupt an update in progress", async () => {
   expect(getImage()).toBe(pinned(3));
 });
 
-test("ignores a check when a user has changed the image in the meantime", async () => {
+test("ignores the result of a tag check when a user changed the image during the check", async () => {
   await create();
   const check = { kind: "moved", digest: digest(3), platforms: [] } as const;
   leader.mustRun({ kind: "followTag", id: getService().id, image: pinned(2), check });

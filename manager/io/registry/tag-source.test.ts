@@ -59,7 +59,7 @@ test("gets the platforms of a new digest from the engine", async () => {
   expect(getLookups()).toEqual([`GET /distribution/${registry.host}/app:latest@${digest}/json`]);
 });
 
-test("uses the engine when it cannot reach the registry itself", async () => {
+test("falls back to the engine when Skein cannot reach the registry directly", async () => {
   engine.info = { RegistryConfig: {} };
   expect(await check(digest)).toEqual({ kind: "known", digest });
   expect([registry.manifestRequests, getLookups().length]).toEqual([[], 1]);

@@ -32,7 +32,7 @@ test("retries a quarantined object with exponential backoff, and logs the reason
   expect(quarantine.add([faultyRow("odd")], state, 10_000)).toBe(undefined);
 });
 
-test("retries a quarantined object in the next cycle after it is modified", () => {
+test("retries a quarantined object in the cycle after the object is modified", () => {
   const { state, service, aside: quarantine, culprit: faultyRow, sees } = setUp();
   const changes = [{ table: "service", id: service.id, row: service }] as const;
   quarantine.add([faultyRow("odd")], state, 0);

@@ -24,7 +24,7 @@ function replicasAfter(options: string, measurements: readonly ((replicas: numbe
 const each = (cores: number) => (replicas: number) => busy(replicas, cores);
 const times = <Item>(count: number, item: Item): readonly Item[] => Array.from({ length: count }, () => item);
 
-test("scales up immediately to reach the target usage, and gives the reason", () => {
+test("scales up immediately to reach the target usage, and reports the reason", () => {
   const spec = serviceSpec("web", ["replicas=3", "skein.autoscale=1..10"]);
   expect(new Autoscaler().evaluate({ spec }, busy(3, 1), 0)).toEqual({
     replicas: 4,
@@ -53,7 +53,7 @@ test("scales down only after a five-minute stabilization window", () => {
   expect(replicasAfter(`${options} skein.autoscale.settle=1m`, times(2, each(0.1)))).toEqual([8, 2]);
 });
 
-test("handles a month of measurements every ten seconds without scaling down", () => {
+test("does not scale down during a month of measurements taken every ten seconds", () => {
   const scaler = new Autoscaler();
   const spec = serviceSpec("web", ["replicas=2", "skein.autoscale=1..10", "skein.autoscale.settle=720h"]);
   const measurements = Array.from({ length: 150_000 }, (_, at) => scaler.evaluate({ spec }, busy(2, 0.1), at * 10_000));

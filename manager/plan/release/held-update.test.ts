@@ -32,7 +32,7 @@ test("creates the release task with the release command and without replica-only
   expect([task?.spec.Resources, task?.spec.Placement]).toEqual([{}, {}]);
 });
 
-test("routes a published port to each task's own target port", () => {
+test("routes a published port to the target port in each task's own spec", () => {
   const script = start([
     "create web port=8080:80 skein.canary=1",
     "work",
@@ -44,7 +44,7 @@ test("routes a published port to each task's own target port", () => {
   });
 });
 
-test("keeps the registry credentials of the old image while the new image is in another registry", () => {
+test("keeps the registry credentials of the old image when the new image is in a different registry", () => {
   const script = start(["create web image=old.test/web skein.canary=1"]);
   const update = (Image: string, username: string): void => {
     const { id, meta, spec } = getWeb(script);
@@ -63,7 +63,7 @@ test("keeps the registry credentials of the old image while the new image is in 
   expect(Object.fromEntries(users)).toMatchObject({ "old.test/web": "old", "new.test/web:3": "new" });
 });
 
-test("does not stop a replica for a volume operation while its release command is running", () => {
+test("does not stop a replica for a volume operation while the service's release command is running", () => {
   const script = start(["create web skein.release.command=migrate"]);
   const { id } = getWeb(script);
   const hold = { owner: "run", slot: 1, reason: "a restore" };
@@ -81,7 +81,7 @@ function restoreBackup({ world }: ScenarioRunner): void {
   world.mustRun({ kind: "restoreBackup", node: joinCommand("m9", "manager"), manager, backupCreatedAt: "" });
 }
 
-test("does not start a pending release command after a cluster restore until a user requests it", () => {
+test("waits for a user request before starting a pending release command after a cluster restore", () => {
   const script = start(["nodes w1", "create web constraint=node.role==worker skein.release.command=migrate"]);
   restoreBackup(script);
   script.run("work");

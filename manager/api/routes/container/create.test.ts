@@ -122,7 +122,7 @@ test.each(["lan", "idoflan"])(
   },
 );
 
-test("releases the network attachment when container creation fails", async () => {
+test("releases the network attachment when the container cannot be created", async () => {
   expect(await run({ ...onShop, Image: "absent" })).toMatchObject({
     status: 404,
     value: { message: "No such image: absent" },
@@ -132,7 +132,7 @@ test("releases the network attachment when container creation fails", async () =
 
 const publishing = (PortBindings: object) => ({ HostConfig: { NetworkMode: "shop", PortBindings } });
 
-test("omits a port with a HostIp from the legacy Ports field", async () => {
+test("leaves a port that has a HostIp out of the legacy Ports field", async () => {
   await run(publishing({ "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8000-8010" }] }));
   expect(endpoint.node.attached).toMatchObject([
     { Ports: [], Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },
@@ -151,7 +151,7 @@ test.each([
   expect(endpoint.engine.bodies).toEqual([]);
 });
 
-test("prefers an engine network for the default route and published ports", async () => {
+test("uses an engine network for the default route and published ports when the container has one", async () => {
   const EndpointsConfig = { mine: { Aliases: ["own"] }, shop: {} };
   await run({
     ...onShop,

@@ -32,7 +32,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("creates a grant from the request and computes its expiry from the manager's clock", async () => {
+test("creates a grant whose expiry time is based on the manager's clock", async () => {
   const requested = { Name: "alice", Role: "deploy", Stacks: ["shop", "shop"], Privileged: true, ExpiresIn: 90e9 };
   const reply = await endpoint.post("/skein/v1/access", { ...requested, Credential: credential });
   expect(reply).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000", Warnings: null } });

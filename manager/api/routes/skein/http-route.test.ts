@@ -68,7 +68,7 @@ const getShopRoutes = () => list({ stack: ["shop"] });
 const listProblems = (now = sample.at) => findProblems(endpoint.manager.view(), now);
 
 describe("the route list", () => {
-  test("shows a read-only user the routes and certificates of their stack, without private keys", async () => {
+  test("shows read-only users the routes and certificates of their stack, but no private keys", async () => {
     putCertificate(60);
     putService("shop", {
       "skein.http.api.host": "a.test,b.test",
@@ -107,7 +107,7 @@ describe("the route list", () => {
     expect(await list({ name: ["x"] })).toEqual({ message: "invalid filter 'name'" });
   });
 
-  test("reports a route without running tasks, unless it is in maintenance", async () => {
+  test("reports the no-backends status for a route without running tasks, except in maintenance mode", async () => {
     putCertificate(60);
     endpoint.manager.tables.task.clear();
     expect(await getShopRoutes()).toMatchObject([{ Status: "no-backends", ReadyBackends: 0, DesiredBackends: 1 }]);
@@ -133,7 +133,7 @@ describe("certificate problems", () => {
     },
   );
 
-  test("reports nothing while an order is pending or a renewal is not overdue", () => {
+  test("reports no problem while an order is pending or while a renewal is not yet overdue", () => {
     putCertificate(16);
     expect(listProblems()).toEqual([]);
   });
@@ -192,7 +192,7 @@ describe("proxy problems", () => {
     expect(findProblems(new VisibleView(viewer, endpoint.manager.view()), sample.at)).toEqual([]);
   });
 
-  test("reports the lack of ingress nodes only while routes exist", () => {
+  test("reports missing ingress nodes only while routes exist", () => {
     for (const id of ["n1", "n2"]) endpoint.manager.put("node", sample.node(id, id));
     expect(listProblems()).toMatchObject([{ id: "ingress-nodes" }]);
     endpoint.manager.tables.service.clear();
@@ -206,7 +206,7 @@ describe("traffic", () => {
     return { routes: { "shop/": statistics, "bank/": statistics } };
   };
 
-  test("sums the traffic rates of all nodes across counter resets", async () => {
+  test("sums the traffic rates of all nodes, even when a counter is reset", async () => {
     const replies = { n1: status(100, 0, 5), n2: status(900, 9, 5) };
     for (const node of ["n1", "n2"] as const) putReply(node, () => replies[node]);
     endpoint.caller = viewer;

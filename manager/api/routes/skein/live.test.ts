@@ -98,7 +98,7 @@ test("returns an error on a node that has no cluster state", async () => {
   expect((await endpoint.get("/skein/v1/live")).status).toBe(500);
 });
 
-test("streams the cluster's name when its label changes", async () => {
+test("streams the new cluster name when the name label changes", async () => {
   const lines = live();
   await waitForLine(lines, ({ kind }) => kind === "alive");
   const before = sample.cluster();
