@@ -43,14 +43,15 @@ function formatReport({ Checks, Findings, Omitted, Nodes, Groups }: DoctorReport
   return `${table}\n${lines.map((line) => `\n${escapeLine(line)}\n`).join("")}`;
 }
 
-const untestedReasons: Partial<Record<DoctorCheck, string>> = {
+const skippedCheckReasons: Partial<Record<DoctorCheck, string>> = {
   "encryption-port": "fewer than two nodes use encryption",
   egress: "specify a target with --egress HOST:PORT",
 };
 
 function formatResult({ Check, Passed, Warnings, Errors }: CheckSummary): string {
   const total = Passed + Warnings + Errors;
-  if (total === 0) return untestedReasons[Check] === undefined ? "not tested" : `not tested: ${untestedReasons[Check]}`;
+  if (total === 0)
+    return skippedCheckReasons[Check] === undefined ? "not tested" : `not tested: ${skippedCheckReasons[Check]}`;
   if (Errors > 0) return `FAILED (${Errors} of ${total})`;
   return Warnings > 0 ? `warning (${Warnings} of ${total})` : `ok (${total})`;
 }

@@ -4,10 +4,10 @@ import { createProcessTerminal } from "./terminal.ts";
 
 /** Entry point of the `skein` CLI. */
 const interruptController = new AbortController();
-const graceMs = 500;
+const interruptGracePeriodMs = 500;
 process.once("SIGINT", () => {
   interruptController.abort(new Error("interrupted"));
-  setTimeout(() => process.exit(130), graceMs).unref(); // Exit even if a pending call cannot be aborted.
+  setTimeout(() => process.exit(130), interruptGracePeriodMs).unref(); // Exit even if a pending call cannot be aborted.
 });
 
 process.exitCode = 1; // This exit code applies if the event loop becomes empty before the command finishes.

@@ -12,7 +12,7 @@ import { createProxyLoader, removeProxy } from "./proxy.ts";
 
 /** How long to wait for a starting engine to respond. */
 const engineTimeoutMs = 30_000;
-const retryMs = 500;
+const retryDelayMs = 500;
 
 /**
  * Implements `skeind --clear`. Removes the swarm's containers, proxy, networks and firewall rules, so that the engine
@@ -55,7 +55,7 @@ async function waitForEngine(engine: DockerEngine): Promise<void> {
       return await engine.ping();
     } catch (error) {
       if (timeout.aborted) throw error;
-      await wait(retryMs, timeout).catch(() => undefined); // Ignore the timeout here. After the timeout, the loop sends one last ping, which throws the engine's error if it fails.
+      await wait(retryDelayMs, timeout).catch(() => undefined); // Ignore the timeout here. After the timeout, the loop sends one last ping, which throws the engine's error if it fails.
     }
   }
 }

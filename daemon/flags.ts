@@ -34,7 +34,7 @@ interface Flag {
 }
 
 /** The example uses port 9324, because Docker Engine's own metrics usually use 9323. */
-const metricsExample = "127.0.0.1:9324";
+const exampleMetricsAddress = "127.0.0.1:9324";
 
 const flags = {
   stateDir: {
@@ -75,7 +75,7 @@ const flags = {
   metricsAddress: {
     name: "metrics-addr",
     defaultValue: "",
-    description: `Address to serve Prometheus metrics on, such as ${metricsExample}\n(default: disabled)`,
+    description: `Address to serve Prometheus metrics on, such as ${exampleMetricsAddress}\n(default: disabled)`,
   },
   logLevel: { name: "log-level", defaultValue: "info", description: `Log level: ${logLevels.join(", ")}` },
 } as const satisfies Record<Exclude<keyof Settings, keyof RemoteSettings>, Flag>;
@@ -175,7 +175,7 @@ interface ResolvedFlag {
 }
 
 function resolveFlag({ name, defaultValue }: Flag, flagValue: Value, environment: Environment): ResolvedFlag {
-  const example = defaultValue || metricsExample;
+  const example = defaultValue || exampleMetricsAddress;
   if (typeof flagValue === "string") return { source: `--${name}`, value: flagValue, example };
   const variable = toEnvironmentName(name);
   return { source: variable, value: environment[variable] ?? defaultValue, example };

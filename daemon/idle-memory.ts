@@ -33,21 +33,21 @@ const maxGrowthRatio = 1.05;
  */
 export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let bytesAfterLastRelease = 0;
-  let checksLeft = 0;
+  let memorySaverChecksLeft = 0;
   let idleChecks = 0;
   return () => {
     const isIdle = memory.load() < maxIdleLoad;
     idleChecks = isIdle ? idleChecks + 1 : 0;
-    if (checksLeft === 0) {
+    if (memorySaverChecksLeft === 0) {
       // The first release needs only one idle check, so that memory left over from startup is freed promptly.
       if (idleChecks < (bytesAfterLastRelease === 0 ? 1 : minIdleChecks)) return;
       if (memory.residentBytes() <= bytesAfterLastRelease * maxGrowthRatio) return;
-      checksLeft = memorySaverCheckCount;
+      memorySaverChecksLeft = memorySaverCheckCount;
       memory.setSaverMode(true);
       return;
     }
-    checksLeft = isIdle ? checksLeft - 1 : 0;
-    if (checksLeft > 0) return;
+    memorySaverChecksLeft = isIdle ? memorySaverChecksLeft - 1 : 0;
+    if (memorySaverChecksLeft > 0) return;
     memory.setSaverMode(false);
     if (!isIdle) return;
     memory.trim();

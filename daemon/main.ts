@@ -91,7 +91,7 @@ function exitWithError(log: Logger, error: unknown): never {
 }
 
 /** How long skeind reports its startup error to clients before it exits and is restarted by systemd. */
-const startupErrorMs = 5_000;
+const startupErrorReportDurationMs = 5_000;
 
 /**
  * Responds to client requests with the startup error. Clients would otherwise hang, because systemd's socket accepts
@@ -107,7 +107,9 @@ async function reportStartupError(error: unknown): Promise<void> {
   await serveError(socket, `skeind failed to start: ${getErrorMessage(error)}${hint}`);
   // After a configuration error, skeind keeps reporting the error instead of exiting, because a restart with the same
   // settings would fail again.
-  await (isConfigurationError ? new Promise(() => undefined) : wait(startupErrorMs, new AbortController().signal));
+  await (isConfigurationError
+    ? new Promise(() => undefined)
+    : wait(startupErrorReportDurationMs, new AbortController().signal));
 }
 
 main().catch(async (error: unknown) => {

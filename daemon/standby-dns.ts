@@ -22,7 +22,7 @@ const maxLifetimeMs = 300_000;
  * How long to wait for pending queries before exiting. The time is long enough for an external nameserver to answer a
  * forwarded query.
  */
-const drainMs = 4_000;
+const drainTimeoutMs = 4_000;
 const pollMs = 250;
 
 /**
@@ -59,7 +59,7 @@ export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Lo
     stateVersion = currentStateVersion;
   }
   await resolver.stopRedirecting();
-  await sleep(drainMs);
+  await sleep(drainTimeoutMs);
   await resolver.close();
   log.info("standby DNS resolver stopped");
 }

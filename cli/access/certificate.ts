@@ -33,7 +33,7 @@ export function createClientCertificate(name: string, { notBefore, notAfter }: V
     encodeDer(tag.integer, Buffer.of(1), randomBytes(15)),
     algorithm,
     subject,
-    encodeDer(tag.sequence, encodeTime(notBefore), notAfter === undefined ? noExpiry : encodeTime(notAfter)),
+    encodeDer(tag.sequence, encodeTime(notBefore), notAfter === undefined ? noExpirationDate : encodeTime(notAfter)),
     subject,
     spki,
     encodeDer(tag.explicit3, encodeDer(tag.sequence, encodeDer(tag.sequence, extendedKeyUsage, clientAuthUsage))),
@@ -75,7 +75,7 @@ const extendedKeyUsage = encodeDer(tag.oid, Buffer.from("551d25", "hex")); // 2.
 const clientAuth = encodeDer(tag.oid, Buffer.from("2b06010505070302", "hex")); // 1.3.6.1.5.5.7.3.2
 const clientAuthUsage = encodeDer(tag.octets, encodeDer(tag.sequence, clientAuth));
 /** The RFC 5280 value for "no expiration date". */
-const noExpiry = encodeDer(tag.generalizedTime, Buffer.from("99991231235959Z"));
+const noExpirationDate = encodeDer(tag.generalizedTime, Buffer.from("99991231235959Z"));
 
 /** RFC 5280 requires two-digit years (UTCTime) through 2049. */
 function encodeTime(timeMs: number): Buffer {

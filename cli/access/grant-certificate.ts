@@ -8,30 +8,35 @@ import { buildContextArchive, type ClientFiles, writeCertDirectory, writeNewFile
 import { formatClientEnvironment, type GrantRequest, submitGrant } from "./request.ts";
 
 /** Grants access, and writes the client's certificate files to a directory for use as DOCKER_CERT_PATH. */
-export async function grantCertDirectory(
+export async function grantWithCertDirectory(
   context: Context,
   request: GrantRequest,
   ca: string,
   output?: string,
 ): Promise<void> {
   const certDirectory = resolve(context.directory, output ?? request.name);
-  await grantFiles(context, request, ca, (files) => writeCertDirectory(certDirectory, files));
+  await grantWithCertificateFiles(context, request, ca, (files) => writeCertDirectory(certDirectory, files));
   const usageExample = `export ${formatClientEnvironment(request.hosts[0], `~/${basename(certDirectory)}`)}\n  docker service ls`;
   printInstructions(context, request, { credentialsPath: certDirectory, destination: "home directory", usageExample });
 }
 
 /** Grants access, and writes an archive for `docker context import`. */
-export async function grantContext(context: Context, request: GrantRequest, ca: string, file: string): Promise<void> {
+export async function grantWithContextFile(
+  context: Context,
+  request: GrantRequest,
+  ca: string,
+  file: string,
+): Promise<void> {
   const path = resolve(context.directory, file);
-  await grantFiles(context, request, ca, (files) => writeNewFile(path, buildArchive(request, files)));
+  await grantWithCertificateFiles(context, request, ca, (files) => writeNewFile(path, buildArchive(request, files)));
   const usageExample = `docker context import skein ${basename(path)}\n  docker --context skein service ls`;
   printInstructions(context, request, { credentialsPath: path, destination: "computer", usageExample });
 }
 
 /** Writes the context archive to stdout and all messages to stderr. */
-export async function pipeContext(context: Context, request: GrantRequest, ca: string): Promise<void> {
+export async function grantWithContextOnStdout(context: Context, request: GrantRequest, ca: string): Promise<void> {
   let archive = "";
-  await grantFiles(context, request, ca, (files) => {
+  await grantWithCertificateFiles(context, request, ca, (files) => {
     // Decoding as latin1 is lossless, because the archive contains only ASCII (PEM and JSON).
     archive = buildArchive(request, files).toString("latin1");
     return () => undefined;
@@ -45,7 +50,7 @@ export async function pipeContext(context: Context, request: GrantRequest, ca: s
  * first, so that the user's previous grant still works if writing fails. `write` must return a function that undoes the
  * write.
  */
-async function grantFiles(
+async function grantWithCertificateFiles(
   context: Context,
   request: GrantRequest,
   ca: string,

@@ -3,7 +3,12 @@ import { nanosPerMs } from "../../base/clock.ts";
 import { type Context, command } from "../command.ts";
 import { CliError } from "../error.ts";
 import { boolFlag, type Flag, type FlagValues, stringFlag } from "../flag.ts";
-import { grantCertDirectory, grantContext, loadCaCertificate, pipeContext } from "./grant-certificate.ts";
+import {
+  grantWithCertDirectory,
+  grantWithContextFile,
+  grantWithContextOnStdout,
+  loadCaCertificate,
+} from "./grant-certificate.ts";
 import { grantToken } from "./grant-token.ts";
 import { formatPermissions, parsePermissions, permissionFlags } from "./permissions.ts";
 import { findRemoteHosts, parseRemoteHost } from "./remote-host.ts";
@@ -53,9 +58,9 @@ export const grant = command({
     if (values.token === true) await grantToken(context, request);
     else {
       const ca = await loadCaCertificate(context, values.ca);
-      if (values.context === "-") await pipeContext(context, request, ca);
-      else if (values.context !== undefined) await grantContext(context, request, ca, values.context);
-      else await grantCertDirectory(context, request, ca, values.output);
+      if (values.context === "-") await grantWithContextOnStdout(context, request, ca);
+      else if (values.context !== undefined) await grantWithContextFile(context, request, ca, values.context);
+      else await grantWithCertDirectory(context, request, ca, values.output);
     }
     return 0;
   },

@@ -53,6 +53,6 @@ function buildGrantListing(grants: readonly Grant[], now: number): Listing {
 
 function formatExpiry({ ExpiresAt, Expired }: Grant, now: number): string {
   if (ExpiresAt === undefined) return "never";
-  const span = formatApproximateDuration(Math.abs(Date.parse(ExpiresAt) - now)).toLowerCase();
-  return Expired ? `expired ${span} ago` : `in ${span}`;
+  const timeToExpiry = formatApproximateDuration(Math.abs(Date.parse(ExpiresAt) - now)).toLowerCase();
+  return Expired ? `expired ${timeToExpiry} ago` : `in ${timeToExpiry}`;
 }

@@ -7,7 +7,7 @@ import { readCertificateNotice } from "./certificate-notice.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { type OutageOptions, OutageTracker, UnavailableError } from "./outage.ts";
 
-const newestVersion = "1.50";
+const maxApiVersion = "1.50";
 
 type Query = Readonly<Record<string, string | undefined>>;
 
@@ -124,8 +124,8 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
     path: string,
     options: SendOptions,
   ): Promise<ResponseBody> => {
-    const isChange = method !== "GET";
-    const idempotentOptions = isChange && isManagerRequest(path) ? withIdempotencyKey(options) : options;
+    const isWriteRequest = method !== "GET";
+    const idempotentOptions = isWriteRequest && isManagerRequest(path) ? withIdempotencyKey(options) : options;
     let shouldWait = false;
     let attemptOptions = idempotentOptions;
     for (;;) {
@@ -134,12 +134,12 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;
         const isSafeToRetry =
-          !isChange || error.isUnapplied || (idempotentOptions !== options && supportsIdempotencyKeys);
+          !isWriteRequest || error.isUnapplied || (idempotentOptions !== options && supportsIdempotencyKeys);
         // Wait and retry only if the managers have already responded during this command, or if they may already be
         // applying the change.
-        shouldWait ||= hasResponded || (isChange && !error.isUnapplied);
+        shouldWait ||= hasResponded || (isWriteRequest && !error.isUnapplied);
         if (!isSafeToRetry || !shouldWait) throw error;
-        if (isChange && !error.isUnapplied) {
+        if (isWriteRequest && !error.isUnapplied) {
           attemptOptions = { ...idempotentOptions, unknownOutcome: error };
           if (transport !== undefined) capabilities = undefined;
         }
@@ -187,8 +187,8 @@ function isManagerRequest(path: string): boolean {
  * request to the wrong node.
  */
 function requireSingleHost(hosts: readonly SshAddress[], method: string, path: string): void {
-  const isNodeChange = /^\/(?:swarm\/(?:init|join|leave|unlock)|skein\/v1\/(?:restore|reconnect))$/.test(path);
-  if (hosts.length === 1 || method === "GET" || !isNodeChange) return;
+  const changesConnectedNode = /^\/(?:swarm\/(?:init|join|leave|unlock)|skein\/v1\/(?:restore|reconnect))$/.test(path);
+  if (hosts.length === 1 || method === "GET" || !changesConnectedNode) return;
   const choices = hosts.map((host) => `-H ${formatSshUrl(host)}`).join(" or ");
   throw new CliError(`this command changes a single node, but the context has several managers: use ${choices}`);
 }
@@ -215,7 +215,7 @@ async function negotiateCapabilities(endpoint: Endpoint): Promise<DaemonCapabili
   const daemonVersion = String(response.headers["api-version"] ?? "");
   const supportsIdempotencyKeys = String(response.headers["skein-features"] ?? "").includes("idempotency-key");
   if (!/^1\.\d+$/.test(daemonVersion)) return { prefix: "", supportsIdempotencyKeys };
-  const minor = Math.min(Number(daemonVersion.slice(2)), Number(newestVersion.slice(2)));
+  const minor = Math.min(Number(daemonVersion.slice(2)), Number(maxApiVersion.slice(2)));
   return { prefix: `/v1.${minor}`, supportsIdempotencyKeys };
 }
 

@@ -60,7 +60,7 @@ export function isSwarmContext(name: string, environment: Environment, isNode: b
 }
 
 /** Returns the context selected by `docker context use`, if it may point to a remote swarm. */
-export function currentContext(environment: Environment): string | undefined {
+export function findCurrentSwarmContext(environment: Environment): string | undefined {
   try {
     const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";
     // The cast follows the format of Docker's config.json.

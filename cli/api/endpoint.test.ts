@@ -49,12 +49,12 @@ describe("context selection without --context", () => {
   afterAll(() => rmSync(directory, { recursive: true }));
 
   function selectEndpoint(
-    currentContext: string,
+    findCurrentSwarmContext: string,
     variables: Record<string, string>,
     isNode: boolean,
     context?: string,
   ): string {
-    writeFileSync(join(directory, "config.json"), JSON.stringify({ currentContext }));
+    writeFileSync(join(directory, "config.json"), JSON.stringify({ currentContext: findCurrentSwarmContext }));
     return chooseEndpoint(undefined, { DOCKER_CONFIG: directory, ...variables }, { context }, () => isNode).text;
   }
 

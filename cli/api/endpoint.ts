@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { CliError } from "../error.ts";
 import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
 import type { SshTransport } from "../ssh/transport.ts";
-import { currentContext, isSwarmContext, readContextEndpoint } from "./docker-context.ts";
+import { findCurrentSwarmContext, isSwarmContext, readContextEndpoint } from "./docker-context.ts";
 import { readTls, type Tls, type TlsFlags } from "./tls.ts";
 
 export type Endpoint = SocketEndpoint | SshEndpoint;
@@ -86,7 +86,7 @@ function findImplicitContext(environment: Environment, isNode: () => boolean): s
     return configuredHost !== defaultContext && isSwarmContext(configuredHost, environment, isNode())
       ? configuredHost
       : defaultContext;
-  return (isNode() ? undefined : currentContext(environment)) ?? defaultContext;
+  return (isNode() ? undefined : findCurrentSwarmContext(environment)) ?? defaultContext;
 }
 
 /**

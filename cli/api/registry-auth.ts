@@ -48,7 +48,9 @@ async function findCredentials(registry: string, environment: Environment): Prom
   // ignore `credsStore`.
   const helper =
     config.credHelpers?.[registry] ?? (config.credsStore || (await detectDefaultStore(config, environment)));
-  return helper === "" ? (findInAuths(config, registry, file) ?? {}) : runHelper(helper, registry, environment);
+  return helper === ""
+    ? (findInAuths(config, registry, file) ?? {})
+    : runCredentialHelper(helper, registry, environment);
 }
 
 async function readIfPresent(file: string): Promise<string> {
@@ -105,7 +107,7 @@ async function isOnPath(command: string, environment: Environment): Promise<bool
   return checks.some(({ status }) => status === "fulfilled");
 }
 
-async function runHelper(helper: string, registry: string, env: Environment): Promise<Credentials> {
+async function runCredentialHelper(helper: string, registry: string, env: Environment): Promise<Credentials> {
   const command = `docker-credential-${helper}`;
   const execution = promisify(execFile)(command, ["get"], { env });
   // Ignore write errors, because a credential helper may exit without reading its input. Its exit status is reported

@@ -4,7 +4,7 @@ import { boolFlag, stringFlag } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { formatApproximateDuration } from "../text/duration.ts";
 import { formatBytes } from "../text/size.ts";
-import { formatDowntime, getSubject, runsPath } from "./wait.ts";
+import { formatDowntime, formatRunTarget, runsPath } from "./wait.ts";
 
 const listUsage = "backup ls [OPTIONS] [SERVICE]";
 const formatFlag = stringFlag("Format output: 'table', 'json' or a Go template such as '{{.ID}}'");
@@ -106,7 +106,7 @@ function buildBackupListing(backups: readonly BackupSummary[], now: number): Lis
     table: "{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.Created}}\t{{.Mode}}\t{{.Snapshots}}",
     rows: backups.map((backup) => ({
       ID: backup.ID,
-      Name: getSubject(backup),
+      Name: formatRunTarget(backup),
       CreatedAt: backup.CreatedAt,
       Created: formatAge(backup.CreatedAt, now),
       Mode: backup.Mode ?? "",
@@ -137,7 +137,7 @@ function buildRunListing(summaries: readonly RunSummary[], now: number): Listing
     rows: summaries.map((run) => ({
       ID: run.ID,
       Kind: run.Kind,
-      Name: getSubject(run),
+      Name: formatRunTarget(run),
       Target: run.Target,
       Node: run.Hostname ?? "",
       State: run.State,

@@ -87,7 +87,7 @@ async function restoreService(
   const exitCode = await waitForRuns(context, Runs, values);
   if (exitCode !== 0 || values.detach === true) return exitCode;
   const { ID, UpdateStatus } = await api.get<Service>(`/services/${encodeURIComponent(service)}`);
-  return await waitForServices(context, [{ id: ID, olderUpdate: UpdateStatus?.StartedAt }], {
+  return await waitForServices(context, [{ id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt }], {
     quiet: values.quiet,
     skipsMonitor: true,
   });

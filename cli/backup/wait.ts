@@ -39,7 +39,7 @@ export async function waitForRuns(
         runs.set(id, run);
         const isNewStep = isPending(id) && run.Message !== undefined && run.Message !== before?.Message;
         if (quiet !== true && !terminal.isInteractive && isNewStep)
-          terminal.printLine(`${getSubject(run)}: ${run.Message}`);
+          terminal.printLine(`${formatRunTarget(run)}: ${run.Message}`);
       }
       const pending = [...runs.values()].filter(({ ID }) => isPending(ID));
       if (quiet !== true && terminal.isInteractive)
@@ -54,20 +54,20 @@ export async function waitForRuns(
     throw error;
   }
   for (const run of runs.values()) {
-    if (run.State === "failed") terminal.warn(`${getSubject(run)}: ${run.Kind} ${run.ID} failed: ${run.Error}\n`);
+    if (run.State === "failed") terminal.warn(`${formatRunTarget(run)}: ${run.Kind} ${run.ID} failed: ${run.Error}\n`);
     else if (quiet !== true) terminal.printLine(formatResult(run));
   }
   return [...runs.values()].some(({ State }) => State === "failed") ? 1 : 0;
 }
 
-export function getSubject({ Service, Slot }: Pick<RunSummary, "Service" | "Slot">): string {
+export function formatRunTarget({ Service, Slot }: Pick<RunSummary, "Service" | "Slot">): string {
   return Service === undefined ? "cluster state" : Slot === 0 ? Service : `${Service}.${Slot}`;
 }
 
 function formatProgress(run: RunSummary): string {
   const { Message = run.State, Bytes, TotalBytes } = run;
   const total = TotalBytes ? ` of ${formatBytes(TotalBytes)}` : "";
-  return `${getSubject(run)}: ${Message}${Bytes ? ` (${formatBytes(Bytes)}${total})` : ""}`;
+  return `${formatRunTarget(run)}: ${Message}${Bytes ? ` (${formatBytes(Bytes)}${total})` : ""}`;
 }
 
 function formatResult(run: RunSummary): string {
@@ -82,7 +82,7 @@ function formatResult(run: RunSummary): string {
       ? `backup ${ID} is complete`
       : `backup ${Backup} was ${Kind === "verify" ? "verified" : "restored"} on ${Hostname}`;
   const previous = PreviousVolumes.length === 0 ? "" : `; the previous data is kept in ${PreviousVolumes.join(", ")}`;
-  return `${getSubject(run)}: ${outcome}${details.length === 0 ? "" : ` (${details.join(", ")})`}${previous}`;
+  return `${formatRunTarget(run)}: ${outcome}${details.length === 0 ? "" : ` (${details.join(", ")})`}${previous}`;
 }
 
 export function formatDowntime(ms: number): string {

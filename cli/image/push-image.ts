@@ -46,7 +46,7 @@ export async function pushChangedImage(context: Context, request: UpdateRequest)
   );
   if (!current?.Tags.includes(name) || !(await hasEnoughCopies(context, current))) return pushImage(context, request);
   context.terminal.printLine(`Image ${name} is up to date (digest: ${current.Digest})`);
-  return toResult(name, current);
+  return toPushResult(name, current);
 }
 
 /** Copies an image into the cluster. Only the layers that the cluster lacks are uploaded. */
@@ -54,7 +54,7 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
   const { api, terminal } = context;
   const { name, stack } = request;
   terminal.printLine(`Pushing ${name}`);
-  return withExports(context, request, async (exports) => {
+  return withExportedImages(context, request, async (exports) => {
     const configs = exports.flatMap((exported) => exported.configs);
     const diffIds = [...new Set(configs.flatMap((config) => config.diffIds))];
     const missingDiffIds = await findMissingLayers(context, diffIds, stack);
@@ -76,13 +76,13 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
  */
 export function previewPush(context: Context, request: UpdateRequest): Promise<PushResult> {
   const { name, stack } = request;
-  return withExports(context, request, async (exports) => {
+  return withExportedImages(context, request, async (exports) => {
     const configs = exports.flatMap((exported) => exported.configs);
     const ids = configs.map(({ id }) => id);
     const current = findSameImage(request, ids);
     if (current !== undefined) {
       context.terminal.printLine(`${(current.Tags.includes(name) ? "keep" : "change").padEnd(8)}image ${name}`);
-      return toResult(name, current);
+      return toPushResult(name, current);
     }
     const diffIds = [...new Set(configs.flatMap((config) => config.diffIds))];
     const missingDiffIds = await findMissingLayers(context, diffIds, stack);
@@ -107,11 +107,11 @@ async function hasEnoughCopies({ api }: Context, { Nodes }: ImageSummary): Promi
   return copies >= 2 || (copies === 1 && (await api.get<readonly Node[]>("/nodes")).length === 1);
 }
 
-function toResult(name: string, { Digest, Platforms }: ImageSummary): PushResult {
+function toPushResult(name: string, { Digest, Platforms }: ImageSummary): PushResult {
   return { reference: `${name}@${Digest}`, platforms: Platforms };
 }
 
-async function withExports<Result>(
+async function withExportedImages<Result>(
   context: Context,
   { docker, images }: PushRequest,
   use: (exports: readonly ExportedImage[]) => Promise<Result>,
@@ -137,9 +137,9 @@ async function readLayers(
 ): Promise<ReadonlyMap<string, FileRange>> {
   const layers = new Map<string, FileRange>();
   for (const exported of exports) {
-    const needed = diffIds.filter((diffId) => !layers.has(diffId));
-    for (const [diffId, range] of await exported.readLayers(needed))
-      if (needed.includes(diffId)) layers.set(diffId, range);
+    const remainingDiffIds = diffIds.filter((diffId) => !layers.has(diffId));
+    for (const [diffId, range] of await exported.readLayers(remainingDiffIds))
+      if (remainingDiffIds.includes(diffId)) layers.set(diffId, range);
   }
   const absentDiffId = diffIds.find((diffId) => !layers.has(diffId));
   if (absentDiffId !== undefined)

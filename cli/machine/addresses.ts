@@ -43,7 +43,7 @@ export function parseSubnet(text: string): Subnet {
 /** 100.64.0.0/10 is used by VPNs such as Tailscale. */
 const privateSubnets = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"].map(parseSubnet);
 
-export function isPublic(address: string): boolean {
+export function isPublicAddress(address: string): boolean {
   return !privateSubnets.some((subnet) => subnet.contains(address));
 }
 
@@ -67,7 +67,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   const targets =
     firstManager === undefined ? managers : listCandidateAddresses(firstManager, subnet).map(toControlPort);
   if (firstManager !== undefined && targets.length === 0)
-    return { addresses: new Map(), problems: [describeNoAddress(firstManager, subnet)] };
+    return { addresses: new Map(), problems: [describeMissingAddress(firstManager, subnet)] };
   const probes = new Map(
     await Promise.all(joiningMachines.map(async (from) => [from, await probe(from, targets)] as const)),
   );
@@ -96,8 +96,8 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
     const source = probes.get(machine)?.get(best.address)?.source ?? "";
     const address =
       subnet === undefined || subnet.contains(source) ? source : listCandidateAddresses(machine, subnet)[0];
-    if (address === undefined || address === "") problems.push(describeNoAddress(machine, subnet));
-    else if (subnet === undefined && isPublic(best.address) && !isPublic(address))
+    if (address === undefined || address === "") problems.push(describeMissingAddress(machine, subnet));
+    else if (subnet === undefined && isPublicAddress(best.address) && !isPublicAddress(address))
       problems.push(
         `${machine.host.name}: the host reaches the public address ${best.address} from the private address ${address}, so it is probably behind NAT. Join it with \`skein swarm join --advertise-addr\`, or pass --subnet if the other nodes can reach ${address}`,
       );
@@ -132,12 +132,12 @@ function listCandidateAddresses({ facts }: Machine, subnet: Subnet | undefined):
       isIP(address) !== 0 && (subnet?.contains(address) ?? !virtualInterfacePattern.test(device)),
   );
   const publicDevices = usableAddresses
-    .filter(({ address }) => isPublic(address) && !isIPv6(address))
+    .filter(({ address }) => isPublicAddress(address) && !isIPv6(address))
     .map(({ device }) => device);
   // Rank a private address lower if it is on a public interface, because some providers add such an address for
   // internal use.
   const getAddressRank = ({ device, address }: (typeof usableAddresses)[number]): number =>
-    (isPublic(address) ? 4 : publicDevices.includes(device) ? 2 : 0) + (isIPv6(address) ? 1 : 0);
+    (isPublicAddress(address) ? 4 : publicDevices.includes(device) ? 2 : 0) + (isIPv6(address) ? 1 : 0);
   return usableAddresses
     .toSorted((left, right) => getAddressRank(left) - getAddressRank(right))
     .map(({ address }) => address);
@@ -168,7 +168,7 @@ function describeBlockedConnection(
   return `${from.host.name}: failed to connect to the manager at ${formatDestination(target)}. Allow ${target.port}/tcp, ${dataPort}/udp and ${dataPort + 1}/udp between the nodes${hint}`;
 }
 
-function describeNoAddress({ host }: Machine, subnet: Subnet | undefined): string {
+function describeMissingAddress({ host }: Machine, subnet: Subnet | undefined): string {
   return subnet === undefined
     ? `${host.name}: found no address that other nodes can use. Select one with --subnet`
     : `${host.name}: the host has no address in ${subnet.text}. Check --subnet`;

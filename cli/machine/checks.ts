@@ -5,8 +5,8 @@ import type { PackageCatalog } from "./package.ts";
 /* The checks that run before a command changes anything. Each problem names the host, the cause and the fix. */
 
 /** The disk space needed for the new package, the previous package and the installed files. */
-const requiredMb = 500;
-const requiredMbWithEngine = 1_000;
+const requiredDiskSpaceMb = 500;
+const requiredDiskSpaceWithEngineMb = 1_000;
 const maxClockSkewMs = 120_000;
 
 /** Returns the reasons why the package cannot be installed. A host that already has Skein needs no package. */
@@ -14,22 +14,23 @@ export function checkInstallation({ host, facts }: Machine, catalog: PackageCata
   const { architecture, engineVersion, freeMb } = facts;
   if (facts.system !== "Linux") return [`${host.name}: the host runs ${facts.system}, but nodes need Linux`];
   const isSupported = architecture === "amd64" || architecture === "arm64";
-  const neededMb = engineVersion === "" ? requiredMbWithEngine : requiredMb;
+  const neededDiskSpaceMb = engineVersion === "" ? requiredDiskSpaceWithEngineMb : requiredDiskSpaceMb;
   return withHostName(host.name, [
     architecture === "" &&
       "apt was not found: `skein machine` supports only Debian and its derivatives. Install the RPM or the npm package manually",
     architecture !== "" && !isSupported && `the CPU architecture is ${architecture}, but nodes need amd64 or arm64`,
     isSupported && facts.build === "" && !catalog.has(architecture) && describeMissingPackage(architecture),
     !facts.hasSystemd && "systemd is not running. Install Skein manually, and start skeind with the host's init system",
-    isOlder(facts.kernel, 5, 10) && `the kernel is ${facts.kernel}. Upgrade to Linux 5.10 or later`,
+    isVersionOlderThan(facts.kernel, 5, 10) && `the kernel is ${facts.kernel}. Upgrade to Linux 5.10 or later`,
     engineVersion !== "" &&
-      isOlder(engineVersion, 20, 10) &&
+      isVersionOlderThan(engineVersion, 20, 10) &&
       `Docker Engine is version ${engineVersion}. Upgrade it to 20.10 or later`,
     facts.hasForeignEngine &&
       "Docker Engine was not installed from the package docker.io or docker-ce. Replace it with one of these packages",
     facts.hasForeignSkein &&
       "Skein was not installed from the Debian package. Uninstall it, or manage this host manually",
-    freeMb < neededMb && `only ${freeMb} MB are free in /usr or /var/lib. Free at least ${neededMb} MB`,
+    freeMb < neededDiskSpaceMb &&
+      `only ${freeMb} MB are free in /usr or /var/lib. Free at least ${neededDiskSpaceMb} MB`,
   ]);
 }
 
@@ -100,7 +101,7 @@ export function withHostName(name: string, problems: readonly (string | false | 
   return problems.filter((problem) => typeof problem === "string").map((problem) => `${name}: ${problem}`);
 }
 
-function isOlder(version: string, major: number, minor: number): boolean {
+function isVersionOlderThan(version: string, major: number, minor: number): boolean {
   const parsedVersion = parseVersion(version);
   return parsedVersion.major < major || (parsedVersion.major === major && parsedVersion.minor < minor);
 }

@@ -51,9 +51,9 @@ export const init = command({
       );
     const addresses = targets.map(parseSshAddress);
     const savedManagers = readSshContext(name, context.environment) ?? [];
-    const isOwnContext = savedManagers.some(({ host }) => host === addresses[0]?.host);
+    const isContextForFirstHost = savedManagers.some(({ host }) => host === addresses[0]?.host);
     const problems =
-      hasContext(name, context.environment) && !isOwnContext
+      hasContext(name, context.environment) && !isContextForFirstHost
         ? [
             `the context "${name}" belongs to another cluster. Choose another name with --name, or add hosts to that cluster with \`skein machine add\``,
           ]

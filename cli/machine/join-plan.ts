@@ -3,7 +3,7 @@ import {
   chooseAddresses,
   controlPort,
   type Destination,
-  isPublic,
+  isPublicAddress,
   parseDestination,
   type Subnet,
 } from "./addresses.ts";
@@ -90,7 +90,7 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
     subnet,
     dataPort,
   });
-  const publicAddress = [...addresses.values()].find(isPublic);
+  const publicAddress = [...addresses.values()].find(isPublicAddress);
   const isEncrypted =
     swarm === undefined
       ? (request.encrypt ?? publicAddress !== undefined)

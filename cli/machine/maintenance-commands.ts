@@ -127,9 +127,11 @@ function removeFromContext({ api, environment, terminal }: Context, node: Node):
   const name = api.ssh?.contextName;
   if (name === undefined) return;
   const labelHost = node.Spec.Labels?.[sshLabel]?.replace(/^.*@|:\d+$/g, "").replace(/^\[|\]$/g, "");
-  const saved = readSshContext(name, environment) ?? [];
-  const kept = saved.filter(({ host }) => ![labelHost, getNodeName(node), node.Status.Addr].includes(host));
-  if (kept.length === 0)
+  const savedManagers = readSshContext(name, environment) ?? [];
+  const remainingManagers = savedManagers.filter(
+    ({ host }) => ![labelHost, getNodeName(node), node.Status.Addr].includes(host),
+  );
+  if (remainingManagers.length === 0)
     terminal.warn(`Warning: the context "${name}" has no other manager. Create a context for a remaining manager.\n`);
-  else if (kept.length < saved.length) writeSshContext(name, kept, environment);
+  else if (remainingManagers.length < savedManagers.length) writeSshContext(name, remainingManagers, environment);
 }

@@ -64,10 +64,10 @@ export function connectManagers(
     .filter(({ node }) => isManager(node))
     .toSorted((left, right) => Number(left.status === undefined) - Number(right.status === undefined))
     .map(({ host }) => createNodeApi(host));
-  const labeledManagerApis = nodes
+  const managerApisFromSshLabels = nodes
     .filter((node) => isManager(node) && !members.some((member) => member.node.ID === node.ID))
-    .flatMap((node) => parseLabel(node).map((address) => requireNode(createHost(address), node)));
-  return withFailover([...labeledManagerApis, ...connectedManagerApis, fallback]);
+    .flatMap((node) => parseSshLabel(node).map((address) => createVerifiedNodeApi(createHost(address), node)));
+  return withFailover([...managerApisFromSshLabels, ...connectedManagerApis, fallback]);
 }
 
 /** Finds nodes by hostname, ID or ID prefix. */
@@ -106,8 +106,8 @@ export async function waitUntilHealthy(
     if (Role === "manager" && status.Cluster === undefined) return status.ClusterError ?? "it cannot reach the leader";
     // Query a restarted manager directly. It responds to a read only after it has caught up with the leader.
     const node = await (Role === "manager" ? createNodeApi(host) : cluster).get<Node>(`/nodes/${ID}`);
-    const unhealthy = describeHealthProblem(node);
-    if (unhealthy !== undefined) return `it is ${unhealthy}`;
+    const healthProblem = describeHealthProblem(node);
+    if (healthProblem !== undefined) return `it is ${healthProblem}`;
     // A node's status stays "ready" during a short restart, so send a request through the leader to confirm that the
     // node has reconnected.
     const findings = await runDoctor(cluster, [ID]);
@@ -117,7 +117,7 @@ export async function waitUntilHealthy(
   });
 }
 
-function parseLabel(node: Node): readonly SshAddress[] {
+function parseSshLabel(node: Node): readonly SshAddress[] {
   try {
     return [parseSshAddress(node.Spec.Labels?.[sshLabel] ?? "")];
   } catch (error) {
@@ -130,7 +130,7 @@ function parseLabel(node: Node): readonly SshAddress[] {
  * Returns an API client for the host. Before its first request, the client verifies that the host is the expected node.
  * This prevents sending requests to a manager of another cluster.
  */
-function requireNode(host: Host, node: Node): NodeApi {
+function createVerifiedNodeApi(host: Host, node: Node): NodeApi {
   const api = createNodeApi(host);
   let isVerified = false;
   const verify = async (): Promise<NodeApi> => {

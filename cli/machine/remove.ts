@@ -38,14 +38,14 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
     ...targets.flatMap(({ ID }, index) => checkRemoval(excludeNodes(nodes, targets.slice(0, index)), ID) ?? []),
     ...(force ? [] : risks.map(withForceHint)),
   ]);
-  const remaining = excludeNodes(nodes, targets);
+  const remainingNodes = excludeNodes(nodes, targets);
   session.log(`Removal order: ${targets.map(getNodeName).join(", ")}`);
   for (const risk of risks) session.log(`Warning: ${risk}`);
-  const note = targets.some(isManager) ? describeEvenManagerCount(remaining.filter(isManager).length) : undefined;
+  const note = targets.some(isManager) ? describeEvenManagerCount(remainingNodes.filter(isManager).length) : undefined;
   if (note !== undefined) session.log(note);
   if (request.isDryRun) return;
 
-  const cluster = connectManagers(request, remaining, [], api);
+  const cluster = connectManagers(request, remainingNodes, [], api);
   await withLock(session, cluster, "rm", async (lock) => {
     for (const [index, node] of targets.entries()) {
       const member = members.find((candidate) => candidate.node === node);
@@ -71,12 +71,12 @@ async function removeNode(
   // some of those nodes since.
   const losses = request.force ? [] : await describeLostDataAndTasks(cluster, node);
   if (losses.length > 0) throw new CliError(losses.map(withForceHint).join("\n"));
-  const running = await countRunningTasks(cluster);
+  const runningTaskCounts = await countRunningTasks(cluster);
   await lock.confirm();
   session.log(`${name}: draining`);
   await updateNode(cluster, node.ID, (spec) => ({ ...spec, Availability: "drain" }));
   if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node);
-  if (!request.force) await waitForServices(request, cluster, running);
+  if (!request.force) await waitForServices(request, cluster, runningTaskCounts);
 
   if (isManager(node) || node.Spec.Role === "manager") {
     await waitFor(session, `a safe moment to demote ${name}`, timeoutMs, async () =>

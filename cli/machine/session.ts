@@ -23,7 +23,7 @@ export function printTable(session: Session, rows: readonly string[]): void {
 }
 
 const pollMs = 1_000;
-const reportAfterMs = 10_000;
+const progressReportDelayMs = 10_000;
 
 /**
  * Polls until `findObstacle` returns undefined. A CliError does not stop the polling, because hosts and managers
@@ -42,7 +42,7 @@ export async function waitFor(
     if (obstacle === undefined) return;
     const elapsedMs = session.now() - startedAt;
     if (elapsedMs >= timeoutMs) throw new CliError(`timed out waiting for ${goal}: ${obstacle}`);
-    if (elapsedMs >= reportAfterMs && obstacle !== reportedObstacle) {
+    if (elapsedMs >= progressReportDelayMs && obstacle !== reportedObstacle) {
       session.log(`Waiting for ${goal}: ${obstacle}`);
       reportedObstacle = obstacle;
     }

@@ -57,7 +57,7 @@ export function checkUpgrade(
   const membersToRestart = members.filter((member) => needsInstallation(member, target));
   return [
     ...members.flatMap((member) => (target === "previous" ? checkRollback(member) : checkPackage(member, target))),
-    ...(target === "previous" ? membersToRestart.flatMap((member) => checkWasUpgraded(member, members)) : []),
+    ...(target === "previous" ? membersToRestart.flatMap((member) => checkIncludedInLastUpgrade(member, members)) : []),
     ...membersToRestart.flatMap(({ node }) => checkRestart(nodesAfterRecovery, node.ID, allowQuorumLoss) ?? []),
   ];
 }
@@ -96,10 +96,11 @@ function checkPackage(member: Member, catalog: PackageCatalog): readonly string[
  * Checks that the last upgrade included this node. If the node was skipped, its saved previous build dates from an
  * earlier upgrade, and is too old to roll back to.
  */
-function checkWasUpgraded({ name, facts }: Member, members: readonly Member[]): readonly string[] {
-  const isLeftOut = facts.build !== "" && members.some((other) => other.facts.previousBuild === facts.build);
+function checkIncludedInLastUpgrade({ name, facts }: Member, members: readonly Member[]): readonly string[] {
+  const wasSkippedByLastUpgrade =
+    facts.build !== "" && members.some((other) => other.facts.previousBuild === facts.build);
   return withHostName(name, [
-    isLeftOut &&
+    wasSkippedByLastUpgrade &&
       facts.previousBuild !== "" &&
       `the node already has the build that other nodes return to, so a rollback would install the older build ${shortenBuild(facts.previousBuild)}. Pass --skip ${name}`,
   ]);

@@ -189,10 +189,10 @@ async function restart(
 }
 
 async function findMembers(request: UpgradeRequest, nodes: readonly Node[], specifiedHosts: readonly Machine[]) {
-  const skipped = resolveNodes(nodes, request.skip);
+  const skippedNodes = resolveNodes(nodes, request.skip);
   const results = await Promise.all(
     nodes
-      .filter((node) => !skipped.found.includes(node))
+      .filter((node) => !skippedNodes.found.includes(node))
       .map(async (node) => {
         const machine = specifiedHosts.find(({ facts }) => facts.nodeId === node.ID);
         const result = machine === undefined ? await connectNode(request, node) : toMember(machine, node);
@@ -205,7 +205,7 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], spec
   return {
     members: results.filter((result) => typeof result !== "string"),
     problems: [
-      ...skipped.problems,
+      ...skippedNodes.problems,
       ...nonMemberHosts.map(
         ({ host }) => `${host.name}: the host is not a node of this cluster. Add it with \`skein machine add\``,
       ),

@@ -50,17 +50,17 @@ function buildIpamPools(values: FlagValues<typeof networkFlags>): readonly Pool[
   }
   const auxAddresses = values["aux-address"].map((text) => cut(text, "="));
   const input = [
-    ...ranges.map(labelAddress("range")),
-    ...gateways.map(labelAddress("gateway")),
-    ...auxAddresses.map(labelAuxAddress),
+    ...ranges.map(tagAddressWithKind("range")),
+    ...gateways.map(tagAddressWithKind("gateway")),
+    ...auxAddresses.map(tagAuxAddressWithKind),
   ];
   const unmatchedAddress = input.find(({ address }) => !subnets.some((subnet) => subnetContains(subnet, address)));
   if (unmatchedAddress !== undefined)
     throw new CliError(`no matching subnet for ${unmatchedAddress.kind} ${unmatchedAddress.address}`);
   return subnets.map((subnet) => ({
     Subnet: subnet,
-    ...optionalField("IPRange", findSingleInSubnet(subnet, ranges, "ranges")),
-    ...optionalField("Gateway", findSingleInSubnet(subnet, gateways, "gateways")),
+    ...optionalField("IPRange", findSingleAddressInSubnet(subnet, ranges, "ranges")),
+    ...optionalField("Gateway", findSingleAddressInSubnet(subnet, gateways, "gateways")),
     AuxiliaryAddresses: Object.fromEntries(
       auxAddresses
         .filter(({ value }) => subnetContains(subnet, value ?? ""))
@@ -69,7 +69,7 @@ function buildIpamPools(values: FlagValues<typeof networkFlags>): readonly Pool[
   }));
 }
 
-function findSingleInSubnet(subnet: string, addresses: readonly string[], kind: string): string | undefined {
+function findSingleAddressInSubnet(subnet: string, addresses: readonly string[], kind: string): string | undefined {
   const matches = addresses.filter((address) => subnetContains(subnet, address));
   if (matches.length > 1)
     throw new CliError(`cannot configure multiple ${kind} (${matches.join(", ")}) on the same subnet (${subnet})`);
@@ -80,10 +80,10 @@ function splitCommas(texts: readonly string[]): readonly string[] {
   return texts.flatMap((text) => text.split(","));
 }
 
-function labelAddress(kind: string): (address: string) => { kind: string; address: string } {
+function tagAddressWithKind(kind: string): (address: string) => { kind: string; address: string } {
   return (address) => ({ kind, address });
 }
 
-function labelAuxAddress({ value }: { readonly value: string | undefined }): { kind: string; address: string } {
+function tagAuxAddressWithKind({ value }: { readonly value: string | undefined }): { kind: string; address: string } {
   return { kind: "aux-address", address: value ?? "" };
 }

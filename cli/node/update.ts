@@ -37,15 +37,15 @@ export const update = command({
 /** Applies the flags to a node spec. */
 export function applyNodeFlags(spec: NodeSpec, values: FlagValues<typeof flags>): RequestForm<NodeSpec> {
   const { Labels: currentLabels = {} } = spec;
-  const added = parseKeyValues(values["label-add"]);
-  const removed = resolveRemovedKeys("label-rm", values["label-rm"], {
+  const addedLabels = parseKeyValues(values["label-add"]);
+  const removedLabelKeys = resolveRemovedKeys("label-rm", values["label-rm"], {
     current: Object.keys(currentLabels),
-    added: Object.keys(added),
+    added: Object.keys(addedLabels),
   });
-  const keptLabels = Object.entries(currentLabels).filter(([key]) => !removed.includes(key));
+  const keptLabels = Object.entries(currentLabels).filter(([key]) => !removedLabelKeys.includes(key));
   return {
     ...spec,
-    Labels: { ...Object.fromEntries(keptLabels), ...added },
+    Labels: { ...Object.fromEntries(keptLabels), ...addedLabels },
     Role: values.role?.toLowerCase() ?? spec.Role,
     Availability: values.availability?.toLowerCase() ?? spec.Availability,
   };

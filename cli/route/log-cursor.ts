@@ -33,7 +33,10 @@ export class AccessLogCursor {
   #advanceNode(node: string, entries: readonly AccessLogLine[]): readonly AccessLogLine[] {
     const before = this.#positions.get(node);
     const counts = new Map(before?.counts);
-    const newestEnd = entries.reduce((newest, entry) => Math.max(newest, getEndTime(entry)), before?.newestEnd ?? 0);
+    const newestEndTime = entries.reduce(
+      (newest, entry) => Math.max(newest, getEndTime(entry)),
+      before?.newestEnd ?? 0,
+    );
 
     const windowStart = before === undefined ? 0 : before.newestEnd - reorderWindowMs;
     const recentEntries = entries.filter((entry) => getEndTime(entry) >= windowStart);
@@ -43,8 +46,8 @@ export class AccessLogCursor {
         counts.set(key, { end: getEndTime(entry), count: Math.max(seen, same.length) });
       return same.slice(seen);
     });
-    const kept = [...counts].filter(([, { end }]) => end >= newestEnd - reorderWindowMs);
-    this.#positions.set(node, { newestEnd, counts: new Map(kept) });
+    const kept = [...counts].filter(([, { end }]) => end >= newestEndTime - reorderWindowMs);
+    this.#positions.set(node, { newestEnd: newestEndTime, counts: new Map(kept) });
     return added;
   }
 }

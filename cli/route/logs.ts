@@ -11,7 +11,7 @@ import { AccessLogCursor } from "./log-cursor.ts";
 
 const pollIntervalMs = 1_000;
 /** The number of entries that each poll requests. */
-const pollSize = 1_000;
+const entriesPerPoll = 1_000;
 
 export const logs = command({
   usage: "route logs [OPTIONS] SERVICE",
@@ -38,21 +38,22 @@ export const logs = command({
     const print = createPrinter(context, format);
     // With --follow, the first request must fetch at least as many entries as later polls, even if it prints fewer.
     // Otherwise, the next poll would treat older entries as new.
-    const isTailBelowPollSize = follow === true && /^\d+$/.test(tail) && Number(tail) < pollSize;
+    const isTailSmallerThanPoll = follow === true && /^\d+$/.test(tail) && Number(tail) < entriesPerPoll;
     const first = await context.api.get<AccessLogResponse>(path, {
       ...query,
-      tail: isTailBelowPollSize ? String(pollSize) : tail,
+      tail: isTailSmallerThanPoll ? String(entriesPerPoll) : tail,
     });
-    const skippedCount = isTailBelowPollSize ? Math.max(0, first.Entries.length - Number(tail)) : 0;
+    const skippedCount = isTailSmallerThanPoll ? Math.max(0, first.Entries.length - Number(tail)) : 0;
     print({ ...first, Entries: first.Entries.slice(skippedCount) });
     if (follow !== true) return 0;
     const cursor = new AccessLogCursor();
     cursor.advance(first.Entries);
     for (;;) {
       await setTimeout(pollIntervalMs, undefined, { signal: context.signal });
-      const { Entries, Warnings } = await poll(context, path, { ...query, tail: String(pollSize) });
+      const { Entries, Warnings } = await poll(context, path, { ...query, tail: String(entriesPerPoll) });
       const added = cursor.advance(Entries);
-      const gap = added.length < pollSize ? [] : [`more than ${pollSize} requests per poll: some are not shown`];
+      const gap =
+        added.length < entriesPerPoll ? [] : [`more than ${entriesPerPoll} requests per poll: some are not shown`];
       print({ Entries: added, Warnings: [...Warnings, ...gap] });
     }
   },

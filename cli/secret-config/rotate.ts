@@ -1,7 +1,7 @@
 import { type Command, command } from "../command.ts";
 import { CliError } from "../error.ts";
 import { boolFlag, durationFlag } from "../flag.ts";
-import { getOlderUpdate } from "../service/convergence.ts";
+import { getPreviousUpdateStartTime } from "../service/convergence.ts";
 import { waitForServices } from "../service/wait.ts";
 import type { SecretConfigKind } from "./commands.ts";
 import { readContent } from "./create.ts";
@@ -48,7 +48,7 @@ export function defineRotateCommand(kind: SecretConfigKind): Command {
         for (const warning of listRotationWarnings(plan, newestName)) terminal.warn(`warning: ${warning}\n`);
       const targets = results
         .filter(({ error }) => error === undefined)
-        .map(({ service }) => ({ id: service.ID, olderUpdate: getOlderUpdate(service) }));
+        .map(({ service }) => ({ id: service.ID, previousUpdateStartTime: getPreviousUpdateStartTime(service) }));
       const exitCode = detach === true ? 0 : await waitForServices(context, targets, { timeout });
       if (exitCode === 0 && targets.length === results.length) return 0;
       throw new CliError(

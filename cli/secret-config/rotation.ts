@@ -169,16 +169,16 @@ export async function switchServices(api: Api, plan: RotationPlan): Promise<read
 /** Keeps each file's target, owner and mode, so that only the content changes in the container. */
 function withNewestVersion(spec: Service["Spec"], { kind, versions, newest }: RotationPlan): ServiceSpec {
   const { ID, Spec } = newest;
-  const isVersion = (name: string): boolean => versions.some((version) => version.Spec.Name === name);
+  const isVersionName = (name: string): boolean => versions.some((version) => version.Spec.Name === name);
   const container = spec.TaskTemplate.ContainerSpec;
   const Secrets = container.Secrets?.map((file) =>
-    kind === "secret" && isVersion(file.SecretName) ? { ...file, SecretID: ID, SecretName: Spec.Name } : file,
+    kind === "secret" && isVersionName(file.SecretName) ? { ...file, SecretID: ID, SecretName: Spec.Name } : file,
   );
   const Configs = container.Configs?.map((file) =>
-    kind === "config" && isVersion(file.ConfigName) ? { ...file, ConfigID: ID, ConfigName: Spec.Name } : file,
+    kind === "config" && isVersionName(file.ConfigName) ? { ...file, ConfigID: ID, ConfigName: Spec.Name } : file,
   );
   const routeKeys = renameRouteReferences(toRouteKeys(spec.Labels), (reference) =>
-    reference.kind === kind && isVersion(reference.name) ? Spec.Name : reference.name,
+    reference.kind === kind && isVersionName(reference.name) ? Spec.Name : reference.name,
   );
   const routeLabels = Object.entries(routeKeys).map(([key, value]) => [`skein.${key}`, value] as const);
   const ContainerSpec = { ...container, ...(Secrets && { Secrets }), ...(Configs && { Configs }) };

@@ -5,7 +5,7 @@ import { compareNatural } from "../text/strings.ts";
  * The state of a replica's newest task. A replica is identified by its slot number, or by its node if the service is
  * global.
  */
-export interface SlotView {
+export interface ReplicaStatus {
   readonly name: string;
   readonly state: string;
   readonly error: string;
@@ -32,7 +32,7 @@ export interface Convergence {
   readonly running: number;
   readonly desired: number;
   readonly targetState: "running" | "complete";
-  readonly slots: readonly SlotView[];
+  readonly slots: readonly ReplicaStatus[];
   readonly status: ConvergenceStatus;
   /** The status message of the rolling update in progress, if any. */
   readonly note: string;
@@ -53,7 +53,7 @@ const defaultMonitorNanos = 5e9;
 export interface WaitTarget {
   readonly id: string;
   /** The StartedAt time of the last update before this command. The wait ignores the result of that update. */
-  readonly olderUpdate?: string | undefined;
+  readonly previousUpdateStartTime?: string | undefined;
   /** The user requested a rollback, so a completed rollback is a success. */
   readonly isRollback?: boolean;
   /** Set if the requested tag could not be resolved. The service then keeps this pinned image. */
@@ -62,7 +62,7 @@ export interface WaitTarget {
    * Set if the command only scaled or started the service. Such a command waits only for the replicas. It does not wait
    * for an update that is still running its release command or canary tasks.
    */
-  readonly ignoresHold?: boolean;
+  readonly ignoresReleaseAndCanary?: boolean;
 }
 
 /**
@@ -70,7 +70,7 @@ export interface WaitTarget {
  * result. Returns undefined if that update is running its release command or canary tasks. Such an update continues
  * after the command, so its result must not be ignored.
  */
-export function getOlderUpdate({ UpdateStatus }: Service): string | undefined {
+export function getPreviousUpdateStartTime({ UpdateStatus }: Service): string | undefined {
   return UpdateStatus?.Phase === undefined ? UpdateStatus?.StartedAt : undefined;
 }
 
@@ -83,16 +83,20 @@ export function computeConvergence(input: {
 }): Convergence {
   const { nodes, target } = input;
   const isPreviousUpdate =
-    target.olderUpdate !== undefined && input.service.UpdateStatus?.StartedAt === target.olderUpdate;
+    target.previousUpdateStartTime !== undefined &&
+    input.service.UpdateStatus?.StartedAt === target.previousUpdateStartTime;
   const { UpdateStatus: _, ...withoutStatus } = input.service;
-  const isHeld = input.service.UpdateStatus?.Phase !== undefined;
+  const isInReleaseOrCanaryPhase = input.service.UpdateStatus?.Phase !== undefined;
   // On a service's first deploy, always wait for the release command and the canary tasks, because the service has no
   // other replicas yet.
-  const ignoresHold = isHeld && target.ignoresHold === true && input.service.PreviousSpec !== undefined;
-  const service: Service = (isHeld ? ignoresHold : isPreviousUpdate) ? withoutStatus : input.service;
+  const ignoresReleaseAndCanary =
+    isInReleaseOrCanaryPhase && target.ignoresReleaseAndCanary === true && input.service.PreviousSpec !== undefined;
+  const service: Service = (isInReleaseOrCanaryPhase ? ignoresReleaseAndCanary : isPreviousUpdate)
+    ? withoutStatus
+    : input.service;
   const tasks = input.tasks.filter((task) => isCurrentIteration(service, task) && task.Role === undefined);
   const phase = service.UpdateStatus?.Phase;
-  const slots = buildSlotViews(service, tasks, nodes);
+  const slots = buildReplicaStatuses(service, tasks, nodes);
   const { running, desired } = countTasks(service, tasks, slots);
   if (isStopped(service)) return computeStopProgress(service, tasks);
   const monitorNanos = service.Spec.UpdateConfig?.Monitor ?? defaultMonitorNanos;
@@ -140,13 +144,17 @@ function isCurrentIteration(service: Service, task: Task): boolean {
   return currentIteration === undefined || task.JobIteration?.Index === currentIteration;
 }
 
-function buildSlotViews(service: Service, tasks: readonly Task[], nodes: readonly Node[]): readonly SlotView[] {
+function buildReplicaStatuses(
+  service: Service,
+  tasks: readonly Task[],
+  nodes: readonly Node[],
+): readonly ReplicaStatus[] {
   const hostnames = new Map(nodes.map((node) => [node.ID, node.Description.Hostname]));
   const { Global, GlobalJob } = service.Spec.Mode;
   const isPerNode = (Global ?? GlobalJob) !== undefined;
   const bySlot = Map.groupBy(tasks, (task) => (isPerNode ? (task.NodeID ?? "") : String(task.Slot ?? 0)));
   const views = [...bySlot].flatMap(([slot, all]) => {
-    const view = buildSlotView(all.toSorted(newestFirst), mayRestart(service));
+    const view = buildReplicaStatus(all.toSorted(compareNewestFirst), mayRestart(service));
     return view === undefined ? [] : [{ ...view, name: `${service.Spec.Name}.${hostnames.get(slot) ?? slot}` }];
   });
   return views.toSorted((left, right) => compareNatural(left.name, right.name));
@@ -156,15 +164,15 @@ function buildSlotViews(service: Service, tasks: readonly Task[], nodes: readonl
  * Summarizes one replica slot from its `tasks`, which are sorted newest first. Returns undefined if the slot has been
  * removed.
  */
-function buildSlotView(tasks: readonly Task[], isRestarted: boolean): Omit<SlotView, "name"> | undefined {
+function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Omit<ReplicaStatus, "name"> | undefined {
   const newest = tasks[0];
-  const isAlive = tasks.some(isActive);
+  const hasActiveTask = tasks.some(isActive);
   const state = newest?.Status.State ?? "";
-  const isFinished = !isAlive && !isRestarted;
+  const isFinished = !hasActiveTask && !restartsOnExit;
   const hasFailed = ["failed", "rejected"].includes(state);
   const hasFailedPermanently = isFinished && hasFailed;
   const isDone = isFinished && state === "complete";
-  if (newest === undefined || !(isAlive || hasFailed || isDone)) return undefined;
+  if (newest === undefined || !(hasActiveTask || hasFailed || isDone)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
   // Images are pulled in the "preparing" and "starting" states. In these states, the status message reports the pull's
   // progress, unless it only repeats the name of the state.
@@ -189,11 +197,11 @@ function mayRestart(service: Service): boolean {
   return (policy?.Condition ?? "any") === "any" && (policy?.MaxAttempts ?? 0) === 0;
 }
 
-function newestFirst(left: Task, right: Task): number {
+function compareNewestFirst(left: Task, right: Task): number {
   return left.CreatedAt < right.CreatedAt ? 1 : left.CreatedAt > right.CreatedAt ? -1 : 0;
 }
 
-function countTasks(service: Service, tasks: readonly Task[], slots: readonly SlotView[]) {
+function countTasks(service: Service, tasks: readonly Task[], slots: readonly ReplicaStatus[]) {
   const mode = service.Spec.Mode;
   const completedTasks = tasks.filter((task) => task.Status.State === "complete");
   if (mode.ReplicatedJob !== undefined) {
@@ -210,7 +218,7 @@ function countTasks(service: Service, tasks: readonly Task[], slots: readonly Sl
 
 function evaluateStatus(
   service: Service,
-  slots: readonly SlotView[],
+  slots: readonly ReplicaStatus[],
   counts: { readonly running: number; readonly desired: number; readonly isRollback: boolean },
 ): ConvergenceStatus {
   const status = service.UpdateStatus;
@@ -218,7 +226,7 @@ function evaluateStatus(
   switch (status?.State) {
     case "paused":
       if (status.Phase === "canary_ready") return { kind: "held" };
-      return { kind: "failed", reason: `update paused: ${message}`, ...getFailedRelease(service) };
+      return { kind: "failed", reason: `update paused: ${message}`, ...getFailedReleaseTask(service) };
     case "rollback_paused":
       return { kind: "failed", reason: `rollback paused: ${message}` };
     case "rollback_completed":
@@ -226,7 +234,7 @@ function evaluateStatus(
         return {
           kind: "failed",
           reason: `the update failed and was rolled back: ${message}`,
-          ...getFailedRelease(service),
+          ...getFailedReleaseTask(service),
         };
       break;
     case "updating":
@@ -242,7 +250,7 @@ function evaluateStatus(
   return { kind: counts.running >= counts.desired ? "settled" : "working" };
 }
 
-function getFailedRelease({ UpdateStatus }: Service): { readonly releaseTaskId?: string } {
+function getFailedReleaseTask({ UpdateStatus }: Service): { readonly releaseTaskId?: string } {
   const { ReleaseTaskID: releaseTaskId, Phase } = UpdateStatus ?? {};
   // The log of a task on a down node cannot be read.
   return releaseTaskId === undefined || Phase === "release_unknown" ? {} : { releaseTaskId };

@@ -1,6 +1,6 @@
 import { escapeLine } from "../text/escape.ts";
 import { truncate } from "../text/table.ts";
-import type { Convergence, SlotView } from "./convergence.ts";
+import type { Convergence, ReplicaStatus } from "./convergence.ts";
 
 const maxVisibleSlots = 20;
 
@@ -64,7 +64,7 @@ function formatServiceLine(view: Convergence): string {
   return escapeLine(`${view.name}: ${view.running}/${view.desired} ${view.targetState}${note}`);
 }
 
-function formatSlotLine(slot: SlotView): string {
+function formatSlotLine(slot: ReplicaStatus): string {
   const error = slot.error === "" || slot.isRunning ? "" : `: ${slot.error}`;
   const progress = slot.pullProgress === undefined ? "" : ` (${slot.pullProgress})`;
   return escapeLine(`${slot.name} ${slot.state}${progress}${error}`);
@@ -79,6 +79,6 @@ function withoutCountdown(line: string | undefined): string | undefined {
   return line?.replace(/ (?:\d+[dhms])+,/, ",");
 }
 
-function formatSlotError(slot: SlotView): string | undefined {
+function formatSlotError(slot: ReplicaStatus): string | undefined {
   return slot.error === "" ? undefined : escapeLine(`${slot.name}: ${slot.error}`);
 }

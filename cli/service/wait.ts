@@ -55,7 +55,7 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
   const timeoutMs = (options.timeout ?? defaultTimeoutNanos) / 1e6;
   const isQuiet = options.quiet === true;
   const skipsMonitor = options.skipsMonitor === true;
-  let show = createDisplay(context, isQuiet);
+  let showProgress = createDisplay(context, isQuiet);
   const statusTimesById = new Map(targets.map(({ id }) => [id, { settledAt: 0, failedAt: 0 }]));
   let startedAt = context.now();
   let poll = createPoller(context, targets, timeoutMs);
@@ -65,11 +65,11 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
     const now = context.now();
     if (views instanceof UnavailableError) {
       // The services' state is unknown during the outage. Restart the progress display below the outage warning.
-      show = createDisplay(context, isQuiet);
+      showProgress = createDisplay(context, isQuiet);
       for (const clock of statusTimesById.values()) Object.assign(clock, { settledAt: 0, failedAt: 0 });
       last = { ...last, outage: views };
     } else {
-      show(views);
+      showProgress(views);
       const states = views.map((view, index) =>
         classifyProgress(
           skipsMonitor ? { ...view, monitorMs: 0 } : view,
@@ -157,13 +157,13 @@ function createPoller(
       service.length === 0 ? [] : api.poll("/tasks", { filters: encodeFilters([], { ...more, service }) }, pollSignal);
     // While an update is running its release command or canary tasks, the old tasks still serve requests. For such a
     // service, list the old tasks as well as the up-to-date tasks.
-    const stagedUpdateServiceIds = services
+    const releaseOrCanaryServiceIds = services
       .filter(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined)
       .map(({ ID }) => ID);
-    const otherServiceIds = ids.filter((id) => !stagedUpdateServiceIds.includes(id));
+    const otherServiceIds = ids.filter((id) => !releaseOrCanaryServiceIds.includes(id));
     const tasks = [
       ...(await listTasks(otherServiceIds, { "_up-to-date": ["true"] })),
-      ...(await listTasks(stagedUpdateServiceIds, {})),
+      ...(await listTasks(releaseOrCanaryServiceIds, {})),
     ];
     if (tasks.some((task) => (task.NodeID ?? "") !== "" && !nodesById.has(task.NodeID ?? ""))) {
       for (const node of await api.poll<readonly Node[]>("/nodes", {}, pollSignal)) nodesById.set(node.ID, node);

@@ -26,7 +26,7 @@ export async function applyStack(context: Context, request: DeployRequest): Prom
     // wait. The removal is then more recent than this deploy, and a retry would wrongly recreate the stack.
     const isLastAttempt = (): boolean => progress.hasWaited || attempts === maxAttempts;
     try {
-      const waitTargets = await applyOnce(context, request, progress);
+      const waitTargets = await attemptApplyStack(context, request, progress);
       if (
         waitTargets === undefined ||
         isLastAttempt() ||
@@ -34,14 +34,18 @@ export async function applyStack(context: Context, request: DeployRequest): Prom
       )
         return waitTargets;
     } catch (error) {
-      if (!(error instanceof CliError) || isLastAttempt() || !(await isAnyRemoved(context.api, progress.touchedPaths)))
+      if (
+        !(error instanceof CliError) ||
+        isLastAttempt() ||
+        !(await isAnyObjectRemoved(context.api, progress.touchedPaths))
+      )
         throw error;
     }
     context.terminal.printLine(`Stack ${request.stack} was removed during the deploy; deploying it again`);
   }
 }
 
-async function applyOnce(context: Context, { plan, ...request }: DeployRequest, progress: DeployProgress) {
+async function attemptApplyStack(context: Context, { plan, ...request }: DeployRequest, progress: DeployProgress) {
   await createNetworks(context, request.stack, plan.networks);
   progress.touchedPaths.push(...plan.networks.map(({ Name }) => `/networks/${encodeURIComponent(Name)}`));
   const secrets = await storeFiles(context, "secret", plan.secrets);
@@ -56,16 +60,16 @@ async function applyOnce(context: Context, { plan, ...request }: DeployRequest, 
 }
 
 async function createNetworks(context: Context, stack: string, requested: readonly NetworkRequest[]): Promise<void> {
-  const existing = await fetchNetworksByName(context.api, stack);
+  const existingNetworks = await fetchNetworksByName(context.api, stack);
   for (const network of requested) {
-    const existingNetwork = existing.get(network.Name);
+    const existingNetwork = existingNetworks.get(network.Name);
     const keys = existingNetwork === undefined ? "" : findDifferingKeys(existingNetwork, network).join(", ");
     if (keys === "") continue;
     context.terminal.warn(
       `network ${network.Name} differs from the file in ${keys}, but networks cannot be updated: rename it to create a new network\n`,
     );
   }
-  for (const network of requested.filter(({ Name }) => !existing.has(Name))) {
+  for (const network of requested.filter(({ Name }) => !existingNetworks.has(Name))) {
     context.terminal.printLine(`Creating network ${network.Name}`);
     try {
       await context.api.post("/networks/create", { body: network });
@@ -92,7 +96,7 @@ async function isPartiallyRemoved(api: Api, stack: string, waitTargets: readonly
   return remainingTargets.length > 0 && remainingTargets.length < waitTargets.length;
 }
 
-async function isAnyRemoved(api: Api, paths: readonly string[]): Promise<boolean> {
+async function isAnyObjectRemoved(api: Api, paths: readonly string[]): Promise<boolean> {
   for (const path of paths) {
     try {
       await api.get(path);

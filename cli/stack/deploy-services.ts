@@ -11,7 +11,7 @@ import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import { getDependencies, getStartOrder } from "../compose/schema/depends-on.ts";
 import { CliError } from "../error.ts";
-import { getOlderUpdate, type WaitTarget } from "../service/convergence.ts";
+import { getPreviousUpdateStartTime, type WaitTarget } from "../service/convergence.ts";
 import { resolveFileReferences } from "../service/spec/resolve.ts";
 import { sendSpec } from "../service/spec/send.ts";
 import { type WaitOptions, waitForServices } from "../service/wait.ts";
@@ -176,9 +176,13 @@ async function updateService(context: Context, before: Service, update: ServiceU
   try {
     const rerun = before.JobStatus === undefined ? undefined : String(await hasFailedRun(api, before));
     const query = { ...getOverwriteQuery(update), ...(rerun !== undefined && { rerun }) };
-    const sent = await sendSpec(api, before, body, { auth, query });
-    for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
-    return { id: before.ID, olderUpdate: getOlderUpdate(sent.before), keptImage: sent.keptImage };
+    const updateResult = await sendSpec(api, before, body, { auth, query });
+    for (const warning of updateResult.warnings) terminal.warn(`${warning}\n`);
+    return {
+      id: before.ID,
+      previousUpdateStartTime: getPreviousUpdateStartTime(updateResult.before),
+      keptImage: updateResult.keptImage,
+    };
   } catch (error) {
     if (!(error instanceof CliError) || update.hasWaited) throw error;
     // The file defines the whole service, so overwrite any change from a concurrent deploy.
@@ -197,15 +201,16 @@ export async function prepareSpec(
   before: Service | undefined,
   { spec, auth, resolve, builtImages }: Pick<ServiceUpdate, "spec" | "auth" | "resolve" | "builtImages">,
 ): Promise<ServiceSpec> {
-  const built = builtImages?.get(withTag(spec.TaskTemplate.ContainerSpec.Image));
+  const builtImage = builtImages?.get(withTag(spec.TaskTemplate.ContainerSpec.Image));
   // Always deploy a locally built image by digest. --resolve-image applies only to images from registries.
   const pin = async (unpinned: ServiceSpec): Promise<ServiceSpec> =>
-    built === undefined
+    builtImage === undefined
       ? pinSpecImage(context, unpinned, auth)
-      : withPinnedTask(unpinned, withImage(unpinned.TaskTemplate, built));
-  if (before === undefined) return withImageTag(resolve === "never" && built === undefined ? spec : await pin(spec));
+      : withPinnedTask(unpinned, withImage(unpinned.TaskTemplate, builtImage));
+  if (before === undefined)
+    return withImageTag(resolve === "never" && builtImage === undefined ? spec : await pin(spec));
   const isSameImage = before.Spec.Labels[imageLabel] === spec.Labels[imageLabel];
-  const shouldResolve = built !== undefined || resolve === "always" || (resolve === "changed" && !isSameImage);
+  const shouldResolve = builtImage !== undefined || resolve === "always" || (resolve === "changed" && !isSameImage);
   const image = before.Spec.TaskTemplate.ContainerSpec.Image;
   const kept: ServiceSpec = {
     ...spec,

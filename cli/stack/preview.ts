@@ -74,8 +74,11 @@ async function previewPrune(
   request: StackRequest,
   existing: readonly Service[],
 ): Promise<readonly StackChange[]> {
-  const deployed = Object.keys(request.compose.services ?? {}).map((key) => `${request.stack}_${key}`);
-  const replaced = new Set([...deployed, ...findOrphanedServices(existing, request).map(({ Spec }) => Spec.Name)]);
+  const deployedServiceNames = Object.keys(request.compose.services ?? {}).map((key) => `${request.stack}_${key}`);
+  const replaced = new Set([
+    ...deployedServiceNames,
+    ...findOrphanedServices(existing, request).map(({ Spec }) => Spec.Name),
+  ]);
   const unusedObjects = await findUnusedObjects(api, request, ({ Spec }) => !replaced.has(Spec.Name));
   return unusedObjects.map(({ kind, name }) => createChange(kind, name, "remove", "unused"));
 }

@@ -34,10 +34,11 @@ export async function findUnusedObjects(
   if (candidates.length === 0) return [];
   const users = (await api.get<readonly Service[]>("/services")).filter(isUser);
   const specs = users.flatMap(getActiveSpecs);
-  const used = new Set(specs.flatMap(getReferencedIds));
-  const usedByRoutes = specs.flatMap(({ Labels }) => listLabelReferences(Labels));
+  const usedIds = new Set(specs.flatMap(getReferencedIds));
+  const routeReferences = specs.flatMap(({ Labels }) => listLabelReferences(Labels));
   return candidates.filter(
-    ({ id, kind, name }) => !used.has(id) && !usedByRoutes.some((other) => other.kind === kind && other.name === name),
+    ({ id, kind, name }) =>
+      !usedIds.has(id) && !routeReferences.some((other) => other.kind === kind && other.name === name),
   );
 }
 

@@ -34,13 +34,13 @@ export async function storeFiles(
   specs: readonly SecretOrConfigSpec[],
 ): Promise<StoredVersions> {
   const renamed = new Map<string, string>();
-  const outdated: SecretOrConfig[] = [];
+  const outdatedVersions: SecretOrConfig[] = [];
   for (const spec of specs) {
     const { name, older } = await storeFile(context, kind, spec);
     renamed.set(spec.Name, name);
-    outdated.push(...older);
+    outdatedVersions.push(...older);
   }
-  return { kind, renamed, outdated };
+  return { kind, renamed, outdated: outdatedVersions };
 }
 
 interface StoredFile {
@@ -111,9 +111,9 @@ export function withNewestVersions(
 /** Removes outdated versions after all services have been updated. Versions that another stack still uses are kept. */
 export async function removeOutdatedVersions(
   { api, terminal }: Context,
-  { kind, outdated }: StoredVersions,
+  { kind, outdated: outdatedVersions }: StoredVersions,
 ): Promise<void> {
-  for (const { ID, Spec } of outdated) {
+  for (const { ID, Spec } of outdatedVersions) {
     try {
       await removeIfExists(api, `/${kind}s/${ID}`);
       terminal.printLine(`Removing outdated ${kind} ${Spec.Name}`);

@@ -43,8 +43,8 @@ function countRotatedNodes(
 ): Record<"newCertificateCount" | "newRootCount", number> {
   const nodesWithNewCertificate = nodes.filter(({ Description }) => {
     const nodeTls = Description?.TLSInfo;
-    const isIssued = nodeTls?.CertIssuerPublicKey === TLSInfo?.CertIssuerPublicKey;
-    return isIssued && nodeTls?.CertIssuerSubject === TLSInfo?.CertIssuerSubject;
+    const hasNewIssuer = nodeTls?.CertIssuerPublicKey === TLSInfo?.CertIssuerPublicKey;
+    return hasNewIssuer && nodeTls?.CertIssuerSubject === TLSInfo?.CertIssuerSubject;
   });
   const nodesTrustingNewRoot = nodesWithNewCertificate.filter(
     ({ Description }) => Description?.TLSInfo?.TrustRoot === TLSInfo?.TrustRoot,

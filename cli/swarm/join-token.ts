@@ -30,10 +30,10 @@ export const joinToken = command({
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [role = ""]) => {
     if (role !== "worker" && role !== "manager") throw new CliError(`unknown role ${role}: must be worker or manager`);
-    const isDerived = values.label.length > 0 || values.expires !== undefined;
-    if (isDerived && values.rotate === true)
+    const needsCustomToken = values.label.length > 0 || values.expires !== undefined;
+    if (needsCustomToken && values.rotate === true)
       throw new CliError("conflicting options: cannot combine --rotate with --label or --expires", 125);
-    if (isDerived) {
+    if (needsCustomToken) {
       const expiry = values.expires === undefined ? {} : { ExpiresIn: values.expires / 1e9 };
       const { Token, ExpiresAt } = await createToken(api, {
         Role: role,

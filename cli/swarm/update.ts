@@ -29,21 +29,26 @@ export const update = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const swarm = await api.get<Swarm>("/swarm");
-    const named = values.name === undefined ? swarm.Spec.Labels : withClusterName(swarm.Spec.Labels, values.name);
-    const labels = applyEncryptionFlags(named, values);
-    const isCacheOn = values["image-cache"];
-    const Labels = isCacheOn === undefined ? labels : { ...labels, "skein.image-cache": String(isCacheOn) };
+    const labelsWithName =
+      values.name === undefined ? swarm.Spec.Labels : withClusterName(swarm.Spec.Labels, values.name);
+    const labels = applyEncryptionFlags(labelsWithName, values);
+    const isImageCacheEnabled = values["image-cache"];
+    const Labels =
+      isImageCacheEnabled === undefined ? labels : { ...labels, "skein.image-cache": String(isImageCacheEnabled) };
     const spec = { ...applySwarmFlags(swarm.Spec, values), Labels };
-    const isAutolocked = values.autolock ?? swarm.Spec.EncryptionConfig?.AutoLockManagers ?? false;
+    const isAutolockEnabled = values.autolock ?? swarm.Spec.EncryptionConfig?.AutoLockManagers ?? false;
     const query = {
       version: String(swarm.Version.Index),
       rotateWorkerToken: "false",
       rotateManagerToken: "false",
       rotateManagerUnlockKey: "false",
     };
-    await api.post("/swarm/update", { query, body: { ...spec, EncryptionConfig: { AutoLockManagers: isAutolocked } } });
+    await api.post("/swarm/update", {
+      query,
+      body: { ...spec, EncryptionConfig: { AutoLockManagers: isAutolockEnabled } },
+    });
     terminal.print("Swarm updated.\n");
-    const isEnablingAutolock = isAutolocked && swarm.Spec.EncryptionConfig?.AutoLockManagers !== true;
+    const isEnablingAutolock = isAutolockEnabled && swarm.Spec.EncryptionConfig?.AutoLockManagers !== true;
     const instructions = isEnablingAutolock ? await fetchUnlockInstructions(api) : undefined;
     if (instructions !== undefined) terminal.print(instructions.text);
     return 0;

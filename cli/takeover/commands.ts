@@ -19,7 +19,7 @@ import { archivePath } from "./scripts.ts";
 import { removeSecretReader } from "./secrets.ts";
 import { readState, type State, writeState } from "./state.ts";
 import {
-  discardUnusedRecord,
+  discardOutdatedState,
   getFinishSteps,
   getStartSteps,
   getSwitchBackSteps,
@@ -81,8 +81,8 @@ export const start = command({
   arguments: { min: 1 },
   run: async (context, values, names) => {
     const takeover = await connect(context, values, names);
-    await runLocked(takeover, "start", async () => {
-      await discardUnusedRecord(takeover);
+    await runWithLock(takeover, "start", async () => {
+      await discardOutdatedState(takeover);
       const { phase } = takeover.state;
       if (phase === "finishing" || phase === "finished") throw new CliError(describePhase(phase));
       if (phase === "skein") return;
@@ -115,7 +115,7 @@ export const back = command({
   arguments: { min: 1 },
   run: async (context, values, names) => {
     const takeover = await connect(context, values, names);
-    await runLocked(takeover, "back", async () => {
+    await runWithLock(takeover, "back", async () => {
       const { phase } = takeover.state;
       if (phase === "finishing" || phase === "finished" || !takeover.hasState) throw new CliError(describePhase(phase));
       if (phase === "swarm") return await removeSecretReader(takeover);
@@ -148,7 +148,7 @@ export const finish = command({
     if (!isSwarmRemoved(takeover.state)) {
       // Hold the lock only while saving the decision to finish the takeover. The lock is stored in Docker Swarm, and
       // the later steps remove Docker Swarm.
-      await runLocked(takeover, "finish", async () => {
+      await runWithLock(takeover, "finish", async () => {
         if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase));
         const container = await findContainer(takeover, (side) => side === "Swarm");
         if (container !== undefined)
@@ -238,7 +238,7 @@ async function connect(
  * Runs `work` under the takeover lock. If `takeover start` and `takeover back` ran concurrently, a service could run in
  * both clusters.
  */
-async function runLocked(takeover: Connection, name: string, work: () => Promise<void>): Promise<void> {
+async function runWithLock(takeover: Connection, name: string, work: () => Promise<void>): Promise<void> {
   if (isSwarmRemoved(takeover.state)) throw new CliError(describePhase(takeover.state.phase));
   await withLock(takeover.session, takeover.swarm, `takeover ${name}`, async (lock) => {
     takeover.state = (await readState(takeover.manager.host)) ?? takeover.state;

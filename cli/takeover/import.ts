@@ -96,7 +96,7 @@ export async function importObjects(
   // The predefined networks have the same names in Skein.
   for (const { Id, Name } of snapshot.networks) ids[Id] = Name;
   const ingress = networks.find(({ Ingress }) => Ingress);
-  const keepsIngress = ingress !== undefined && isSuitableIngress(ingress, snapshot);
+  const keepsIngress = ingress !== undefined && canKeepIngressNetwork(ingress, snapshot);
   if (ingress !== undefined && !keepsIngress)
     await withErrorPrefix("the ingress network", () => skein.delete(`/networks/${ingress.Id}`));
   for (const network of getUserNetworks(snapshot)) {
@@ -168,9 +168,9 @@ export async function abandonUnusedCopies({ skein, state, session }: Takeover, {
  * Whether Skein's ingress network can be kept. By default, it uses the first subnet of the address pool. In a Swarm
  * with an older or a custom ingress network, another network may already use that subnet.
  */
-function isSuitableIngress(ingress: Network, snapshot: Snapshot): boolean {
-  const needed = getUserNetworks(snapshot).flatMap(listIpv4Subnets);
-  const hasOverlap = listIpv4Subnets(ingress).some((own) => needed.some((other) => overlaps(own, other)));
+function canKeepIngressNetwork(ingress: Network, snapshot: Snapshot): boolean {
+  const importedSubnets = getUserNetworks(snapshot).flatMap(listIpv4Subnets);
+  const hasOverlap = listIpv4Subnets(ingress).some((own) => importedSubnets.some((other) => overlaps(own, other)));
   return !hasOverlap && (hasEncryptedIngress([ingress]) || !hasEncryptedIngress(snapshot.networks));
 }
 

@@ -5,14 +5,14 @@ import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { createPlan } from "./plan.ts";
 import type { Snapshot } from "./snapshot.ts";
 import {
-  applyStage,
-  getStages,
+  applyScalingStep,
+  getScalingSteps,
   recordService,
   toStoppedSkeinSpec,
   toStoppedSwarmSpec,
   translateSpec,
 } from "./specs.ts";
-import { getNextStage } from "./switch.ts";
+import { getNextScalingStep } from "./switch.ts";
 
 const meta = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
 
@@ -130,7 +130,7 @@ describe("stages", () => {
   ])(
     "computes the scaling steps (volume %s, %i replicas, nodes %s, expected steps %s)",
     (source, replicas, layout, expected) => {
-      const stages = getStages(recordService(createService(replicas, source), createTasks(layout)));
+      const stages = getScalingSteps(recordService(createService(replicas, source), createTasks(layout)));
       expect(stages?.map(({ replicas, nodes }) => `${replicas}:${nodes?.join("") ?? "any"}`).join(" ")).toBe(expected);
     },
   );
@@ -138,12 +138,12 @@ describe("stages", () => {
   it("adds a replica only after the previous replica has been assigned to a node", () => {
     const record = recordService(createService(2, "data"), createTasks("ba"));
     const stage = { replicas: 1, nodes: ["b"] };
-    expect(getNextStage(record, toStoppedSwarmSpec(record.spec), [])).toEqual(stage);
-    const first = applyStage(record.spec, stage, ["a", "b", "c"]);
+    expect(getNextScalingStep(record, toStoppedSwarmSpec(record.spec), [])).toEqual(stage);
+    const first = applyScalingStep(record.spec, stage, ["a", "b", "c"]);
     expect(first.TaskTemplate.Placement?.Constraints).toEqual(["node.id!=a", "node.id!=c"]);
-    expect(getNextStage(record, first, [])).toBeUndefined();
-    expect(getNextStage(record, first, createTasks("b"))).toEqual({ replicas: 2, nodes: ["b", "a"] });
-    expect(getNextStage(record, record.spec, createTasks("b"))).toBeUndefined();
+    expect(getNextScalingStep(record, first, [])).toBeUndefined();
+    expect(getNextScalingStep(record, first, createTasks("b"))).toEqual({ replicas: 2, nodes: ["b", "a"] });
+    expect(getNextScalingStep(record, record.spec, createTasks("b"))).toBeUndefined();
   });
 });
 

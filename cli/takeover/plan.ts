@@ -10,7 +10,7 @@ import { withHostName as withName } from "../machine/checks.ts";
 import { describeHealthProblem, getNodeName } from "../machine/cluster.ts";
 import { getOrchestrator, getServiceName, getUserNetworks, listIpv4Subnets, type Snapshot } from "./snapshot.ts";
 import {
-  getStages,
+  getScalingSteps,
   isActive,
   isEngineSocket,
   isJob,
@@ -42,7 +42,7 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
       ({ service, target }) =>
         `service ${service}: ${target} is an anonymous volume, whose files are lost when the task is replaced`,
     );
-  const anonymousFix = "Move the files to a named volume, or pass --discard-anonymous-volumes";
+  const anonymousVolumeHint = "Move the files to a named volume, or pass --discard-anonymous-volumes";
   const named = Map.groupBy(
     mounts.filter(({ name }) => !isAnonymousVolumeName(name)),
     ({ name }) => name,
@@ -62,7 +62,9 @@ export function createPlan(snapshot: Snapshot, options: { readonly discardsAnony
           : ["plugin services are not supported. Remove the service"],
       ),
     ),
-    ...(options.discardsAnonymousVolumes ? [] : anonymousVolumeMessages.map((text) => `${text}. ${anonymousFix}`)),
+    ...(options.discardsAnonymousVolumes
+      ? []
+      : anonymousVolumeMessages.map((text) => `${text}. ${anonymousVolumeHint}`)),
   ];
   const warnings = [
     ...listWarnings(snapshot, services),
@@ -189,7 +191,7 @@ function hasFinishedTask({ spec, running }: ServiceRecord, tasks: readonly Task[
 }
 
 export function describePlacementProblem(record: ServiceRecord): string | undefined {
-  if (getStages(record) !== undefined) return undefined;
+  if (getScalingSteps(record) !== undefined) return undefined;
   const [found, replicas] = [Object.keys(record.slots).length, record.spec.Mode.Replicated?.Replicas];
   return found === replicas
     ? "volumes with {{.Task.Slot}} need consecutive slot numbers, and either one node for all replicas or a separate node for each replica"

@@ -61,7 +61,7 @@ export function hasNodeData({ TaskTemplate }: ServiceSpec): boolean {
  * One scaling step: a replica count, and the nodes that may run the service's tasks after the step. If `nodes` is
  * undefined, all nodes are allowed.
  */
-export interface Stage {
+export interface ScalingStep {
   readonly replicas: number;
   readonly nodes?: readonly string[];
 }
@@ -72,7 +72,7 @@ export interface Stage {
  * choose the node that has the fewest tasks of the service. Each step therefore adds one replica and allows one more
  * node, which has the same effect.
  */
-export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | undefined {
+export function getScalingSteps({ spec, slots }: ServiceRecord): readonly ScalingStep[] | undefined {
   const replicas = spec.Mode.Replicated?.Replicas ?? 0;
   const nodesInSlotOrder = Object.values(slots);
   const nodes = [...new Set(nodesInSlotOrder)];
@@ -91,7 +91,11 @@ export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | un
  * Returns the service spec for one scaling step. Constraints cannot express "or", so the allowed nodes are selected by
  * excluding all other nodes.
  */
-export function applyStage(spec: ServiceSpec, { replicas, nodes }: Stage, allNodes: readonly string[]): ServiceSpec {
+export function applyScalingStep(
+  spec: ServiceSpec,
+  { replicas, nodes }: ScalingStep,
+  allNodes: readonly string[],
+): ServiceSpec {
   const excludedNodeIds = allNodes.filter((id) => nodes !== undefined && !nodes.includes(id));
   const { Placement = {} } = spec.TaskTemplate;
   const Constraints = [...(Placement.Constraints ?? []), ...excludedNodeIds.map((id) => `node.id!=${id}`)];

@@ -3,7 +3,7 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { toStoppedSwarmSpec } from "./specs.ts";
 import type { State } from "./state.ts";
-import { discardUnusedRecord, saveSkeinState } from "./steps.ts";
+import { discardOutdatedState, saveSkeinState } from "./steps.ts";
 import type { Takeover } from "./takeover.ts";
 
 const spec: ServiceSpec = {
@@ -52,7 +52,7 @@ it.each([
   ["starting", "Skein is active", createTakeover("starting", "active", "active")],
   ["returning", "Swarm has a temporary spec", createTakeover("returning", "active", "pause", toStoppedSwarmSpec(spec))],
 ])("continues an interrupted takeover from the phase %s when %s", async (phase, _, takeover) => {
-  await discardUnusedRecord(takeover);
+  await discardOutdatedState(takeover);
   expect(takeover.state.phase).toBe(phase);
 });
 

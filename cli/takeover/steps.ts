@@ -16,8 +16,8 @@ import {
   isSkeinActive,
   isSwarmPaused,
   listSwitchedServices,
+  type Orchestrator,
   restoreSpecs,
-  type Side,
   startServices,
   stopSkein,
   stopSwarm,
@@ -57,12 +57,12 @@ export async function saveSwarmState(
  * running since the interruption. The saved specs and task locations may therefore be out of date, because of a
  * deployment or a rescheduled task.
  */
-export async function discardUnusedRecord(takeover: Takeover): Promise<void> {
+export async function discardOutdatedState(takeover: Takeover): Promise<void> {
   const { phase } = takeover.state;
   if (phase !== "starting" && phase !== "returning") return;
   const services = await takeover.swarm.get<readonly Service[]>("/services");
-  const isChanged = services.some(({ Spec }) => Spec.Labels?.[switchLabel] !== undefined);
-  if (isChanged || (await isSwarmPaused(takeover)) || (await isSkeinActive(takeover))) return;
+  const hasModifiedSwarmSpecs = services.some(({ Spec }) => Spec.Labels?.[switchLabel] !== undefined);
+  if (hasModifiedSwarmSpecs || (await isSwarmPaused(takeover)) || (await isSkeinActive(takeover))) return;
   await takeover.save({ phase: "swarm" });
 }
 
@@ -165,14 +165,14 @@ export function getSwitchBackSteps(takeover: Takeover): readonly Step[] {
  * Returns the saved services, each with the nodes on which its replicas last ran. The nodes are looked up again,
  * because either orchestrator may have moved a replica and its data.
  */
-async function locateReplicas(takeover: Takeover, side: Side): Promise<readonly ServiceRecord[]> {
+async function locateReplicas(takeover: Takeover, orchestrator: Orchestrator): Promise<readonly ServiceRecord[]> {
   const { state } = takeover;
-  const api = getApi(takeover, side);
+  const api = getApi(takeover, orchestrator);
   const [services, tasks] = await Promise.all([
     api.get<readonly Service[]>("/services"),
     api.get<readonly Task[]>("/tasks"),
   ]);
-  const copies = side === "Skein" ? await api.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false") : [];
+  const copies = orchestrator === "Skein" ? await api.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false") : [];
   const toSwarmId = (id = ""): string => Object.keys(state.nodes).find((swarmId) => state.ids[swarmId] === id) ?? id;
   const problems: string[] = [];
   const locatedServices = state.services.map((record) => {
@@ -189,7 +189,7 @@ async function locateReplicas(takeover: Takeover, side: Side): Promise<readonly 
       const task = started.findLast(({ Slot }) => `${Slot}` === slot);
       // On Swarm, consider only running tasks. Swarm's task history includes tasks from before the takeover, and the
       // data may have moved from their nodes since then.
-      const isCurrent = task !== undefined && (side === "Skein" || isRunning(task));
+      const isCurrent = task !== undefined && (orchestrator === "Skein" || isRunning(task));
       slots[slot] = isCurrent ? toSwarmId(task.NodeID) : before;
       const outdatedCopy = copies.find(
         ({ NodeID, Stale, Services }) => Stale && Services.includes(Name) && toSwarmId(NodeID) === slots[slot],
@@ -199,14 +199,14 @@ async function locateReplicas(takeover: Takeover, side: Side): Promise<readonly 
           `service ${Name}: the copy of ${outdatedCopy.Name} on ${outdatedCopy.Hostname} is outdated. Start the service in Skein first`,
         );
     }
-    const inactive = takeover.members.find(
-      ({ id }) => side === "Skein" && Object.values(slots).includes(id) && state.nodes[id]?.isActive === false,
+    const inactiveMember = takeover.members.find(
+      ({ id }) => orchestrator === "Skein" && Object.values(slots).includes(id) && state.nodes[id]?.isActive === false,
     );
     problems.push(
       ...withName(`service ${Name}`, [
         describePlacementProblem({ ...record, slots }),
-        inactive &&
-          `its data is on ${inactive.hostname}, which is not active in Swarm. Move the data with \`skein service move\``,
+        inactiveMember &&
+          `its data is on ${inactiveMember.hostname}, which is not active in Swarm. Move the data with \`skein service move\``,
       ]),
     );
     return { ...record, slots };

@@ -7,15 +7,15 @@ import type { NodeApi } from "../machine/node-api.ts";
 import { getCliMessage, waitFor } from "../machine/session.ts";
 import { getOrchestrator, getServiceName, listContainers } from "./snapshot.ts";
 import {
-  applyStage,
+  applyScalingStep,
   getPublishedPorts,
-  getStages,
+  getScalingSteps,
   hasNodeData,
   isActive,
   isJob,
   isRunning,
+  type ScalingStep,
   type ServiceRecord,
-  type Stage,
   toStoppedSkeinSpec,
   toStoppedSwarmSpec,
   translateSpec,
@@ -24,10 +24,10 @@ import type { Takeover } from "./takeover.ts";
 
 /* The steps that move the running services from one orchestrator to the other. */
 
-export type Side = "Swarm" | "Skein";
+export type Orchestrator = "Swarm" | "Skein";
 
-export function getApi({ swarm, skein }: Takeover, side: Side): NodeApi {
-  return side === "Swarm" ? swarm : skein;
+export function getApi({ swarm, skein }: Takeover, orchestrator: Orchestrator): NodeApi {
+  return orchestrator === "Swarm" ? swarm : skein;
 }
 
 /**
@@ -59,8 +59,10 @@ export async function stopSkein(takeover: Takeover): Promise<void> {
 
 /** Whether Skein's nodes are active. This is true from `startServices` until `stopSkein` has paused all nodes. */
 export async function isSkeinActive({ skein, state: { nodes, ids } }: Takeover): Promise<boolean> {
-  const switched = Object.entries(nodes).flatMap(([swarmId, { isActive }]) => (isActive ? [ids[swarmId]] : []));
-  return (await listNodes(skein)).some(({ ID, Spec }) => switched.includes(ID) && Spec.Availability === "active");
+  const switchedNodeIds = Object.entries(nodes).flatMap(([swarmId, { isActive }]) => (isActive ? [ids[swarmId]] : []));
+  return (await listNodes(skein)).some(
+    ({ ID, Spec }) => switchedNodeIds.includes(ID) && Spec.Availability === "active",
+  );
 }
 
 /** Whether Swarm's nodes are paused. This is true from the start of `stopSwarm` until the nodes are reactivated. */
@@ -72,11 +74,15 @@ export async function isSwarmPaused({ swarm, state }: Takeover): Promise<boolean
  * Sets the availability of the nodes that were originally active in Swarm. In the cluster that is not running the
  * services, the nodes stay paused.
  */
-async function setAvailability(takeover: Takeover, side: Side, Availability: "active" | "pause"): Promise<void> {
+async function setAvailability(
+  takeover: Takeover,
+  orchestrator: Orchestrator,
+  Availability: "active" | "pause",
+): Promise<void> {
   const { nodes, ids } = takeover.state;
   for (const [swarmId, { isActive }] of Object.entries(nodes)) {
-    const id = side === "Swarm" ? swarmId : (ids[swarmId] ?? swarmId);
-    if (isActive) await updateNode(getApi(takeover, side), id, (spec) => ({ ...spec, Availability }));
+    const id = orchestrator === "Swarm" ? swarmId : (ids[swarmId] ?? swarmId);
+    if (isActive) await updateNode(getApi(takeover, orchestrator), id, (spec) => ({ ...spec, Availability }));
   }
 }
 
@@ -84,13 +90,13 @@ async function setAvailability(takeover: Takeover, side: Side, Availability: "ac
  * Waits until the stopped services can no longer write to a volume. This covers all tasks in the source cluster, and
  * the tasks of stopped services in the target cluster.
  */
-export async function waitUntilStopped(takeover: Takeover, source: Side, target: Side): Promise<void> {
+export async function waitUntilStopped(takeover: Takeover, source: Orchestrator, target: Orchestrator): Promise<void> {
   const services = await getApi(takeover, target).get<readonly Service[]>("/services");
   const stoppedServices = services.filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped");
   await waitFor(takeover.session, "the containers to stop", takeover.timeoutMs, async () => {
     // The tasks are checked first, because an active task can still start a container.
     const [sourceTasks, targetTasks] = await Promise.all(
-      [source, target].map((side) => getApi(takeover, side).get<readonly Task[]>("/tasks")),
+      [source, target].map((orchestrator) => getApi(takeover, orchestrator).get<readonly Task[]>("/tasks")),
     );
     const tasks = [
       ...(sourceTasks ?? []).filter(({ ServiceID }) => ServiceID),
@@ -99,7 +105,7 @@ export async function waitUntilStopped(takeover: Takeover, source: Side, target:
     const activeTask = tasks.find(isActive);
     const container = await findContainer(
       takeover,
-      (side, name) => side === source || stoppedServices.some(({ Spec }) => Spec.Name === name),
+      (orchestrator, name) => orchestrator === source || stoppedServices.some(({ Spec }) => Spec.Name === name),
     );
     return container ?? (activeTask && `task ${activeTask.ID} is ${activeTask.Status.State}`);
   });
@@ -108,14 +114,14 @@ export async function waitUntilStopped(takeover: Takeover, source: Side, target:
 /** Describes a running task container that matches the predicate. Throws if any engine does not respond. */
 export async function findContainer(
   { members }: Takeover,
-  matches: (side: Side, service: string) => boolean,
+  matches: (orchestrator: Orchestrator, service: string) => boolean,
 ): Promise<string | undefined> {
   const found = await Promise.all(
     members.map(async ({ engine, hostname }) =>
       (await listContainers(engine)).flatMap((container) => {
-        const [side, name = ""] = [getOrchestrator(container), getServiceName(container)];
-        return side !== undefined && matches(side, name)
-          ? `${side} still runs a container of ${name} on ${hostname}`
+        const [orchestrator, name = ""] = [getOrchestrator(container), getServiceName(container)];
+        return orchestrator !== undefined && matches(orchestrator, name)
+          ? `${orchestrator} still runs a container of ${name} on ${hostname}`
           : [];
       }),
     ),
@@ -124,12 +130,12 @@ export async function findContainer(
 }
 
 /** Starts the services, restricted to the nodes that have their data, and waits until their tasks run. */
-export async function startServices(takeover: Takeover, side: Side): Promise<void> {
-  await setAvailability(takeover, side, "active");
-  const api = getApi(takeover, side);
-  const records = listSwitchedServices(takeover).map((record) => translateRecord(takeover, side, record));
+export async function startServices(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
+  await setAvailability(takeover, orchestrator, "active");
+  const api = getApi(takeover, orchestrator);
+  const records = listSwitchedServices(takeover).map((record) => translateRecord(takeover, orchestrator, record));
   const allNodes = (await listNodes(api)).map(({ ID }) => ID);
-  await waitFor(takeover.session, `the services to start in ${side}`, takeover.timeoutMs, async () => {
+  await waitFor(takeover.session, `the services to start in ${orchestrator}`, takeover.timeoutMs, async () => {
     const [services, tasks] = await Promise.all([
       api.get<readonly Service[]>("/services"),
       api.get<readonly Task[]>("/tasks"),
@@ -138,12 +144,12 @@ export async function startServices(takeover: Takeover, side: Side): Promise<voi
     for (const record of records) {
       const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
       const own = tasks.filter(({ ServiceID }) => ServiceID === service?.ID);
-      const stage = service && getNextStage(record, service.Spec, own);
+      const stage = service && getNextScalingStep(record, service.Spec, own);
       if (service !== undefined && stage !== undefined) {
-        const spec = applyStage(record.spec, stage, allNodes);
+        const spec = applyScalingStep(record.spec, stage, allNodes);
         // Skip Skein's check for port conflicts. Skein's list of a host's listening ports may still include ports that
         // Swarm has just released.
-        const Labels = { ...spec.Labels, ...(side === "Skein" && { "skein.take-ports": "true" }) };
+        const Labels = { ...spec.Labels, ...(orchestrator === "Skein" && { "skein.take-ports": "true" }) };
         await writeSpec(api, service, { ...spec, Labels });
       }
       const obstacle = service === undefined ? "the service was removed" : describeProgress(record, own);
@@ -157,8 +163,12 @@ export async function startServices(takeover: Takeover, side: Side): Promise<voi
  * Returns the next scaling step, or undefined if there is nothing to apply yet. A step is applied only after all tasks
  * from the previous step have been assigned to a node.
  */
-export function getNextStage(record: ServiceRecord, current: ServiceSpec, tasks: readonly Task[]): Stage | undefined {
-  const stages = getStages(record);
+export function getNextScalingStep(
+  record: ServiceRecord,
+  current: ServiceSpec,
+  tasks: readonly Task[],
+): ScalingStep | undefined {
+  const stages = getScalingSteps(record);
   if (stages === undefined) throw new CliError(`failed to determine which nodes store the data of ${record.spec.Name}`);
   const switchState = current.Labels?.[switchLabel];
   if (switchState !== "starting") return switchState === "stopped" ? stages[0] : undefined;
@@ -182,11 +192,14 @@ function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readon
 }
 
 /** Restores the original service specs. Neither orchestrator restarts a task when a constraint is removed. */
-export async function restoreSpecs(takeover: Takeover, side: Side): Promise<void> {
+export async function restoreSpecs(takeover: Takeover, orchestrator: Orchestrator): Promise<void> {
   const specs = new Map(
-    listSwitchedServices(takeover).map((record) => [record.spec.Name, translateRecord(takeover, side, record).spec]),
+    listSwitchedServices(takeover).map((record) => [
+      record.spec.Name,
+      translateRecord(takeover, orchestrator, record).spec,
+    ]),
   );
-  await updateServices(getApi(takeover, side), ({ Name, Labels }) =>
+  await updateServices(getApi(takeover, orchestrator), ({ Name, Labels }) =>
     Labels?.[switchLabel] === "starting" ? specs.get(Name) : undefined,
   );
 }
@@ -199,8 +212,12 @@ export function listSwitchedServices({ state }: Takeover): readonly ServiceRecor
   return state.services.filter(({ spec }) => !isJob(spec));
 }
 
-function translateRecord({ state: { ids } }: Takeover, side: Side, record: ServiceRecord): ServiceRecord {
-  if (side === "Swarm") return record;
+function translateRecord(
+  { state: { ids } }: Takeover,
+  orchestrator: Orchestrator,
+  record: ServiceRecord,
+): ServiceRecord {
+  if (orchestrator === "Swarm") return record;
   const slots = Object.entries(record.slots).map(([slot, id]) => [slot, ids[id] ?? id]);
   return { ...record, spec: translateSpec(record.spec, ids), slots: Object.fromEntries(slots) };
 }

@@ -16,7 +16,7 @@ interface Options {
 
 /** The work limit for one template, in characters of output. */
 const maxCost = 100_000_000;
-const stepCost = 100;
+const costPerStep = 100;
 
 /** Renders a `--format` template with `data`. */
 export function render(source: string, data: unknown, { strict = false, sanitize }: Options = {}): string {
@@ -47,7 +47,7 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
     getField,
     getEntries,
     callMethod,
-    countSteps: (steps) => addCost(steps * stepCost),
+    countSteps: (steps) => addCost(steps * costPerStep),
     countOutput: addCost,
     format: (value, pipe) => formatGoValue(isGeneratedText(pipe) ? value : mapStrings(value, sanitize)),
     callFunction: (name, args) => {
@@ -57,7 +57,7 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
         isLiteral || !isStringFunction(name) ? value : mapStrings(value, sanitize),
       );
       const result = callTemplateFunction(name, values);
-      addCost(stepCost + (typeof result === "string" ? result.length : 0));
+      addCost(costPerStep + (typeof result === "string" ? result.length : 0));
       return result;
     },
   };

@@ -12,8 +12,8 @@ export function parseDuration(text: string): number {
 export function formatDuration(nanos: number): string {
   if (nanos === 0) return "0s";
   if (nanos < 0) return `-${formatDuration(-nanos)}`;
-  const subSecond = (["ns", "µs", "ms"] as const).find((_, index) => nanos < 10 ** (3 * (index + 1)));
-  if (subSecond !== undefined) return `${nanos / (nanosPerUnit[subSecond] ?? 1)}${subSecond}`;
+  const subSecondUnit = (["ns", "µs", "ms"] as const).find((_, index) => nanos < 10 ** (3 * (index + 1)));
+  if (subSecondUnit !== undefined) return `${nanos / (nanosPerUnit[subSecondUnit] ?? 1)}${subSecondUnit}`;
   const hours = Math.floor(nanos / 3_600e9);
   const minutes = Math.floor((nanos % 3_600e9) / 60e9);
   const seconds = (nanos % 60e9) / 1e9;

@@ -24,8 +24,8 @@ export function indentContinuationLines(text: string): string {
 /** Like `escapeControls`, but preserves color codes in container logs. */
 export function escapeLogText(text: string): string {
   return text.replace(controlOrColorPattern, (found) => {
-    const isKept = found.startsWith("\u001b[") || found.endsWith("\n") || found === "\t";
-    return isKept ? found : escapeCharacter(found.slice(0, 1)) + found.slice(1);
+    const isAllowedSequence = found.startsWith("\u001b[") || found.endsWith("\n") || found === "\t";
+    return isAllowedSequence ? found : escapeCharacter(found.slice(0, 1)) + found.slice(1);
   });
 }
 

@@ -16,8 +16,10 @@ export function withoutDigest(image: string): string {
 /** Returns the registry key under which the image's credentials are stored. */
 export function getRegistry(image: string): string {
   const [first = "", ...rest] = image.split("/");
-  const isHost = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
-  return isHost && first !== "docker.io" && first !== "index.docker.io" ? first : "https://index.docker.io/v1/";
+  const hasRegistryHost = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
+  return hasRegistryHost && first !== "docker.io" && first !== "index.docker.io"
+    ? first
+    : "https://index.docker.io/v1/";
 }
 
 /** Whether a Docker Engine would accept the text as an image reference. */

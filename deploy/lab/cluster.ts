@@ -20,12 +20,16 @@ export async function formCluster(hosts: readonly HostPlan[], reportProgress: (a
   const seedManager = await waitForManager(managers);
   const newHosts = membership.filter(({ host, member }) => !member && host !== seedManager).map(({ host }) => host);
   await join(seedManager, newHosts, reportProgress);
-  let ready = 0;
-  const options = { what: `${hosts.length} nodes to be ready`, timeoutMs: joinTimeoutMs, progress: () => ready };
+  let readyNodeCount = 0;
+  const options = {
+    what: `${hosts.length} nodes to be ready`,
+    timeoutMs: joinTimeoutMs,
+    progress: () => readyNodeCount,
+  };
   await until(options, async () => {
-    ready = await countReadyNodes(seedManager);
-    reportProgress(`${ready} of ${hosts.length} nodes ready`);
-    return ready >= hosts.length;
+    readyNodeCount = await countReadyNodes(seedManager);
+    reportProgress(`${readyNodeCount} of ${hosts.length} nodes ready`);
+    return readyNodeCount >= hosts.length;
   });
 }
 

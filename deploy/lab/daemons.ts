@@ -96,7 +96,7 @@ type ProgressReporter = (message: string) => void;
  * A starting daemon is making progress if it has used this much more CPU time, in hundredths of a second. An idle
  * daemon uses less than this between two checks.
  */
-const cpuProgressStep = 50;
+const minCpuTimeForProgress = 50;
 
 interface Daemon {
   readonly daemon: "engine" | "agent";
@@ -113,19 +113,22 @@ async function waitForDaemon(
   const description = `the ${daemon} on ${host.name} (log: ${log})`;
   let missedChecks = 0;
   let cpuTime = 0;
-  await until({ what: description, timeoutMs, progress: () => Math.floor(cpuTime / cpuProgressStep) }, async () => {
-    if (await respondsToPing(socket)) return true;
-    reportProgress(`waiting for the ${daemon} on ${host.name}`);
-    const daemonProcess = findHostProcesses(readProcesses(), host)[daemon];
-    cpuTime = daemonProcess === undefined ? cpuTime : readCpuTime(daemonProcess.pid);
-    missedChecks = daemonProcess === undefined ? missedChecks + 1 : 0;
-    // Tolerate a missing process for several checks, because the shell that starts the daemon may not have called exec
-    // yet.
-    if (missedChecks < maxMissedChecks) return false;
-    throw new Error(
-      `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,
-    );
-  });
+  await until(
+    { what: description, timeoutMs, progress: () => Math.floor(cpuTime / minCpuTimeForProgress) },
+    async () => {
+      if (await respondsToPing(socket)) return true;
+      reportProgress(`waiting for the ${daemon} on ${host.name}`);
+      const daemonProcess = findHostProcesses(readProcesses(), host)[daemon];
+      cpuTime = daemonProcess === undefined ? cpuTime : readCpuTime(daemonProcess.pid);
+      missedChecks = daemonProcess === undefined ? missedChecks + 1 : 0;
+      // Tolerate a missing process for several checks, because the shell that starts the daemon may not have called exec
+      // yet.
+      if (missedChecks < maxMissedChecks) return false;
+      throw new Error(
+        `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,
+      );
+    },
+  );
 }
 
 function readLastLines(path: string, lines: number): string {

@@ -70,7 +70,7 @@ export function buildHostCommand(host: HostPlan, argv: readonly string[]): reado
  * host.
  */
 function buildEnvironment(host: HostPlan): readonly string[] {
-  const inherited = ["HOME", "USER", "TERM", "LANG", "DOCKER_MIN_API_VERSION"].flatMap((name) => {
+  const inheritedVariables = ["HOME", "USER", "TERM", "LANG", "DOCKER_MIN_API_VERSION"].flatMap((name) => {
     const value = process.env[name];
     return value === undefined ? [] : [`${name}=${value}`];
   });
@@ -78,7 +78,7 @@ function buildEnvironment(host: HostPlan): readonly string[] {
   const engine = host.engineDirectory === undefined ? "" : `${host.engineDirectory}:`;
   const path = `/run/bin:${dirname(process.execPath)}:${repositoryRoot}/node_modules/.bin:${engine}${systemPath}:/run/busybox`;
   return [
-    ...inherited,
+    ...inheritedVariables,
     `PATH=${path}`,
     `TMPDIR=${host.stateDirectory}`,
     `${labMarkerVariable}=${host.lab}/${host.name}`,

@@ -120,6 +120,6 @@ function findLabMarker(environment: string): string {
   return entry?.slice(labMarkerVariable.length + 1) ?? "";
 }
 
-function splitOnNul(zeroSeparated: string): readonly string[] {
-  return zeroSeparated.split("\0").filter((word) => word !== "");
+function splitOnNul(nulSeparatedText: string): readonly string[] {
+  return nulSeparatedText.split("\0").filter((word) => word !== "");
 }

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { attempt, CommandError, run } from "../tools/command.ts";
 
-const nonInteractive = { env: { DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C" } };
+const nonInteractiveOptions = { env: { DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C" } };
 const lockTimeoutArgs = ["-o", "DPkg::Lock::Timeout=120"];
 const policy = "/usr/sbin/policy-rc.d";
 const savedPolicy = `${policy}.before-skein`;
@@ -64,17 +64,17 @@ async function fetchPackages(names: readonly string[], directory: string): Promi
 /** Runs apt-get. If the packages are unknown or the download fails, updates the package lists and retries. */
 async function apt(args: readonly string[], names: readonly string[]): Promise<void> {
   const command = ["apt-get", ...lockTimeoutArgs, ...args];
-  if (await areAllAvailable(names)) {
-    const first = await attempt(command, nonInteractive);
+  if (await areAllPackagesAvailable(names)) {
+    const first = await attempt(command, nonInteractiveOptions);
     if (first.code === 0) return;
   }
-  await run(["apt-get", ...lockTimeoutArgs, "update"], nonInteractive);
-  const secondAttempt = await attempt(command, nonInteractive);
+  await run(["apt-get", ...lockTimeoutArgs, "update"], nonInteractiveOptions);
+  const secondAttempt = await attempt(command, nonInteractiveOptions);
   if (secondAttempt.code !== 0) throw new CommandError(["apt-get", ...args], secondAttempt);
 }
 
-async function areAllAvailable(names: readonly string[]): Promise<boolean> {
-  const { stdout } = await attempt(["apt-cache", "policy", ...names], nonInteractive);
+async function areAllPackagesAvailable(names: readonly string[]): Promise<boolean> {
+  const { stdout } = await attempt(["apt-cache", "policy", ...names], nonInteractiveOptions);
   const candidates = stdout.match(/^ {2}Candidate: (?!\(none\))/gm) ?? [];
   return candidates.length === names.length;
 }

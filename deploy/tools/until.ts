@@ -13,7 +13,7 @@ export interface PollOptions {
   readonly progress?: () => string | number;
 }
 
-const maxExtensions = 10;
+const maxTimeoutMultiplier = 10;
 
 /**
  * Polls until the result is neither undefined nor false, and returns it. Rejects after `timeoutMs` without progress.
@@ -29,7 +29,7 @@ export async function until<Result>(
     if (result !== undefined && result !== false) return result;
     const now = { at: realClock.monotonic(), progress: progress() };
     if (now.progress !== last.progress) last = now;
-    const hasTimedOut = now.at - last.at > timeoutMs || now.at - startedAt > maxExtensions * timeoutMs;
+    const hasTimedOut = now.at - last.at > timeoutMs || now.at - startedAt > maxTimeoutMultiplier * timeoutMs;
     if (hasTimedOut)
       throw new Error(`timed out after ${Math.round((now.at - startedAt) / 1_000)} s waiting for ${what}`);
     await wait(everyMs, new AbortController().signal);

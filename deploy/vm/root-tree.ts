@@ -38,10 +38,10 @@ const excludedPaths = [
 /** Returns the root file system of a distribution. The first call downloads about 200 MB and builds it in the cache. */
 export async function prepareRootTree(distribution: Distribution): Promise<RootTree> {
   const { suite, architecture } = distribution;
-  const isForeign = architecture !== (await run(["dpkg", "--print-architecture"])).stdout.trim();
-  const included = [...packages, `linux-image-${architecture}`, ...(isForeign ? ["?essential"] : [])];
+  const isForeignArchitecture = architecture !== (await run(["dpkg", "--print-architecture"])).stdout.trim();
+  const included = [...packages, `linux-image-${architecture}`, ...(isForeignArchitecture ? ["?essential"] : [])];
   const options = [
-    `--variant=${isForeign ? "extract" : "essential"}`,
+    `--variant=${isForeignArchitecture ? "extract" : "essential"}`,
     `--architectures=${architecture}`,
     ...included.map((name) => `--include=${name}`),
     ...excludedPaths.map((path) => `--dpkgopt=path-exclude=${path}`),
@@ -49,7 +49,7 @@ export async function prepareRootTree(distribution: Distribution): Promise<RootT
   const digest = createHash("sha256").update(options.join()).digest("hex").slice(0, 8);
   const root = `${vmCache}/${suite}-${architecture}-${digest}`;
   if (!existsSync(root)) await bootstrap(root, [...options, suite]);
-  return { ...distribution, isForeign, root, version: await readKernelVersion(root) };
+  return { ...distribution, isForeign: isForeignArchitecture, root, version: await readKernelVersion(root) };
 }
 
 async function bootstrap(root: string, options: readonly string[]): Promise<void> {

@@ -88,7 +88,7 @@ export async function startVm(options: VmOptions): Promise<Vm> {
   return vm;
 }
 
-interface Boot {
+interface BootFiles {
   readonly kernel: Kernel;
   readonly shares: readonly { readonly host: string; readonly guest: string; readonly tag: string }[];
 }
@@ -98,7 +98,7 @@ const bootModules = ["virtio_pci", "virtio_blk", "virtio_net", "9pnet_virtio", "
 
 async function buildInitramfs(
   workDirectory: string,
-  { kernel, shares, script }: Boot & { script: string },
+  { kernel, shares, script }: BootFiles & { script: string },
 ): Promise<string> {
   const root = `${workDirectory}/root`;
   for (const name of ["bin", "dev", "modules"]) await mkdir(`${root}/${name}`, { recursive: true });
@@ -114,7 +114,10 @@ async function buildInitramfs(
   return `${workDirectory}/initramfs`;
 }
 
-function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: Boot & { initramfs: string }): string[] {
+function buildQemuArguments(
+  options: VmOptions,
+  { kernel, shares, initramfs }: BootFiles & { initramfs: string },
+): string[] {
   const { disks = [], ports = [], memoryMebibytes = 1_024 } = options;
   const escapeCommas = (path: string): string => path.replaceAll(",", ",,");
   const portForwards = ports.map(({ host, guest }) => `,hostfwd=tcp:127.0.0.1:${host}-${guestAddress}:${guest}`);

@@ -62,10 +62,10 @@ function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   if (hasSameTasks(before, after)) return false;
   // Tasks restart if a container setting changes, or if the image is no longer pinned to a digest. A deploy keeps the
   // stored digest only if the rest of the task spec is unchanged.
-  return isUnpinned(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
+  return losesPinnedDigest(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
 }
 
-function isUnpinned(before: ServiceSpec, after: ServiceSpec): boolean {
+function losesPinnedDigest(before: ServiceSpec, after: ServiceSpec): boolean {
   return isUnpinnedFormOf(after.TaskTemplate.ContainerSpec.Image, before.TaskTemplate.ContainerSpec.Image);
 }
 

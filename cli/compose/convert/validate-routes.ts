@@ -11,7 +11,7 @@ type Labels = Readonly<Record<string, string>>;
 type Locate = (path: Path) => SourceLocation;
 
 /** Placeholder values for the required route keys. They allow each of the other keys to be validated separately. */
-const requiredKeys = { host: "placeholder.invalid", port: "80" } as const;
+const placeholderValues = { host: "placeholder.invalid", port: "80" } as const;
 
 /** Records an error at the line of each invalid key under `x-skein.http`. `locate` takes a path within the service. */
 export function checkRoutes(service: Service, compose: Compose, locate: Locate): void {
@@ -23,8 +23,11 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
     if (name === undefined) continue;
     names.add(name);
     const hostLabel = getRouteLabel(name, "host");
-    const minimalLabels = { [hostLabel]: requiredKeys.host, [getRouteLabel(name, "port")]: requiredKeys.port };
-    const host = { [hostLabel]: labels[hostLabel] ?? requiredKeys.host };
+    const minimalLabels = {
+      [hostLabel]: placeholderValues.host,
+      [getRouteLabel(name, "port")]: placeholderValues.port,
+    };
+    const host = { [hostLabel]: labels[hostLabel] ?? placeholderValues.host };
     // Validate `redirect-from` together with the route's hosts, because the hosts determine which values are valid.
     const needsHost = setting === "redirect-from" && findRouteError({ ...minimalLabels, ...host }) === undefined;
     const error =
@@ -89,8 +92,8 @@ function findRouteError(labels: Labels): string | undefined {
  */
 function locateKey(key: string, locate: Locate): SourceLocation {
   const [first = "", ...rest] = key.split(".");
-  const spellings = [[first, ...rest], [key], [first, rest.join(".")], key.split(/\.(?=[^.]*$)/)];
-  const locations = spellings.map((path) => locate(["x-skein", ...path]));
+  const candidatePaths = [[first, ...rest], [key], [first, rest.join(".")], key.split(/\.(?=[^.]*$)/)];
+  const locations = candidatePaths.map((path) => locate(["x-skein", ...path]));
   return (
     locations.find(({ source, path }) => source.locate(path).depth === path.length) ??
     locate(["x-skein", first, ...rest])

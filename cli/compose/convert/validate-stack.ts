@@ -69,8 +69,8 @@ function getNameError(name: string): string | undefined {
   if (!/^[a-zA-Z0-9](?:[-_A-Za-z0-9]*[A-Za-z0-9])?$/.test(name)) {
     return `invalid name "${name}": use only letters, digits, - and _, and start and end with a letter or digit`;
   }
-  const isShort = name.length <= limits.nameLengthMax;
-  return isShort ? undefined : `name "${name}" is longer than ${limits.nameLengthMax} characters`;
+  const isWithinLengthLimit = name.length <= limits.nameLengthMax;
+  return isWithinLengthLimit ? undefined : `name "${name}" is longer than ${limits.nameLengthMax} characters`;
 }
 
 /** Records an error at a path within the service. */
@@ -171,7 +171,7 @@ function checkFileReferences(
 }
 
 function checkPorts({ ports = [], deploy }: Service, reportError: ReportError): void {
-  const published = new Set<string>();
+  const seenPublishedPorts = new Set<string>();
   for (const port of distinctPorts(ports)) {
     const name = `${port.published}/${port.protocol ?? "tcp"}`;
     if (deploy?.endpoint_mode === "dnsrr" && port.mode !== "host") {
@@ -182,9 +182,9 @@ function checkPorts({ ports = [], deploy }: Service, reportError: ReportError): 
       );
     }
     if (port.published === undefined) continue;
-    if (published.has(name))
+    if (seenPublishedPorts.has(name))
       reportError(["ports"], `port ${name} is published twice with different target ports`, port);
-    published.add(name);
+    seenPublishedPorts.add(name);
   }
 }
 
@@ -242,9 +242,10 @@ interface Content {
 
 function checkContent(kind: "secret" | "config", object: FileObject, { location, read }: Content): void {
   const { file, content, environment, value } = object;
-  const origins = (["file", "content", "environment"] as const).filter((at) => object[at] !== undefined);
-  if (origins.length === 0) fail(location, "requires either file or external: true");
-  if (origins.length > 1) fail(location, `${origins.join(" and ")} cannot be combined: specify only one of them`);
+  const contentSourceKeys = (["file", "content", "environment"] as const).filter((at) => object[at] !== undefined);
+  if (contentSourceKeys.length === 0) fail(location, "requires either file or external: true");
+  if (contentSourceKeys.length > 1)
+    fail(location, `${contentSourceKeys.join(" and ")} cannot be combined: specify only one of them`);
   if (environment !== undefined && value === undefined) {
     fail(location, `environment variable ${environment} is not set`);
   }

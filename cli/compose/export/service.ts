@@ -166,9 +166,9 @@ function exportVolume(mount: Mount, file: Declarations): unknown {
     driver_opts: DriverConfig?.Options,
     labels: withoutStackLabels(Labels),
   };
-  const isNamed = Type === "volume" && Source !== undefined;
-  const source = isNamed ? file.declare("volumes", Source, isExternal ? undefined : settings) : Source;
-  file.omit({ "TmpfsOptions.Options": TmpfsOptions.Options, VolumeOptions: isNamed ? undefined : VolumeOptions });
+  const isNamedVolume = Type === "volume" && Source !== undefined;
+  const source = isNamedVolume ? file.declare("volumes", Source, isExternal ? undefined : settings) : Source;
+  file.omit({ "TmpfsOptions.Options": TmpfsOptions.Options, VolumeOptions: isNamedVolume ? undefined : VolumeOptions });
   const options = {
     consistency: mount.Consistency,
     bind: exportBindOptions(BindOptions),

@@ -108,8 +108,8 @@ function findClosingQuote(line: string, quote: string): number {
   for (let at = line.indexOf(quote); at >= 0; at = line.indexOf(quote, at + 1)) {
     // The last single quote on a line always closes the value, even after a backslash. This allows a path such as
     // 'C:\data\'.
-    const isLast = quote === "'" && line.indexOf(quote, at + 1) < 0;
-    if (isLast || !isEscaped(line, at)) return at;
+    const isLastSingleQuote = quote === "'" && line.indexOf(quote, at + 1) < 0;
+    if (isLastSingleQuote || !isEscaped(line, at)) return at;
   }
   return -1;
 }

@@ -54,8 +54,10 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   consumeBudget(location.source.budget, budgetPerCopiedLine * estimateLineCount(inheritedCompose.services[name] ?? {}));
   // An !override or !reset tag on a whole service discards the definition of that service in earlier files. The tag
   // does not discard values that the service inherits through `extends`.
-  const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
-  return removeDuplicates(mergeService(omitReplacedPaths(inheritedCompose, replaced).services?.[name] ?? {}, local));
+  const replacedPaths = origin.file.source.replaced.filter((path) => path.length > 2);
+  return removeDuplicates(
+    mergeService(omitReplacedPaths(inheritedCompose, replacedPaths).services?.[name] ?? {}, local),
+  );
 }
 
 const uniqueListPaths: readonly Path[] = [

@@ -89,8 +89,8 @@ function withAlias(service: Service, { networks, name }: Alias): Service {
   const entries = getNetworkKeys(service).map((network) => {
     const settings = service.networks?.[network] ?? null;
     const { aliases = [] } = settings ?? {};
-    const isNew = networks.includes(network) && !aliases.includes(name);
-    return [network, isNew ? { ...settings, aliases: [...aliases, name] } : settings] as const;
+    const needsAlias = networks.includes(network) && !aliases.includes(name);
+    return [network, needsAlias ? { ...settings, aliases: [...aliases, name] } : settings] as const;
   });
   return { ...service, networks: Object.fromEntries(entries) };
 }

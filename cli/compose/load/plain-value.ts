@@ -8,7 +8,7 @@ const maxEntries = 10_000;
 /**
  * The cost of processing one value after parsing. It is charged to the parse budget, which is measured in characters.
  */
-const valueCost = 100;
+const parseCostPerValue = 100;
 
 interface ConversionContext {
   readonly budget: ParseBudget;
@@ -49,7 +49,7 @@ export function toPlainValue(top: unknown, { budget, reject }: ConversionContext
       return anchorValue.value;
     }
     const before = budget.remaining;
-    consumeBudget(budget, valueCost);
+    consumeBudget(budget, parseCostPerValue);
     const value = isMap(node) ? mapping(node, at) : isSeq(node) ? list(node, at) : toScalar(node);
     if (isNode(node) && "anchor" in node && typeof node.anchor === "string") {
       anchors.set(node.anchor, { value, budget: before - budget.remaining });

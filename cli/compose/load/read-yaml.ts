@@ -21,7 +21,7 @@ interface YamlInput {
 /** The maximum file length. Even very large real-world files are only about a tenth of this size. */
 const maxFileLength = 1024 * 1024;
 /** The fixed cost of one file. It is charged to the parse budget in addition to the file's length. */
-const fileCost = 10_000;
+const parseCostPerFile = 10_000;
 
 /**
  * Parses YAML into plain values, resolving anchors and merge keys. Also returns a function that finds the position of
@@ -30,7 +30,7 @@ const fileCost = 10_000;
 export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): ParsedFile {
   const { name: file, path, text } = input;
   if (text.length > maxFileLength) throw new CliError(`${file}: file is longer than ${maxFileLength} characters`);
-  consumeBudget(context.budget, fileCost + text.length);
+  consumeBudget(context.budget, parseCostPerFile + text.length);
   const lines = new LineCounter();
   const rejectAt = (offset: number, reason: string): never => {
     const { line, col } = lines.linePos(offset);

@@ -67,8 +67,8 @@ export function findMisreadSpace(document: Document, text: string): YamlMistake 
       const startsLine = /(?:^|\n) *$/.test(text.slice(Math.max(0, start - 200), start));
       const index = source.search(unusualSpace);
       const isSeparator = startsLine && /^(?:-|[\w.-]+:)$/.test(source.slice(0, index));
-      const isAtEdge = /(?:^|\n *)$/.test(source.slice(0, index)) || source.slice(index + 1).trim() === "";
-      if (index < 0 || !(role === "key" || isAtEdge || isSeparator)) return undefined;
+      const isAtStartOrEndOfValue = /(?:^|\n *)$/.test(source.slice(0, index)) || source.slice(index + 1).trim() === "";
+      if (index < 0 || !(role === "key" || isAtStartOrEndOfValue || isSeparator)) return undefined;
       mistake = { offset: start + index, message: describeSpace(source.charAt(index)) };
       return visit.BREAK;
     },

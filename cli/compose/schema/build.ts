@@ -23,7 +23,7 @@ import {
  * not rejected until the image is built, because a compose file can also be deployed without building.
  */
 
-export type Build = ParserOutput<typeof longBuild> & {
+export type Build = ParserOutput<typeof buildLongSyntax> & {
   /**
    * The default build context. It is kept separate from `context` until all files are merged. Otherwise the default
    * could override an explicit value from another file.
@@ -59,9 +59,15 @@ function toEntries(mapping: Readonly<Record<string, string>>) {
   return Object.entries(mapping).map(([key, value]) => ({ key, value }));
 }
 
-const longSecret = record({ source: text, target: text, uid: stringOrNumber, gid: stringOrNumber, mode: fileMode });
-const secret: Parser<ParserOutput<typeof longSecret>> = (value, location) => {
-  const use = typeof value === "string" ? { source: value } : longSecret(value, location);
+const secretLongSyntax = record({
+  source: text,
+  target: text,
+  uid: stringOrNumber,
+  gid: stringOrNumber,
+  mode: fileMode,
+});
+const secret: Parser<ParserOutput<typeof secretLongSyntax>> = (value, location) => {
+  const use = typeof value === "string" ? { source: value } : secretLongSyntax(value, location);
   return use.source === undefined ? fail(location, "source is required") : use;
 };
 
@@ -69,7 +75,7 @@ const secret: Parser<ParserOutput<typeof longSecret>> = (value, location) => {
 const attestation: Parser<string> = (value, location) =>
   typeof value === "boolean" ? String(value) : text(value, location);
 
-const longBuild = record({
+const buildLongSyntax = record({
   additional_contexts: additionalContexts,
   args: environment,
   cache_from: listOf(text),
@@ -104,7 +110,7 @@ export const build: Parser<Build | undefined> = (value, location) => {
   }
   if (value === null) return undefined;
   if (typeof value === "string") return { context: context(value, location) };
-  return { ...longBuild(value, location), directory: location.source.directory };
+  return { ...buildLongSyntax(value, location), directory: location.source.directory };
 };
 
 /** Applies the default context to a merged build section. */

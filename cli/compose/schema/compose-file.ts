@@ -5,7 +5,7 @@ import { extraHosts, ulimit } from "./container-values.ts";
 import { dependsOn } from "./depends-on.ts";
 import { environment, environmentFiles, labelFiles } from "./environment.ts";
 import { devices, gpuReservations, gpus, ipc, pid } from "./host-access.ts";
-import { explainServiceKey, explainTopKey, ignoredKeys, ignoredValue, warnIgnored } from "./keys.ts";
+import { explainServiceKey, explainTopLevelKey, ignoredKeys, ignoredValue, warnIgnored } from "./keys.ts";
 import { network, networkMode, serviceNetworks } from "./network.ts";
 import {
   between,
@@ -42,10 +42,10 @@ import { skeinKeys } from "./skein-keys.ts";
 import { tmpfs } from "./tmpfs.ts";
 import { volume } from "./volume.ts";
 
-type FileReference = ParserOutput<typeof longFileReference>;
+type FileReference = ParserOutput<typeof fileReferenceLongSyntax>;
 export type Deploy = ParserOutput<typeof deploy>;
 export type UpdateSettings = ParserOutput<typeof updateSettings>;
-export type Service = ReturnType<typeof supportedRecord>;
+export type Service = ReturnType<typeof supportedServiceKeysParser>;
 export type VolumeObject = ParserOutput<typeof volumeObject>;
 export type Compose = ParserOutput<typeof compose>;
 
@@ -56,7 +56,7 @@ const numericOwnerId: Parser<string> = (value, location) => {
     : fail(location, `must be a numeric ID, not "${id}": names can only be resolved inside the image`);
 };
 
-const longFileReference = record({
+const fileReferenceLongSyntax = record({
   source: text,
   target: objectName,
   uid: numericOwnerId,
@@ -64,7 +64,7 @@ const longFileReference = record({
   mode: fileMode,
 });
 const fileReference: Parser<FileReference> = (value, location) => {
-  const use = typeof value === "string" ? { source: value } : longFileReference(value, location);
+  const use = typeof value === "string" ? { source: value } : fileReferenceLongSyntax(value, location);
   return use.source === undefined ? fail(location, "source is required") : use;
 };
 
@@ -96,9 +96,9 @@ const updateSettings = record({
 });
 
 const discreteResource = record({ kind: text, value: count });
-const longGenericResource = record({ discrete_resource_spec: discreteResource });
+const genericResourceLongSyntax = record({ discrete_resource_spec: discreteResource });
 const genericResources = listOf((value, location) => {
-  const { discrete_resource_spec: spec } = longGenericResource(value, location);
+  const { discrete_resource_spec: spec } = genericResourceLongSyntax(value, location);
   return (spec?.kind ?? "") === ""
     ? fail(location, "requires a discrete_resource_spec with a kind")
     : { discrete_resource_spec: spec };
@@ -110,7 +110,7 @@ const constraint: Parser<string> = (value, location) => {
   return fail(location, `invalid constraint "${input}": must contain == or !=, as in "node.role == worker"`);
 };
 
-const swarmCondition = oneOfIgnoringCase("none", "on-failure", "any");
+const swarmRestartCondition = oneOfIgnoringCase("none", "on-failure", "any");
 /**
  * Aliases for `restart_policy.condition`. docker compose passes the condition directly to Docker Engine, so some
  * compose files use the engine's restart policy names here.
@@ -120,8 +120,8 @@ const conditionAliases: ReadonlyMap<string, string> = new Map([
   ["unless-stopped", "any"],
   ["no", "none"],
 ]);
-const restartCondition: typeof swarmCondition = (value, location) =>
-  swarmCondition(conditionAliases.get(String(value).toLowerCase()) ?? value, location);
+const restartCondition: typeof swarmRestartCondition = (value, location) =>
+  swarmRestartCondition(conditionAliases.get(String(value).toLowerCase()) ?? value, location);
 
 const deploy = record({
   mode: oneOfStrings("replicated", "global", "replicated-job", "global-job"),
@@ -178,7 +178,7 @@ const addresses: Parser<readonly string[]> = (value, location) =>
 /** The combined limit for memory and swap. -1 means no limit. */
 const swapLimit: Parser<number> = (value, location) => (Number(value) === -1 ? -1 : size(value, location));
 
-const longExtends = record({ service: text, file: text });
+const extendsLongSyntax = record({ service: text, file: text });
 
 const supportedKeys = {
   build,
@@ -196,8 +196,8 @@ const supportedKeys = {
   env_file: environmentFiles,
   environment,
   extends: ((value, location) =>
-    typeof value === "string" ? { service: value } : longExtends(value, location)) satisfies Parser<
-    ParserOutput<typeof longExtends>
+    typeof value === "string" ? { service: value } : extendsLongSyntax(value, location)) satisfies Parser<
+    ParserOutput<typeof extendsLongSyntax>
   >,
   extra_hosts: extraHosts,
   gpus,
@@ -240,7 +240,7 @@ const supportedKeys = {
   "x-skein": skeinKeys,
 };
 
-const supportedRecord = record(supportedKeys);
+const supportedServiceKeysParser = record(supportedKeys);
 const serviceRecord = record(
   { ...supportedKeys, ...shorthandKeys, ...Object.fromEntries(ignoredKeys.map((key) => [key, ignoredValue(key)])) },
   { explain: explainServiceKey, onKey: warnIgnored },
@@ -265,9 +265,12 @@ const volumeObject: Parser<ParserOutput<typeof volumeRecord>> = (value, location
   return object;
 };
 
-const longInclude = record({ path: stringOrList, project_directory: text, env_file: stringOrList });
-const include: Parser<ParserOutput<typeof longInclude> & { readonly path: readonly string[] }> = (value, location) => {
-  const { path, ...rest } = typeof value === "string" ? { path: [value] } : longInclude(value, location);
+const includeLongSyntax = record({ path: stringOrList, project_directory: text, env_file: stringOrList });
+const include: Parser<ParserOutput<typeof includeLongSyntax> & { readonly path: readonly string[] }> = (
+  value,
+  location,
+) => {
+  const { path, ...rest } = typeof value === "string" ? { path: [value] } : includeLongSyntax(value, location);
   return path === undefined || path.length === 0 ? fail(location, "path is required") : { ...rest, path };
 };
 
@@ -283,5 +286,5 @@ export const compose = record(
     secrets: mapOf(secretObject),
     configs: mapOf(configObject),
   },
-  { explain: explainTopKey },
+  { explain: explainTopLevelKey },
 );

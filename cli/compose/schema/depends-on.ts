@@ -2,18 +2,18 @@ import { addError, type SourceLocation, warn } from "../source-location.ts";
 import type { Service } from "./compose-file.ts";
 import { bool, listOf, mapOf, oneOfStrings, type Parser, type ParserOutput, record, text } from "./parsers.ts";
 
-const longDependency = record({
+const dependencyLongSyntax = record({
   condition: oneOfStrings("service_started", "service_healthy", "service_completed_successfully"),
   required: bool,
   restart: bool,
 });
 
-type Dependencies = Readonly<Record<string, ParserOutput<typeof longDependency>>>;
+type Dependencies = Readonly<Record<string, ParserOutput<typeof dependencyLongSyntax>>>;
 
 /** Parses `depends_on`: the services that must be running or complete before a deploy starts this service. */
 export const dependsOn: Parser<Dependencies> = (value, location) => {
   if (Array.isArray(value)) return Object.fromEntries(listOf(text)(value, location).map((name) => [name, {}]));
-  const dependencies = mapOf(longDependency)(value, location);
+  const dependencies = mapOf(dependencyLongSyntax)(value, location);
   if (Object.values(dependencies).some(({ restart }) => restart === true)) {
     warn(location, "restart: true is ignored: running services are not restarted when a dependency is updated");
   }

@@ -15,13 +15,16 @@ type Environment = Readonly<Record<string, string | null>>;
  */
 export const environment: Parser<Environment> = (value, location) => {
   const input = nullablePairs(value, location);
-  const paddedName = (Array.isArray(value) ? Object.keys(input) : []).find((key) => /^\s|\s$/.test(key));
-  if (paddedName !== undefined)
-    warn(location, `the variable name "${paddedName}" starts or ends with whitespace: remove the space next to the =`);
+  const nameWithWhitespace = (Array.isArray(value) ? Object.keys(input) : []).find((key) => /^\s|\s$/.test(key));
+  if (nameWithWhitespace !== undefined)
+    warn(
+      location,
+      `the variable name "${nameWithWhitespace}" starts or ends with whitespace: remove the space next to the =`,
+    );
   return fillMissingValues(input, location.source.variables);
 };
 
-const longEnvFile = record({ path: text, required: bool, format: oneOfStrings("raw") });
+const envFileLongSyntax = record({ path: text, required: bool, format: oneOfStrings("raw") });
 
 /** Parses `env_file`. If two files set the same variable, the later file wins. */
 export const environmentFiles: Parser<Environment> = (value, location) => {
@@ -38,7 +41,7 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
     path = fail(location, "path is required"),
     required,
     format,
-  } = isString(value) ? { path: value } : longEnvFile(value, location);
+  } = isString(value) ? { path: value } : envFileLongSyntax(value, location);
   const content = readReferencedFile(path, location);
   if (content === undefined) return required === false ? [] : fail(location, `${path}: no such file`);
   if (format === "raw") return parseEnvFile(content, location.source.variables, path);

@@ -18,23 +18,23 @@ interface HostAccess {
   } | null;
 }
 
-const longDevice = record({ source: text, target: text, permissions: text });
+const deviceLongSyntax = record({ source: text, target: text, permissions: text });
 
 /** Parses `devices` into `docker run --device` syntax. */
 export const devices: Parser<readonly string[]> = listOf((value, location) => {
-  const device = typeof value === "string" ? value : parseLongDevice(value, location);
+  const device = typeof value === "string" ? value : parseDeviceLongSyntax(value, location);
   if (!/^\/[^:,]+(?::\/[^:,]+)?(?::[rwm]{1,3})?$/.test(device)) {
     fail(location, `invalid device "${device}": expected a value such as /dev/ttyUSB0 or /dev/a:/dev/b:rwm`);
   }
   return device;
 });
 
-function parseLongDevice(value: unknown, location: SourceLocation): string {
+function parseDeviceLongSyntax(value: unknown, location: SourceLocation): string {
   const {
     source = fail(location, "source is required"),
     target = source,
     permissions = "rwm",
-  } = longDevice(value, location);
+  } = deviceLongSyntax(value, location);
   return `${source}:${target}:${permissions}`;
 }
 

@@ -81,6 +81,6 @@ export function explainServiceKey(key: string): string | undefined {
 }
 
 /** Returns the error message for a known unsupported top-level key. */
-export function explainTopKey(key: string): string | undefined {
+export function explainTopLevelKey(key: string): string | undefined {
   return key === "models" ? "not supported by services: run the model as a separate service" : undefined;
 }

@@ -1,14 +1,14 @@
 import { isIP, isIPv4 } from "node:net";
-import { parseShortPort } from "../../service/spec/publish.ts";
+import { parsePortShortSyntax } from "../../service/spec/publish.ts";
 import { consumeBudget } from "../load/parse-budget.ts";
 import { addError, childLocation, fail, recordLocation, type SourceLocation, warn } from "../source-location.ts";
 import { between, listOf, oneOfIgnoringCase, type Parser, type ParserOutput, record, text } from "./parsers.ts";
 
-export type Port = ParserOutput<typeof longPort>;
+export type Port = ParserOutput<typeof portLongSyntax>;
 
 const portNumber = between(1, 65_535);
 
-const longPort = record({
+const portLongSyntax = record({
   mode: oneOfIgnoringCase("ingress", "host"),
   target: portNumber,
   published: (value, location) => {
@@ -37,16 +37,18 @@ export const ports: Parser<readonly Port[]> = (value, location) =>
  * The cost of one port. It is charged to the parse budget, because a short range such as "1-65535" expands to many
  * ports.
  */
-const portCost = 100;
+const parseCostPerPort = 100;
 
 function parsePortEntry(value: unknown, location: SourceLocation): readonly Port[] {
   if (typeof value === "object") {
-    const port = longPort(value, location);
+    const port = portLongSyntax(value, location);
     return port.target === undefined ? fail(location, "target is required (the port in the container)") : [port];
   }
-  const { ports: found, address } = parseShortPort(typeof value === "number" ? String(value) : text(value, location));
+  const { ports: found, address } = parsePortShortSyntax(
+    typeof value === "number" ? String(value) : text(value, location),
+  );
   const hostIp = parseHostIp(address ?? "", location);
-  consumeBudget(location.source.budget, portCost * found.length);
+  consumeBudget(location.source.budget, parseCostPerPort * found.length);
   return found.map((port) => ({
     mode: port.PublishMode === "host" ? "host" : "ingress",
     target: port.TargetPort === undefined ? fail(location, "ports must be numbers from 1 to 65535") : port.TargetPort,

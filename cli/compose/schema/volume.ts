@@ -32,7 +32,7 @@ const longSyntax = record({
 
 export type Volume = ReturnType<typeof longSyntax>;
 
-const propagations = ["rprivate", "private", "rshared", "shared", "rslave", "slave"] as const;
+const propagationModes = ["rprivate", "private", "rshared", "shared", "rslave", "slave"] as const;
 
 /** Parses a service volume in short ("source:target:options") or long syntax, and makes bind mount sources absolute. */
 export const volume: Parser<Volume> = (value, location) => withAbsoluteSource(readVolume(value, location), location);
@@ -87,7 +87,7 @@ function parseShortSyntax(spec: string, location: SourceLocation): Volume {
 function parseVolumeModes(modes: string | undefined, location: SourceLocation): Volume {
   let result: Volume = {};
   for (const mode of modes?.split(",") ?? []) {
-    const propagation = propagations.find((known) => known === mode);
+    const propagation = propagationModes.find((known) => known === mode);
     if (mode === "ro") result = { ...result, read_only: true };
     else if (mode === "nocopy") result = { ...result, volume: { nocopy: true } };
     else if (propagation !== undefined) result = { ...result, bind: { propagation } };

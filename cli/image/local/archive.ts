@@ -19,7 +19,7 @@ interface OciDocument {
   readonly layers?: readonly { readonly digest: string }[] | null;
 }
 
-interface Variant {
+interface PlatformVariant {
   readonly config: ImageConfig;
   readonly layers: readonly (readonly [diffId: string, range: FileRange])[];
 }
@@ -44,8 +44,8 @@ export async function readArchive(file: FileHandle, imageId: string): Promise<Ex
 }
 
 /** Reads the image's platform variants. Skips attestations and any platforms that Docker has not downloaded. */
-async function readVariants(files: Files, entries: readonly ManifestEntry[]): Promise<readonly Variant[]> {
-  const variants = new Map<string, Variant>();
+async function readVariants(files: Files, entries: readonly ManifestEntry[]): Promise<readonly PlatformVariant[]> {
+  const variants = new Map<string, PlatformVariant>();
   for (const { Config, Layers } of entries) {
     const range = files.get(Config);
     const config = range && parseConfig(await readRange(range));

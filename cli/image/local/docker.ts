@@ -110,11 +110,11 @@ export async function findLocalDocker(context: Context): Promise<LocalDocker> {
   const { environment, api } = context;
   const { DOCKER_HOST, DOCKER_CONTEXT, DOCKER_TLS, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH, ...environmentWithoutHost } =
     environment;
-  const selected = environment["SKEIN_BUILD_HOST"] ?? "";
-  if (selected !== "")
+  const configuredBuildHost = environment["SKEIN_BUILD_HOST"] ?? "";
+  if (configuredBuildHost !== "")
     return new LocalDocker(context, {
       ...environmentWithoutHost,
-      [selected.includes("://") ? "DOCKER_HOST" : "DOCKER_CONTEXT"]: selected,
+      [configuredBuildHost.includes("://") ? "DOCKER_HOST" : "DOCKER_CONTEXT"]: configuredBuildHost,
     });
   for (const candidate of [environment, environmentWithoutHost]) {
     const docker = new LocalDocker(context, candidate);

@@ -89,7 +89,7 @@ function createFramePrinter(
   slots: number,
 ): (frame: Frame) => Promise<void> {
   const { terminal } = context;
-  const prefix = createPrefixer(context.api, values, String(slots).length);
+  const prefix = createLogPrefixFormatter(context.api, values, String(slots).length);
   return async (frame) => {
     if (frame.stream === "system")
       throw new CliError(`error from daemon in stream: ${indentContinuationLines(frame.text)}`);
@@ -123,7 +123,11 @@ async function formatLogLine(
 }
 
 /** Builds the `<service>.<slot>.<task>@<node>` prefix. Names are resolved once per task. */
-function createPrefixer(api: Api, values: FlagValues<typeof flags>, width: number): (line: LogLine) => Promise<string> {
+function createLogPrefixFormatter(
+  api: Api,
+  values: FlagValues<typeof flags>,
+  width: number,
+): (line: LogLine) => Promise<string> {
   const prefixByTaskId = new Map<string, string>();
   const resolvesNames = values["no-resolve"] !== true;
   const nodeName = async (id: string): Promise<string> => {

@@ -54,7 +54,7 @@ export const move = command({
       `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and copying the last changes took ${formatSeconds(downtimeMs)}.`,
     );
     if (to === undefined) return 0;
-    const target = { id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt };
+    const target = { id: service.ID, previousUpdateStartTime: service.UpdateStatus?.StartedAt };
     return waitForServices(context, [target], { quiet });
   },
 });

@@ -23,7 +23,7 @@ export const rollback = command({
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
     const before = await requestRollback(context.api, service, values.to);
     context.terminal.print(`${name}\n`);
-    const waitTarget = { id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt, isRollback: true };
+    const waitTarget = { id: service.ID, previousUpdateStartTime: before.UpdateStatus?.StartedAt, isRollback: true };
     return values.detach === true ? 0 : waitForServices(context, [waitTarget], values);
   },
 });

@@ -27,7 +27,11 @@ export const scale = command({
       const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
       const { before } = await sendSpec(api, service, withReplicas(service.Spec, replicas));
       terminal.print(`${name} scaled to ${replicas}\n`);
-      waitTargets.push({ id: service.ID, olderUpdate: before.UpdateStatus?.StartedAt, ignoresHold: true });
+      waitTargets.push({
+        id: service.ID,
+        previousUpdateStartTime: before.UpdateStatus?.StartedAt,
+        ignoresReleaseAndCanary: true,
+      });
     }
     return values.detach === true ? 0 : waitForServices(context, waitTargets, values);
   },

@@ -68,7 +68,11 @@ async function runActionOnServices(
   const exitCode = await forEachName(context, names, async (name) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
     await context.api.post(`/skein/v1/services/${service.ID}/${verb}`);
-    waitTargets.push({ id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt, ignoresHold: true });
+    waitTargets.push({
+      id: service.ID,
+      previousUpdateStartTime: service.UpdateStatus?.StartedAt,
+      ignoresReleaseAndCanary: true,
+    });
     return name;
   });
   if (exitCode !== 0 || values.detach === true) return exitCode;

@@ -4,7 +4,7 @@ import { pinImage } from "../../api/image.ts";
 import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
 import { type Context, command } from "../../command.ts";
 import { CliError } from "../../error.ts";
-import { getOlderUpdate } from "../convergence.ts";
+import { getPreviousUpdateStartTime } from "../convergence.ts";
 import { reportKeptImages } from "../kept-images.ts";
 import type { RequestedConfig } from "../spec/attachment.ts";
 import { expandBareVariable } from "../spec/environment.ts";
@@ -54,7 +54,7 @@ export const update = command({
     terminal.print(`${name}\n`);
     const waitTarget = {
       id: service.ID,
-      olderUpdate: getOlderUpdate(updateResult.before),
+      previousUpdateStartTime: getPreviousUpdateStartTime(updateResult.before),
       isRollback,
       keptImage,
     };
@@ -67,8 +67,8 @@ export const update = command({
 function rejectFlagsWithRollback(values: UpdateValues): void {
   const allowedFlags = ["rollback", "detach", "quiet", "timeout"];
   const rest = Object.entries(values).filter(([name, value]) => {
-    const isGiven = Array.isArray(value) ? value.length > 0 : value !== undefined;
-    return isGiven && !allowedFlags.includes(name);
+    const isFlagSet = Array.isArray(value) ? value.length > 0 : value !== undefined;
+    return isFlagSet && !allowedFlags.includes(name);
   });
   if (rest.length > 0) throw new CliError("other flags may not be combined with --rollback");
 }
@@ -81,8 +81,10 @@ async function resolveInputs(context: Context, values: UpdateValues, { Spec: bef
   const hasCredentialConfig = before.TaskTemplate.ContainerSpec.Configs?.some(
     (file) => file.Runtime !== undefined && file.ConfigName === credential,
   );
-  const isNew = credential !== undefined && hasCredentialConfig !== true;
-  const runtime: readonly RequestedConfig[] = isNew ? [{ source: credential, reference: { Runtime: {} } }] : [];
+  const addsCredentialConfig = credential !== undefined && hasCredentialConfig !== true;
+  const runtime: readonly RequestedConfig[] = addsCredentialConfig
+    ? [{ source: credential, reference: { Runtime: {} } }]
+    : [];
   return {
     removedNetworkIds: await resolveRemovedNetworks(api, attachedNetworks, { values, warn }),
     addedNetworks: await resolveNetworkIds(api, values["network-add"]),

@@ -13,8 +13,8 @@ interface Capabilities {
  * contains ALL, its other entries are removed.
  */
 export function resolveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
-  const added = collapseAll(normalizeNames(add));
-  const droppedCapabilities = collapseAll(normalizeNames(drop)).filter((name) => !added.includes(name));
+  const added = collapseIfContainsAll(normalizeNames(add));
+  const droppedCapabilities = collapseIfContainsAll(normalizeNames(drop)).filter((name) => !added.includes(name));
   return { add: sortNames(added), drop: sortNames(droppedCapabilities) };
 }
 
@@ -36,7 +36,10 @@ export function updateCapabilities(
     if (!added.delete(name)) droppedCapabilities.add(name);
   }
   for (const name of toAdd.filter((name) => name !== reset)) if (!droppedCapabilities.delete(name)) added.add(name);
-  return { add: sortNames(collapseAll([...added])), drop: sortNames(collapseAll([...droppedCapabilities])) };
+  return {
+    add: sortNames(collapseIfContainsAll([...added])),
+    drop: sortNames(collapseIfContainsAll([...droppedCapabilities])),
+  };
 }
 
 function normalizeNames(names: readonly string[]): readonly string[] {
@@ -48,7 +51,7 @@ function normalizeNames(names: readonly string[]): readonly string[] {
   ];
 }
 
-function collapseAll(names: readonly string[]): readonly string[] {
+function collapseIfContainsAll(names: readonly string[]): readonly string[] {
   return names.includes(all) ? [all] : names;
 }
 

@@ -6,14 +6,17 @@ const protocols = ["tcp", "udp", "sctp"];
 
 /** Parses --publish in short or long syntax: "8080:80/tcp", "8080-8090:80", "target=80,published=8080,mode=host". */
 export function parsePublish(text: string): readonly PortConfig[] {
-  if (/\w=\w/.test(text)) return [parseLongPort(text)];
-  const { ports, address } = parseShortPort(text);
+  if (/\w=\w/.test(text)) return [parsePortLongSyntax(text)];
+  const { ports, address } = parsePortShortSyntax(text);
   if (address !== undefined) throw new CliError("hostip is not supported");
   return ports;
 }
 
 /** Parses "[ip:][published[-range]:]target[-range][/protocol]" into ingress ports. */
-export function parseShortPort(text: string): { readonly ports: readonly PortConfig[]; readonly address?: string } {
+export function parsePortShortSyntax(text: string): {
+  readonly ports: readonly PortConfig[];
+  readonly address?: string;
+} {
   const { key: body, value: protocol = "tcp" } = cut(text, "/");
   if (!protocols.includes(protocol.toLowerCase())) throw new CliError(`invalid protocol "${protocol}" in port ${text}`);
   const parts = /^(?:(\[[^\]]*\]|[^:[\]]*):(?=[^:]*:[^:]*$))?(?:([^:]*):)?([^:]*)$/.exec(body) ?? [];
@@ -66,7 +69,7 @@ function parseRange(range: string, text: string): Range {
   return Array.from({ length: end - start + 1 }, (_, index) => start + index);
 }
 
-function parseLongPort(text: string): PortConfig {
+function parsePortLongSyntax(text: string): PortConfig {
   const port: { Protocol: string; TargetPort: number; PublishedPort: number; PublishMode: string } = {
     Protocol: "tcp",
     TargetPort: 0,

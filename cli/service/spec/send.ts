@@ -47,8 +47,8 @@ export async function sendSpec(
     if (current.Version.Index === original.Version.Index) throw error;
     if (!isSpecUnchanged(current.Spec, original.Spec)) throw concurrentUpdateError(current);
     // Keep the autoscaler's replica count, unless this update changes it.
-    const isScaled = !isDeepStrictEqual(spec.Mode, original.Spec.Mode);
-    return await sendSpec(api, current, isScaled ? spec : { ...spec, Mode: current.Spec.Mode }, options);
+    const changesReplicaCount = !isDeepStrictEqual(spec.Mode, original.Spec.Mode);
+    return await sendSpec(api, current, changesReplicaCount ? spec : { ...spec, Mode: current.Spec.Mode }, options);
   }
 }
 

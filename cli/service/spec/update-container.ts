@@ -222,11 +222,11 @@ function updateFileReferences(
   const credential = values["credential-spec"];
   const removals = { values, warn: resolved.warn };
   const keptSecrets = applyRemovals(before.Secrets ?? [], "secret-rm", removals, createFileMatcher("/run/secrets"));
-  const isRuntime = (file: ConfigReference): boolean => file.Runtime !== undefined;
-  const mountedConfigs = (before.Configs ?? []).filter((file) => !isRuntime(file));
+  const isRuntimeConfig = (file: ConfigReference): boolean => file.Runtime !== undefined;
+  const mountedConfigs = (before.Configs ?? []).filter((file) => !isRuntimeConfig(file));
   const keptMountedConfigs = new Set(applyRemovals(mountedConfigs, "config-rm", removals, createFileMatcher("/")));
   const keptConfigs = (before.Configs ?? []).filter((file) =>
-    isRuntime(file) ? isReferencedByCredentialSpec(credential, file, before) : keptMountedConfigs.has(file),
+    isRuntimeConfig(file) ? isReferencedByCredentialSpec(credential, file, before) : keptMountedConfigs.has(file),
   );
   const configs = [...keptConfigs, ...resolved.addedConfigs];
   if (credential !== undefined && Object.keys(credential).length === 0 && !before.Privileges?.CredentialSpec) {

@@ -169,7 +169,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(await skein("m1", "audit")).toMatch(/the label skein\.follow.*service update app/);
   });
 
-  test("updates the service when its tag is pushed to the cluster's image store", async () => {
+  test("updates a service with `skein.follow` when its tag is pushed to the cluster's image store", async () => {
     const pushVersion = async (version: number): Promise<void> => {
       await commitVersion("own:1", version);
       await skein("m1", "image", "push", "own:1");
