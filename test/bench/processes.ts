@@ -28,10 +28,14 @@ const afterwardsMs = 5_000;
 export async function countProcesses(): Promise<readonly Row[]> {
   if ((await attempt(["strace", "-V"])).code !== 0)
     throw new Error("strace is required (on Debian: apt-get install strace)");
-  return [...(await forOneTask(false)), ...(await forOneTask(true)), ...(await whileIdle())];
+  return [
+    ...(await countProcessesForOneTask(false)),
+    ...(await countProcessesForOneTask(true)),
+    ...(await whileIdle()),
+  ];
 }
 
-async function forOneTask(isOnOverlay: boolean): Promise<readonly Row[]> {
+async function countProcessesForOneTask(isOnOverlay: boolean): Promise<readonly Row[]> {
   const deployment = await Deployment.on(skeinCluster, "bench");
   const traces = await Promise.all(daemons().map(({ name, pid }) => startTrace(name, pid)));
   if (isOnOverlay) await deployment.createNetwork();

@@ -78,8 +78,8 @@ const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.d
 await downAll();
 try {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
-  const rows = [...(await runAll(skeinBenchmarks.filter(isWanted)))];
-  const comparisons = comparisonBenchmarks.filter(isWanted);
+  const rows = [...(await runAll(skeinBenchmarks.filter(isBenchmarkSelected)))];
+  const comparisons = comparisonBenchmarks.filter(isBenchmarkSelected);
   // Start the Docker Swarm lab only now, so that it does not affect the benchmarks above.
   if (comparisons.length > 0) await startSwarm({ images, steps });
   rows.push(...(await runAll(comparisons)));
@@ -88,7 +88,7 @@ try {
   await downAll();
 }
 
-function isWanted([name]: Benchmarks[number]): boolean {
+function isBenchmarkSelected([name]: Benchmarks[number]): boolean {
   return selected.length === 0 || selected.some((arg) => name.includes(arg));
 }
 

@@ -31,10 +31,10 @@ export function throughput(rounds: number): Benchmark {
     ];
     for (let round = 1; round <= rounds; round += 1) {
       reportProgress(`round ${round}`);
-      bare.push(await overBareVxlan());
-      plain.push(await overOverlay(skeinCluster));
-      swarm.push(await overOverlay(swarmCluster));
-      encrypted.push(await overOverlay(skeinCluster, { encrypted: "" }));
+      bare.push(await measureBareVxlanThroughput());
+      plain.push(await measureOverlayThroughput(skeinCluster));
+      swarm.push(await measureOverlayThroughput(swarmCluster));
+      encrypted.push(await measureOverlayThroughput(skeinCluster, { encrypted: "" }));
     }
     const wireguard = existsSync("/sys/module/wireguard") ? "the kernel's WireGuard" : "wireguard-go";
     return [
@@ -61,7 +61,10 @@ function getRow(what: string, own: Reports, rest: Readonly<Record<string, Report
   return { what: `TCP over ${what}`, result: `${median(own.map(gigabits))} Gbit/s`, details };
 }
 
-async function overOverlay(cluster: Cluster, options: Readonly<Record<string, string>> = {}): Promise<StreamReport> {
+async function measureOverlayThroughput(
+  cluster: Cluster,
+  options: Readonly<Record<string, string>> = {},
+): Promise<StreamReport> {
   const deployment = await Deployment.on(cluster, "stream");
   try {
     await deployment.createNetwork(options);
@@ -93,7 +96,7 @@ async function findTaskEndpoint({ lab }: Cluster, host: string): Promise<StreamE
  * Measures a plain VXLAN link between the Swarm lab's hosts. In the Skein lab, skeind would react to the network
  * changes.
  */
-async function overBareVxlan(): Promise<StreamReport> {
+async function measureBareVxlanThroughput(): Promise<StreamReport> {
   const { lab } = swarmCluster;
   const end = async (host: string, other: string, address: string): Promise<StreamEndpoint> => {
     const link = `link add bare up type vxlan id 7 dstport 4777 dev eth0 remote ${lab.host(other).address}`;

@@ -17,7 +17,7 @@ export async function timeToRunning(): Promise<readonly Row[]> {
     const ours: number[] = [];
     const raw: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      ours.push(await bySkein(tasks, round));
+      ours.push(await measureWithSkein(tasks, round));
       raw.push(await runOnBareEngines(lab, { tasks, network: "bridge" }));
     }
     const median = (values: number[]): number => values.sort((left, right) => left - right)[rounds >> 1] ?? Number.NaN;
@@ -31,7 +31,7 @@ export async function timeToRunning(): Promise<readonly Row[]> {
   return rows;
 }
 
-async function bySkein(tasks: number, round: number): Promise<number> {
+async function measureWithSkein(tasks: number, round: number): Promise<number> {
   const rest = new RestClient(lab.host(await leader()).skeinSocket, 4);
   const started = realClock.monotonic();
   const created = (await rest.requestOk("POST", "/services/create", serviceSpec(`run-${tasks}-${round}`, tasks))) as {

@@ -7,7 +7,7 @@ import type { ProbedStep } from "./generator/sequence.ts";
 import type { Side } from "./lab/side.ts";
 import { runOnSwarm } from "./lab/swarm-command.ts";
 import type { Twins } from "./lab/twin-lab.ts";
-import { pendingChanges, pendingStarts } from "./observe/convergence.ts";
+import { listUnreadyContainers, pendingChanges } from "./observe/convergence.ts";
 import { readObjects } from "./observe/objects.ts";
 import { runProbes } from "./observe/probes.ts";
 
@@ -65,7 +65,7 @@ async function observe(side: Side, step: ProbedStep, output: Output, options: St
     const changes = pendingChanges(objects);
     if (changes.length === 0 || isLate) {
       const snapshot = { ...objects, ...(await runProbes(side, step, objects)) };
-      const pending = changes.length > 0 ? changes : pendingStarts(snapshot);
+      const pending = changes.length > 0 ? changes : listUnreadyContainers(snapshot);
       if (pending.length === 0 || isLate) return { output, snapshot, pending };
     }
     await wait(pollMs, new AbortController().signal);

@@ -49,7 +49,7 @@ function checkDesiredState(state: State, task: Task): void {
     const availability = node?.spec.Availability;
     const isFit = node !== undefined && (availability === "pause" || satisfiesConstraints(constraints, node));
     assertInvariant(
-      (isFit && availability !== "drain") || isHeldBack(state, task),
+      (isFit && availability !== "drain") || mayStayOnIneligibleNode(state, task),
       `${id} is still running on an ineligible node`,
     );
     return;
@@ -68,7 +68,7 @@ function checkDesiredState(state: State, task: Task): void {
  * Whether a task may stay on an ineligible node. That is allowed if its replacement is pending or has failed, or if too
  * few other tasks are running.
  */
-function isHeldBack(state: State, task: Task): boolean {
+function mayStayOnIneligibleNode(state: State, task: Task): boolean {
   if (isAtMinimum(state, task.serviceId)) return true;
   const otherTasks = state
     .tasksOfService(task.serviceId)

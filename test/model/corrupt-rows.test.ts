@@ -58,16 +58,16 @@ const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   (change.table !== "task" || change.row?.serviceId !== healthyService);
 
 test.each(starts)("keeps planning for intact objects when other objects are corrupt (first seed: %i)", (start) => {
-  for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
+  for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkIntactObjectsWork(item);
 });
 
-function checkOthers(item: number): void {
+function checkIntactObjectsWork(item: number): void {
   const random = new Random(item);
   const { rows: stored, corruptions: spoilt } = corruptRows(rows, random, mayBeCorrupted);
   const simulation = `SEED=${item}\n${spoilt.join("\n")}`;
   const leader = new Leader(stored, script.world.now);
   try {
-    live(leader, random);
+    simulateOrdinaryHour(leader, random);
   } catch (error) {
     throw new Error(simulation, { cause: error });
   }
@@ -95,7 +95,7 @@ function checkOthers(item: number): void {
 const cyclesMax = 300;
 
 /** Simulates an ordinary hour: a service and a network are created, a service is updated, and a node fails. */
-function live(leader: Leader, random: Random): void {
+function simulateOrdinaryHour(leader: Leader, random: Random): void {
   leader.runUntilIdle();
   leader.mustRun({ kind: "createService", spec: serviceSpec("new", ["replicas=2", "cpus=0.1"]) });
   leader.mustRun({ kind: "createNetwork", spec: networkSpec("another", []) });

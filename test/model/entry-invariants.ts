@@ -209,7 +209,7 @@ function checkTaskCounts(state: State, service: Service): void {
     const more = isAtMinimum ? 2 : countExtraTasks(live);
     const current = live.filter((task) => !isOutdated(task, service, state)).length;
     const running = live.filter(({ desiredState }) => desiredState !== "ready").length;
-    const moved = live.filter((task) => isMoving(state, task, live)).length;
+    const moved = live.filter((task) => replacesLiveTask(state, task, live)).length;
     assertInvariant(live.length <= 2 + moved + more, `${service.spec.Name} slot ${slot} has ${live.length} live tasks`);
     const isHandedOver = current > 0 && updateOrder(service) !== "start-first" && !isAtMinimum;
     const most = (isHandedOver ? 1 : 2) + moved + more;
@@ -228,10 +228,10 @@ function checkTaskCounts(state: State, service: Service): void {
  * Whether `task` replaces one of the `live` tasks, either directly or through a chain of replacements. Also returns
  * true if a task in that chain has been deleted, because the chain can then no longer be followed.
  */
-function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
+function replacesLiveTask(state: State, task: Task, live: readonly Task[]): boolean {
   if (task.replaces === undefined) return false;
   const previous = state.task(task.replaces);
-  return previous === undefined || live.includes(previous) || isMoving(state, previous, live);
+  return previous === undefined || live.includes(previous) || replacesLiveTask(state, previous, live);
 }
 
 /**

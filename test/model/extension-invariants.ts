@@ -47,7 +47,7 @@ export class ExtensionInvariants {
     const service = state.service(task.serviceId);
     if (service === undefined || service.removedAt !== undefined || task.nodeId === undefined) return;
     checkAffinity(state, service, task, task.nodeId);
-    const volumeNode = isNumbered(service) ? this.#volumeNodes.get(service.id)?.get(task.slot) : undefined;
+    const volumeNode = hasNumberedSlots(service) ? this.#volumeNodes.get(service.id)?.get(task.slot) : undefined;
     const exists = volumeNode === undefined || volumeNode.nodeId === task.nodeId;
     assertInvariant(exists, `${task.id} was placed on ${task.nodeId}, but its volume is on ${volumeNode?.nodeId}`);
   }
@@ -55,7 +55,7 @@ export class ExtensionInvariants {
   #recordVolumeNode(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
     const service = state.service(serviceId);
     if (service === undefined || nodeId === undefined || status.runningAt === undefined) return;
-    if (!isNumbered(service) || !keepsVolumes(service.spec) || state.node(nodeId) === undefined) return;
+    if (!hasNumberedSlots(service) || !keepsVolumes(service.spec) || state.node(nodeId) === undefined) return;
     const volumeNodesBySlot = this.#volumeNodes.get(serviceId) ?? new Map<number, VolumeNode>();
     const known = volumeNodesBySlot.get(slot);
     const isNewer =
@@ -101,7 +101,7 @@ function isPlaced(task: Task): boolean {
   return compareStates(task.status.state, "assigned") >= 0 && task.gatewayAddress !== undefined;
 }
 
-function isNumbered({ spec }: Service): boolean {
+function hasNumberedSlots({ spec }: Service): boolean {
   const { kind } = getMode(spec.Mode);
   return kind === "replicated" || kind === "replicated-job";
 }
@@ -118,7 +118,7 @@ function checkAffinity(state: State, service: Service, task: Task, node: NodeId)
   // Ignore the task that is being replaced, because it will not run at the same time as its replacement.
   const staying = otherTasks.filter(({ id }) => id !== task.startAfterTask);
   const isFree = (id: ServiceId): boolean => !staying.some(({ serviceId }) => serviceId === id);
-  for (const term of getNeeds(service)) {
+  for (const term of getRequiredAffinities(service)) {
     const found = resolveService(state, term);
     const isMet = term.isTogether ? exists(found?.id) : found === undefined || isFree(found.id);
     assertInvariant(isMet, `${task.id} of ${service.spec.Name} violates its affinity rule on ${node}`);
@@ -126,14 +126,14 @@ function checkAffinity(state: State, service: Service, task: Task, node: NodeId)
   for (const other of staying) {
     const neighbour = state.service(other.serviceId);
     if (neighbour === undefined || neighbour.removedAt !== undefined) continue;
-    const isRepelled = getNeeds(neighbour).some(
+    const isRepelled = getRequiredAffinities(neighbour).some(
       (term) => !term.isTogether && resolveService(state, term)?.id === service.id,
     );
     assertInvariant(!isRepelled, `${task.id} violates the anti-affinity rule of ${neighbour.spec.Name}`);
   }
 }
 
-function getNeeds({ spec }: Service): readonly AffinityTerm[] {
+function getRequiredAffinities({ spec }: Service): readonly AffinityTerm[] {
   return parseAffinity(spec.Labels)?.needs ?? [];
 }
 

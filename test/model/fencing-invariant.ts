@@ -9,7 +9,7 @@ import type { Worker } from "./worker.ts";
  * includes containers that their node has not reported yet. It ignores removed nodes, because a user who removes a node
  * thereby declares that nothing runs on it.
  */
-export function checkWriters(state: State, workers: Iterable<Worker>): void {
+export function checkSingleWriterPerSlot(state: State, workers: Iterable<Worker>): void {
   const places: string[] = [];
   for (const worker of workers) {
     if (state.node(worker.id) === undefined) continue;

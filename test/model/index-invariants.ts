@@ -5,7 +5,7 @@ import type { State } from "../../manager/store/state.ts";
 import { assertInvariant } from "./invariant.ts";
 
 /** Checks that the leader's incrementally maintained index matches a freshly built index. */
-export function checkCounts({ clusterIndex, state }: TestLeader): void {
+export function checkIndexIsUpToDate({ clusterIndex, state }: TestLeader): void {
   const [kept, recomputed] = [countAll(clusterIndex, state), countAll(new ClusterIndex(state), state)];
   for (const [what, value] of Object.entries(kept)) {
     const other = Object.entries(recomputed).find(([name]) => name === what)?.[1];

@@ -10,7 +10,7 @@ import { assertInvariant } from "./invariant.ts";
  * Checks every Raft entry in which the planner chooses to stop a task. Afterwards, the service must still have its
  * minimum number of running tasks.
  */
-export function checkAvailable(state: State, changes: readonly AppliedChange[]): void {
+export function checkMinAvailable(state: State, changes: readonly AppliedChange[]): void {
   for (const { change, before } of changes) {
     if (change.table !== "task" || change.row === undefined || before === undefined) continue;
     const [old, task] = [before as Task, change.row]; // The cast is safe because this is a task change.

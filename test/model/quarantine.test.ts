@@ -22,7 +22,7 @@ function cluster(): TestLeader {
   return world;
 }
 
-function leaderWith(description: object, world = cluster()): Leader {
+function createLeaderWithCorruptNode(description: object, world = cluster()): Leader {
   return new Leader(withCorruptRow(getRows(world), "node", "w1", { description }), world.now);
 }
 
@@ -38,7 +38,7 @@ const onWorkers = ["constraint=node.role==worker"];
 test("quarantines a node whose stored resources are unreadable, keeps its tasks and reports the reason", () => {
   const world = cluster();
   world.mustRun({ kind: "createService", spec: serviceSpec("old", ["global", ...onWorkers]) });
-  const leader = leaderWith({ genericResources: 5 }, world);
+  const leader = createLeaderWithCorruptNode({ genericResources: 5 }, world);
   const before = getPlaces(leader, "old");
   leader.runUntilIdle();
   leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=4", ...onWorkers]) });
@@ -57,7 +57,7 @@ test("quarantines a node whose stored resources are unreadable, keeps its tasks 
 });
 
 test("quarantines a node with an unreadable hostname", () => {
-  const leader = leaderWith({ hostname: 5 });
+  const leader = createLeaderWithCorruptNode({ hostname: 5 });
   leader.runUntilIdle();
   expect(leader.log).toEqual([]);
   leader.mustRun({ kind: "createService", spec: serviceSpec("named", ["constraint=node.hostname==w3"]) });
@@ -71,7 +71,7 @@ test("quarantines a node with an unreadable hostname", () => {
 });
 
 test("releases a node from quarantine as soon as the node sends a new description", () => {
-  const leader = leaderWith({ hostname: 5 });
+  const leader = createLeaderWithCorruptNode({ hostname: 5 });
   leader.mustRun({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
   const { description } = joinCommand("w1", "worker");
   leader.observe({ ...nodeStatus(asId("w1"), "ready"), description } as Observation);
@@ -81,14 +81,14 @@ test("releases a node from quarantine as soon as the node sends a new descriptio
 });
 
 test("creates networks when a node's stored network list is corrupt", () => {
-  const leader = leaderWith({ networks: ["x", 5, "10.0.0.0/24"] });
+  const leader = createLeaderWithCorruptNode({ networks: ["x", 5, "10.0.0.0/24"] });
   leader.mustRun({ kind: "createNetwork", spec: networkSpec("front", []) });
   expect(leader.state.networkByName("front")?.subnet).toBe("10.1.0.0/24");
   expect(leader.log).toEqual([]);
 });
 
 test("publishes ports when a node's stored port list is corrupt", () => {
-  const leader = leaderWith({ listening: 7 });
+  const leader = createLeaderWithCorruptNode({ listening: 7 });
   leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
   expect(getPlaces(leader, "web")).toHaveLength(1);
   expect(leader.log).toEqual([]);

@@ -9,10 +9,10 @@ import { Random } from "../../raft/test/random.ts";
 import { checkConverged } from "./convergence-invariants.ts";
 import { checkEntry } from "./entry-invariants.ts";
 import { ExtensionInvariants } from "./extension-invariants.ts";
-import { checkWriters } from "./fencing-invariant.ts";
-import { checkCounts } from "./index-invariants.ts";
+import { checkSingleWriterPerSlot } from "./fencing-invariant.ts";
+import { checkIndexIsUpToDate } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
-import { checkAvailable } from "./min-available-invariant.ts";
+import { checkMinAvailable } from "./min-available-invariant.ts";
 import { toText, Worker } from "./worker.ts";
 
 /**
@@ -62,7 +62,7 @@ export class ClusterSimulation {
     this.#world.changeLeader();
     assertInvariant(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
     checkConverged(this.#world.state);
-    checkCounts(this.#world);
+    checkIndexIsUpToDate(this.#world);
     for (const worker of this.#workers.values()) this.#compare(worker);
   }
 
@@ -211,12 +211,12 @@ export class ClusterSimulation {
   #checkEntry(changes: readonly AppliedChange[]): void {
     this.#assigner.onCommit(changes);
     checkEntry(this.#world, changes);
-    checkAvailable(this.#world.state, changes);
+    checkMinAvailable(this.#world.state, changes);
     this.#extensions.check(this.#world, changes);
-    checkWriters(this.#world.state, this.#workers.values());
+    checkSingleWriterPerSlot(this.#world.state, this.#workers.values());
     this.#entries += 1;
     if (this.#entries % 7 !== 0) return;
-    checkCounts(this.#world);
+    checkIndexIsUpToDate(this.#world);
     if (this.#world.wakeAt > this.#world.now) this.#checkFullPlanExceptRebalance();
   }
 

@@ -23,7 +23,7 @@ export async function findOverruns(
 ): Promise<readonly string[]> {
   const found: string[] = [];
   for (let next: number | undefined = 0; next !== undefined; ) {
-    const run = await tryFrom(table, next, cap);
+    const run = await runCasesFromIndex(table, next, cap);
     found.push(...run.found);
     next = run.next;
   }
@@ -42,7 +42,7 @@ type ChildMessage =
   | { readonly wrong: readonly string[] }
   | { over: true };
 
-async function tryFrom(table: URL, first: number, { cpuMs, memoryMb }: ResourceLimits): Promise<Run> {
+async function runCasesFromIndex(table: URL, first: number, { cpuMs, memoryMb }: ResourceLimits): Promise<Run> {
   const program = fileURLToPath(new URL("./child.ts", import.meta.url));
   const args = [`--max-old-space-size=${memoryMb}`, program, table.href, `${first}`];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });

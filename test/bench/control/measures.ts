@@ -38,7 +38,7 @@ export async function createsPerSecond(
 }
 
 /** Creates a service. Returns the number of seconds until all its tasks are running, and the service ID for cleanup. */
-export async function tasksRunning(
+export async function measureTimeToRunning(
   { rest }: BenchManager,
   tasks: number,
 ): Promise<{ readonly seconds: number; readonly id: string }> {
@@ -88,7 +88,7 @@ export interface RecoveryResult {
  * running during the failure. Resolves after the first successful write.
  */
 export async function injectFailure(cluster: Cluster, tasks: number): Promise<RecoveryResult> {
-  const { id } = await tasksRunning(await cluster.leader(), tasks);
+  const { id } = await measureTimeToRunning(await cluster.leader(), tasks);
   const before = await getRunningNodes((await cluster.leader()).rest, id);
   const { managers, lost } = await cluster.kill();
   const started = performance.now();

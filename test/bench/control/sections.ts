@@ -5,8 +5,8 @@ import {
   createsPerSecond,
   idleCost,
   injectFailure,
+  measureTimeToRunning,
   removeServices,
-  tasksRunning,
 } from "./measures.ts";
 import type { Phases } from "./phases.ts";
 import type { Line } from "./table.ts";
@@ -74,7 +74,8 @@ async function measureTasks(cluster: Cluster, phases: Phases, { workers, add }: 
     ["10000", 10_000],
   ] as const) {
     if (tasks > workers * tasksPerWorkerMax) continue;
-    const work = async (): ReturnType<typeof tasksRunning> => await tasksRunning(await cluster.leader(), tasks);
+    const work = async (): ReturnType<typeof measureTimeToRunning> =>
+      await measureTimeToRunning(await cluster.leader(), tasks);
     const running = await phases.run(`tasks-${name}`, work);
     if (running === undefined) continue;
     const { seconds, id } = running.result;

@@ -29,7 +29,7 @@ async function open(changes: Partial<ApiRelayTarget> = {}): Promise<TLSSocket | 
   return relay;
 }
 
-async function certifiedNames(changes: Partial<ApiRelayTarget>): Promise<string | undefined> {
+async function fetchRelayCertificateNames(changes: Partial<ApiRelayTarget>): Promise<string | undefined> {
   const socket = await until("a relay", () => open(changes));
   const client = tls.connect({ socket, ca: target.credentials.root, checkServerIdentity: () => undefined });
   await once(client, "secureConnect");
@@ -37,8 +37,8 @@ async function certifiedNames(changes: Partial<ApiRelayTarget>): Promise<string 
 }
 
 test("includes a node's names in an API relay's certificate only if the node is authenticated", async () => {
-  expect(await certifiedNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
-  const anonymous = await certifiedNames({ credentials: { root: target.credentials.root } });
+  expect(await fetchRelayCertificateNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
+  const anonymous = await fetchRelayCertificateNames({ credentials: { root: target.credentials.root } });
   expect(anonymous).toContain("127.0.0.1");
   expect(anonymous).not.toMatch(/public\.example|203\.0\.113\.7/);
 });

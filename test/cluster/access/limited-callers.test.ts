@@ -129,7 +129,7 @@ const routes = [
 ];
 
 /** Generates requests for arbitrary objects by ID or name. Some of the objects do not exist. */
-function anyRequest() {
+function arbitraryRequest() {
   const keys = fc.constantFrom(...names, ...ownNames, ...ids.hidden, ...ids.own, "nothing", "%67ranite_api");
   const key = fc.oneof(keys, fc.constantFrom("granite", "walnut", "c-granite", "c-walnut", "s-granite", "s-walnut"));
   const filter = fc.constantFrom(
@@ -150,10 +150,10 @@ function anyRequest() {
   );
   const affinity = fc.constantFrom(undefined, "service==granite_api", "service!=api");
   const manager = fc.constantFrom(...managers);
-  return fc.record({ manager, route: fc.constantFrom(...routes), key, query, affinity, body: anyBody(key) });
+  return fc.record({ manager, route: fc.constantFrom(...routes), key, query, affinity, body: arbitraryBody(key) });
 }
 
-function anyBody(key: fc.Arbitrary<string>) {
+function arbitraryBody(key: fc.Arbitrary<string>) {
   const label = fc.constantFrom("walnut", "granite", undefined);
   return fc
     .record({
@@ -260,7 +260,7 @@ test("never lets a caller limited to one stack see or change another stack", asy
   caller = walnutDeployer;
   const before = await getStackSpecs("granite");
   await fc.assert(
-    fc.asyncProperty(anyRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
+    fc.asyncProperty(arbitraryRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
       // Set the affinity label only on services. Other objects would store the label unchanged and include it in later
       // responses. This test would mistake such a response for a leak.
       const isService = route.includes("/services/") && affinity !== undefined;

@@ -80,7 +80,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect(refusal).toContain(`no space left for the Raft log in ${m1.stateDir}/raft`);
     expect((await m1.request("GET", "/configs")).body.message).toContain(m1.stateDir);
 
-    const restarted = await restartFull(m1);
+    const restarted = await restartWithFullDisk(m1);
     expect((await restarted.request("GET", "/configs")).body.message).toContain(m1.stateDir);
     expect((await restarted.request("GET", "/info")).body.Warnings.join()).toContain(m1.stateDir);
     free(m1);
@@ -105,7 +105,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
 
   test("when two managers have full disks, the third manager reports both", async () => {
     const [m1, m2, m3] = await threeManagers();
-    const full = [await restartFull(m2), await restartFull(m1)];
+    const full = [await restartWithFullDisk(m2), await restartWithFullDisk(m1)];
     await until("both disks in the error", async () => {
       const { message = "" } = (await m3.request("GET", "/nodes")).body;
       return full.every(({ stateDir }) => message.includes(stateDir));
@@ -116,7 +116,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
 
   test("does not stop a restarted follower from forwarding requests", async () => {
     const [m1, , before] = await threeManagers();
-    const m3 = await restartFull(before);
+    const m3 = await restartWithFullDisk(before);
     expect((await createConfig(m1, "late")).status).toBe(201);
     expect((await m3.request("GET", "/configs/late")).status).toBe(200);
     await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
@@ -182,7 +182,7 @@ function free({ stateDir }: TestNode): void {
  * Stops the node, fills its disk and starts the node again. The node must stop first, because stopping frees the space
  * of the preallocated Raft log segment.
  */
-async function restartFull(testNode: TestNode): Promise<TestNode> {
+async function restartWithFullDisk(testNode: TestNode): Promise<TestNode> {
   await testNode.stop();
   fill(testNode);
   return await cluster.start(testNode.name);

@@ -32,7 +32,7 @@ function includesAll(list: string | undefined, part: string | undefined): boolea
  * Returns the name of the service whose log lines differ between the clusters. The difference may be in the API
  * response or in the output of `docker service logs`.
  */
-function loggingService({ path }: Difference, { line }: ProbedStep): string {
+function getServiceWithLogDifference({ path }: Difference, { line }: ProbedStep): string {
   const match = path === "command: output" ? /^docker service logs .* (\S+)$/.exec(line) : /^logs (\S+):/.exec(path);
   return match?.[1] ?? "";
 }
@@ -79,7 +79,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     reason: "They are task history, and the history limit applies.",
     matches: (difference, step) => {
       const { path, skein, swarm } = difference;
-      if (loggingService(difference, step).includes("-job")) return includesAll(skein, swarm);
+      if (getServiceWithLogDifference(difference, step).includes("-job")) return includesAll(skein, swarm);
       if (/^task \S+-job\d+\.(manager|worker): history$/.test(path)) return swarm === undefined;
       const isReplicatedJob = /^task \S+(-job\d+|_migrate)\.\d+: history$/.test(path);
       return isReplicatedJob && skein?.replaceAll("/shutdown", "/complete") === swarm;
@@ -92,7 +92,8 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     reason: "`service ps` and `service logs` show only the slots that exist.",
     matches: (difference, step) => {
       const { path, skein, swarm } = difference;
-      const [, service = loggingService(difference, step), field] = /^task (\S+)\.\d+: (.*)$/.exec(path) ?? [];
+      const [, service = getServiceWithLogDifference(difference, step), field] =
+        /^task (\S+)\.\d+: (.*)$/.exec(path) ?? [];
       if (!step.scaledServices.includes(service)) return false;
       if (field === "exists") return skein === "no";
       return (field === "history" || field === undefined) && includesAll(swarm, skein);

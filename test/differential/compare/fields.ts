@@ -37,7 +37,8 @@ export function toComparableFields(step: Step, output: Output, snapshot: Snapsho
     ...containers.flatMap((container) => {
       const taskId = getTaskId(container);
       const { inspect } = container;
-      if (taskId === undefined) return flattenFields(`container ${inspect.Name.slice(1)}`, withoutIdleAliases(inspect));
+      if (taskId === undefined)
+        return flattenFields(`container ${inspect.Name.slice(1)}`, withoutStoppedContainerAliases(inspect));
       return isRunning(container) ? flattenFields(`task-container ${taskId}`, inspect) : [];
     }),
     ...Object.entries(logs).map(([id, lines]): RawField => {
@@ -73,7 +74,7 @@ function withSortedNetworks(snapshot: Snapshot, normalize: (text: string) => str
  * Removes a stopped container's ID and hostname from its aliases. The engine adds these two aliases only if the network
  * already exists on the container's node, so their presence is unpredictable.
  */
-function withoutIdleAliases(container: Container): Container {
+function withoutStoppedContainerAliases(container: Container): Container {
   if (container.State.Running) return container;
   const automatic = [container.Id.slice(0, 12), container.Config.Hostname];
   return JSON.parse(JSON.stringify(container), (key, value) =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { pendingChanges, pendingStarts } from "../observe/convergence.ts";
+import { listUnreadyContainers, pendingChanges } from "../observe/convergence.ts";
 import type { Snapshot } from "../observe/snapshot.ts";
 import { type Observation, type StepRecord, unexpectedDifferences } from "./record.ts";
 import { failureReport } from "./report.ts";
@@ -62,7 +62,7 @@ const record: StepRecord = {
 };
 
 /** Returns a copy of the value in which one substring of its JSON form is replaced. */
-function edited<Value>(value: Value, from: string, to: string): Value {
+function withJsonReplacement<Value>(value: Value, from: string, to: string): Value {
   const json = JSON.stringify(value);
   expect(json).toContain(from);
   return JSON.parse(json.replace(from, to));
@@ -86,18 +86,18 @@ describe("the comparison", () => {
     ["logs s1-web: lines", '"stream":"stdout"', '"stream":"stderr"'],
     ["convergence: pending", '"pending":[]', '"pending":["s1-web is updating"]'],
   ])("finds a difference in %s", (path, from, to) => {
-    const differences = unexpectedDifferences({ ...record, skein: edited(skein, from, to) });
+    const differences = unexpectedDifferences({ ...record, skein: withJsonReplacement(skein, from, to) });
     expect(differences.map((difference) => difference.path)).toEqual([path]);
   });
 
   test("ignores the order of environment variables", () => {
-    const withEnv = (side: Observation, env: string) => edited(side, '"VERSION=1"', env);
+    const withEnv = (side: Observation, env: string) => withJsonReplacement(side, '"VERSION=1"', env);
     const reordered = { ...record, skein: withEnv(skein, '"A=1","B=2"'), swarm: withEnv(swarm, '"B=2","A=1"') };
     expect(unexpectedDifferences(reordered)).toEqual([]);
   });
 
   test("accepts a difference as deliberate only if both values match an entry in the list of deliberate differences", () => {
-    const withIsolation = (value: string) => edited(swarm, '"Env"', `"Isolation":"${value}","Env"`);
+    const withIsolation = (value: string) => withJsonReplacement(swarm, '"Env"', `"Isolation":"${value}","Env"`);
     expect(unexpectedDifferences({ ...record, swarm: withIsolation("default") })).toEqual([]);
     expect(unexpectedDifferences({ ...record, swarm: withIsolation("process") })).toHaveLength(1);
   });
@@ -113,7 +113,7 @@ describe("the comparison", () => {
 });
 
 describe("a cluster", () => {
-  const pendingOf = (snapshot: Snapshot) => [...pendingChanges(snapshot), ...pendingStarts(snapshot)];
+  const pendingOf = (snapshot: Snapshot) => [...pendingChanges(snapshot), ...listUnreadyContainers(snapshot)];
 
   test("has converged when its tasks run the current spec", () => {
     expect(pendingOf(skein.snapshot)).toEqual([]);
@@ -126,6 +126,6 @@ describe("a cluster", () => {
     ["the exit of a container is not reported yet", '"Running":true', '"Running":false'],
     ["a server is not ready", "ready 1", "starting"],
   ])("has not converged while %s", (_, from, to) => {
-    expect(pendingOf(edited(skein.snapshot, from, to))).not.toEqual([]);
+    expect(pendingOf(withJsonReplacement(skein.snapshot, from, to))).not.toEqual([]);
   });
 });

@@ -156,7 +156,7 @@ const changes: readonly Change[] = [
   },
 ];
 
-function remember(service: ServiceModel): void {
+function saveStateForRollback(service: ServiceModel): void {
   const { node, replicas, networks, port } = service;
   service.previous = { node, replicas, networks, port };
 }
@@ -172,7 +172,7 @@ function detachFlag(scenario: Scenario, { replicas }: ServiceModel): string {
 const updateService: Operation = (scenario) => {
   const service = pickService(scenario, "replicated", "global");
   if (service === undefined) return undefined;
-  remember(service);
+  saveStateForRollback(service);
   let flags: string | undefined;
   while (flags === undefined) flags = scenario.pick(changes)?.(scenario, service);
   return onManager(`docker service update ${detachFlag(scenario, service)} ${flags} ${service.name}`);
@@ -199,7 +199,7 @@ const scaleService: Operation = (scenario) => {
   if (service === undefined) return undefined;
   // Both clusters must reject scaling a global service.
   if (service.kind === "global") return onManager(`docker service scale --detach ${service.name}=2`);
-  remember(service);
+  saveStateForRollback(service);
   scenario.scaledServices.add(service.name);
   const counts = service.port === undefined ? [0, 1, 2] : [0, 1];
   service.replicas = scenario.pick(counts.filter((count) => count !== service.replicas)) ?? 0;

@@ -13,7 +13,7 @@ export function pendingChanges(objects: Objects): readonly string[] {
   const runningTasks = tasks.filter(({ Status }) => Status.State === "running").map(({ ID }) => ID);
   const runningContainers = containers.filter(isRunning);
   return [
-    ...services.flatMap((service) => pendingOfService(service, objects)),
+    ...services.flatMap((service) => listPendingServiceChanges(service, objects)),
     ...tasks
       .filter(({ ServiceID }) => !services.some(({ ID }) => ID === ServiceID))
       .map(({ ID }) => `task ${ID} of a removed service exists`),
@@ -41,7 +41,7 @@ export function pendingChanges(objects: Objects): readonly string[] {
  * Lists the running containers that have not logged "ready" yet. A test server logs "ready" once it is listening and
  * has installed its SIGTERM handler.
  */
-export function pendingStarts({ containers, logs }: Snapshot): readonly string[] {
+export function listUnreadyContainers({ containers, logs }: Snapshot): readonly string[] {
   const lines = Object.values(logs).flat();
   return containers.filter(isRunning).flatMap((container) => {
     const { Id, Name, State } = container.inspect;
@@ -56,7 +56,7 @@ export function pendingStarts({ containers, logs }: Snapshot): readonly string[]
   });
 }
 
-function pendingOfService(service: Service, { tasks, nodes }: Objects): readonly string[] {
+function listPendingServiceChanges(service: Service, { tasks, nodes }: Objects): readonly string[] {
   const { Name, Mode } = service.Spec;
   const own = tasks.filter(({ ServiceID }) => ServiceID === service.ID);
   const pending = own

@@ -41,7 +41,7 @@ async function configure(labels: Readonly<Record<string, string>>): Promise<void
  * Starts a backup, and returns its ID once the task's container is paused. Suspends restic, so that the container stays
  * paused.
  */
-async function holdPause(container: string): Promise<string> {
+async function startBackupAndKeepPaused(container: string): Promise<string> {
   const id = await skein("backup run --detach shop_db");
   await expect
     .poll(
@@ -111,7 +111,7 @@ test("verification fails when the backup lacks acknowledged rows", async () => {
 test("a paused task resumes even if skeind is killed during the pause and is not restarted", async () => {
   const container = await shop.findContainer();
   const before = await listBackups();
-  const id = await holdPause(container);
+  const id = await startBackupAndKeepPaused(container);
   await lab.killAgent("w1");
   await eventually("the task to resume", async () => !(await isPaused(container)));
   await shop.waitForWrites(await shop.countRows());
@@ -128,7 +128,7 @@ test("a paused task resumes even if skeind is killed during the pause and is not
 
 test("a restarted skeind resumes a paused task if the pause watchdog was also killed", async () => {
   const container = await shop.findContainer();
-  const id = await holdPause(container);
+  const id = await startBackupAndKeepPaused(container);
   const { agent, all } = findHostProcesses(readProcesses(), lab.host("w1"));
   const watchdog = all.find(
     ({ parent, argv }) => parent === agent?.pid && argv.some((word) => word.startsWith(container)),
@@ -148,7 +148,7 @@ test("a restarted skeind resumes a paused task if the pause watchdog was also ki
 test("the task resumes and the backup fails when the pause exceeds max-downtime", async () => {
   const container = await shop.findContainer();
   await configure({ "max-downtime": "8s" });
-  const id = await holdPause(container);
+  const id = await startBackupAndKeepPaused(container);
   expect((await waitForRun(id)).Error).toContain("raise skein.backup.max-downtime");
   expect(await isPaused(container)).toBe(false);
   expect(await listBackups()).not.toContain(id);

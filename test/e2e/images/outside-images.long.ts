@@ -82,7 +82,7 @@ async function takeRequests(): Promise<readonly string[]> {
 const selectDownloads = (requests: readonly string[]): readonly string[] =>
   requests.filter((line) => line.startsWith("GET blobs"));
 
-async function awaitVersion(version: number, manager = "m1"): Promise<void> {
+async function waitForVersion(version: number, manager = "m1"): Promise<void> {
   const isSettled = async (): Promise<boolean> =>
     (await docker(manager, "service", "inspect", "--format", "{{json .UpdateStatus}}", "app")).includes("completed");
   const isEverywhere = async (): Promise<boolean> => (await readVersions("app")).join("") === String(version).repeat(5);
@@ -160,7 +160,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     const checks = await eventually("a check", () => takeRequests().then((lines) => lines.length > 0 && lines));
     expect(new Set(checks)).toEqual(new Set(["HEAD manifests 1"]));
     await push(2);
-    await awaitVersion(2);
+    await waitForVersion(2);
     // One node downloads the image config and the new layer. The leader's engine may also download the config to
     // determine the image's platform.
     const downloads = selectDownloads(await takeRequests());
@@ -204,7 +204,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
       expect(splitLines(await engine(host, "images", "--quiet", "skein.internal/app"))).toHaveLength(1);
     }
     await docker("m1", "service", "rollback", "--detach", "app");
-    await awaitVersion(1);
+    await waitForVersion(1);
     expect(selectDownloads(await takeRequests())).toEqual([]);
   });
 
@@ -219,6 +219,6 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await eventually("two checks", async () => checks.push(...(await takeRequests())) >= 2);
     expect(new Set(checks)).toEqual(new Set(["HEAD manifests 1"]));
     expect(await skein(others[0] ?? "", "service", "inspect", "--pretty", "app")).toContain("is not deployed again");
-    await awaitVersion(1, others[0]);
+    await waitForVersion(1, others[0]);
   });
 });

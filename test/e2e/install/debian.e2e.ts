@@ -103,9 +103,9 @@ test("preserves running containers and unit settings on upgrade", async () => {
 });
 
 test("lets Docker Engine restart without delay while skeind is stopped", async () => {
-  const before = await driverSearches();
+  const before = await listPluginWaitLogLines();
   await machine.sh("systemctl stop skeind.socket skeind.service && systemctl restart docker");
-  expect(await driverSearches()).toEqual(before);
+  expect(await listPluginWaitLogLines()).toEqual(before);
   expect((await machine.try("docker run --rm --network inner busybox true")).stderr).toContain("skeind is stopped");
   await machine.sh("systemctl start skeind.socket skeind.service");
   await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
@@ -144,11 +144,11 @@ test("restores the engine's original state when the package is removed", async (
 });
 
 test("does not delay the engine's next start after the package is removed", async () => {
-  const before = await driverSearches();
+  const before = await listPluginWaitLogLines();
   await machine.sh("systemctl stop docker.socket docker.service && systemctl mask --runtime docker.service");
   await machine.sh("apt-get remove --yes skein && systemctl unmask --runtime docker.service");
   await machine.sh("systemctl start docker.socket docker.service");
-  expect(await driverSearches()).toEqual(before);
+  expect(await listPluginWaitLogLines()).toEqual(before);
   expect(await machine.sh("docker network ls --format '{{.Name}}'")).toContain("inner");
   await install();
   await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
@@ -194,7 +194,7 @@ async function install(): Promise<void> {
 }
 
 /** Returns the engine's log lines that report waiting for a plugin. Each wait delays the engine by up to 15 seconds. */
-async function driverSearches(): Promise<string[]> {
+async function listPluginWaitLogLines(): Promise<string[]> {
   return splitLines((await machine.try("journalctl --unit docker --output cat --grep 'retrying in'")).stdout.trim());
 }
 

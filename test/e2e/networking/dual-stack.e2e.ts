@@ -56,7 +56,7 @@ function inWeb(host: string, line: string): Promise<string> {
  * Waits until requests to the node are served by tasks on exactly these hosts. The tasks must also see the client's
  * real address.
  */
-async function served(node: string, hosts: readonly string[]): Promise<void> {
+async function waitUntilServedBy(node: string, hosts: readonly string[]): Promise<void> {
   const responses = async (): Promise<string[]> => distinct(await on("client", times(12, `${get(at(node))} || exit`)));
   await expect.poll(responses, { timeout: 60_000, message: node }).toEqual(hosts.map((host) => `${host} ${client}`));
 }
@@ -104,7 +104,7 @@ afterAll(async () => {
 
 test("serves TCP and UDP on every node's IPv6 address, and preserves the client address", async () => {
   for (const node of nodeNames) {
-    await served(node, ["w1", "w2"]);
+    await waitUntilServedBy(node, ["w1", "w2"]);
     expect(await queryUdp(node)).toMatch(/^w[12] \[fd99::250\]$/);
   }
   expect(await on("client", `${get(`${at("m1")}large`)} | wc -c`)).toBe("300000");
@@ -208,7 +208,7 @@ test("works with an ip6tables DROP policy, and respects the rules in DOCKER-USER
     await on("m2", rules);
     await expect.poll(() => on("client", get(at("m2"))), { timeout: 30_000 }).toContain("refused");
     await on("m2", "ip6tables -F DOCKER-USER");
-    await served("m2", ["w1", "w2"]);
+    await waitUntilServedBy("m2", ["w1", "w2"]);
   } finally {
     await on(
       "m2",
@@ -221,21 +221,21 @@ test("restores network configuration that another process removed", async () => 
   await on("m1", "nft delete table ip6 skein-mesh; echo 0 >/proc/sys/net/ipv6/conf/all/forwarding");
   await on("w1", "echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6");
   try {
-    await served("m1", ["w1", "w2"]);
+    await waitUntilServedBy("m1", ["w1", "w2"]);
     expect(await on("w1", "ip -6 addr show eth0")).toBe("");
   } finally {
     const address = `ip addr add ${lab.host("w1").address6}/64 dev eth0 nodad; ip route add default via fd99::1`;
     await on("w1", `echo 0 >/proc/sys/net/ipv6/conf/all/disable_ipv6; ${address}`);
   }
-  await served("w1", ["w1", "w2"]);
+  await waitUntilServedBy("w1", ["w1", "w2"]);
 });
 
 test("keeps forwarding traffic while skeind is down and after it restarts", async () => {
   await lab.killAgent("w2");
-  await served("w2", ["w1", "w2"]);
+  await waitUntilServedBy("w2", ["w1", "w2"]);
   await lab.start("w2");
   await waitUntilHealthy();
-  await served("w2", ["w1", "w2"]);
+  await waitUntilServedBy("w2", ["w1", "w2"]);
 });
 
 test("avoids sending client requests to an unreachable node until the node returns", async () => {
@@ -246,16 +246,16 @@ test("avoids sending client requests to an unreachable node until the node retur
   const left = lost === "w1" ? "w2" : "w1";
   await lab.cut(lost);
   try {
-    await served("m1", [left]);
+    await waitUntilServedBy("m1", [left]);
     expect(await queryUdp("m1")).toBe(`${left} ${client}`);
   } finally {
     await lab.heal(lost);
   }
-  await served("m1", ["w1", "w2"]);
+  await waitUntilServedBy("m1", ["w1", "w2"]);
   await lab.kill(lost);
-  await served("m1", [left]).finally(() => lab.start(lost));
+  await waitUntilServedBy("m1", [left]).finally(() => lab.start(lost));
   await waitUntilHealthy();
-  for (const node of ["m1", lost]) await served(node, ["w1", "w2"]);
+  for (const node of ["m1", lost]) await waitUntilServedBy(node, ["w1", "w2"]);
 });
 
 test("disables IPv6 forwarding and cleans up when nothing needs IPv6", async () => {

@@ -57,7 +57,7 @@ const readWireguardConfig = async (host: string): Promise<WireguardConfig> =>
   parseDump(await inTunnel(host, "wg show skein-wg dump"));
 const isPage = (text: string | undefined): boolean => text?.trim().split("\n").length === pageLines;
 
-async function reaches(from: string, to: string, network: Network = "closed"): Promise<true> {
+async function waitUntilReachable(from: string, to: string, network: Network = "closed"): Promise<true> {
   const fetch = `timeout 3 busybox wget -qO- ${getTask(to)[network]} || true`;
   return await eventually(`${from} to reach ${to}`, async () => isPage(await inTask(from, fetch)) || undefined);
 }
@@ -69,11 +69,11 @@ async function allReachEachOther(): Promise<void> {
     const [pid = "", closed = "", open = ""] = found.split(" ");
     tasks.set(host, { id, pid, closed, open });
   }
-  for (const from of nodeNames) for (const to of nodeNames) if (from < to) await reaches(from, to);
+  for (const from of nodeNames) for (const to of nodeNames) if (from < to) await waitUntilReachable(from, to);
 }
 
 /** Captures w1's traffic while its published port serves a page from a task on another node. */
-function pageOverMesh(): Promise<string> {
+function captureMeshRequest(): Promise<string> {
   const url = `http://${lab.host("w1").address}:8074`;
   const received = async (): Promise<number> => Number(await sh("w1", "cat /sys/class/net/mesh0/statistics/rx_bytes"));
   return capturePackets("w1", () =>
@@ -104,8 +104,8 @@ afterAll(async () => {
 });
 
 test("a packet capture shows plaintext only for the unencrypted network", async () => {
-  expect(await capturePackets("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
-  const capture = await capturePackets("w1", () => reaches("w1", "w2"));
+  expect(await capturePackets("w1", () => waitUntilReachable("w1", "w2", "open"))).toContain(secret);
+  const capture = await capturePackets("w1", () => waitUntilReachable("w1", "w2"));
   expect(capture).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);
   expect(capture).not.toContain(secret);
 });
@@ -153,7 +153,7 @@ test("rotates all keys without packet loss", async () => {
 test("never falls back to plaintext while skeind is down", async () => {
   const { privateKey } = await readWireguardConfig("w1");
   await lab.killAgent("w1");
-  await reaches("w1", "w2");
+  await waitUntilReachable("w1", "w2");
   await sh("w1", "nft delete table ip skein");
   expect([await acceptsPlaintext("open"), await acceptsPlaintext("closed")]).toEqual([true, false]);
   for (const fault of ["set skein-wg down", "delete skein-wg"]) {
@@ -195,7 +195,7 @@ async function acceptsPlaintext(network: Network): Promise<boolean> {
 test("restores traffic after device, network and power failures", async () => {
   await inTunnel("m3", "ip link delete skein-wg");
   await Promise.all([lab.cut("w1"), lab.kill("w2")]);
-  await reaches("m3", "m1");
+  await waitUntilReachable("m3", "m1");
   await eventually("two nodes to be down", async () => (await docker("m1", "node", "ls")).match(/Down/g)?.length === 2);
   await Promise.all([lab.heal("w1"), lab.start("w2")]);
   await waitUntilHealthy();
@@ -212,7 +212,7 @@ test("moves a task off a node that cannot encrypt traffic", async () => {
     const reason = "UDP port 4795 is in use by another process";
     expect((await skeinTry("m1", "service", "explain", "safe_web")).stdout).toContain(`cannot encrypt: ${reason}`);
     expect((await skeinTry("m1", "swarm", "update", "--encrypt")).stderr).toContain(`node w2 lacks it: ${reason}`);
-    await reaches("m1", "w1");
+    await waitUntilReachable("m1", "w1");
   } finally {
     await sh("w2", `kill ${pid}`);
     await skein("m1", "swarm", "update", "--encryption-port", "4790");
@@ -221,15 +221,15 @@ test("moves a task off a node that cannot encrypt traffic", async () => {
 });
 
 test("`swarm update --encrypt` turns routing mesh encryption on and off without restarting containers", async () => {
-  expect(await pageOverMesh()).toContain(secret);
+  expect(await captureMeshRequest()).toContain(secret);
   await encryptMesh(true);
   await docker("m1", "swarm", "update", "--task-history-limit", "5"); // Check that an update with the stock docker CLI preserves the setting.
-  const capture = await pageOverMesh();
+  const capture = await captureMeshRequest();
   expect(capture).not.toContain(secret);
   expect(capture).not.toContain("vni 4095");
   expect(await requestWithoutMeshRoutes()).not.toContain(".80: Flags");
   await encryptMesh(false);
-  expect(await pageOverMesh()).toContain(secret);
+  expect(await captureMeshRequest()).toContain(secret);
   expect(await requestWithoutMeshRoutes()).toContain(".80: Flags");
   for (const { host, id } of await waitForContainers("safe_web", 5)) expect(id).toBe(getTask(host).id);
 });

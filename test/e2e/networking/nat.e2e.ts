@@ -61,7 +61,7 @@ async function peer(): Promise<string[]> {
   return (await sh("m1", `nsenter --net=${tunnel} wg show skein-wg endpoints`)).split(/\s/);
 }
 
-async function bothWaysWork(): Promise<void> {
+async function expectTrafficInBothDirections(): Promise<void> {
   const responses = (host: string, command: string, expected: string): Promise<unknown> =>
     eventually(`"${command}" on ${host}`, async () => (await sh(host, `${command} || true`)) === expected);
   const fetch = "busybox timeout 3 busybox wget -qO-";
@@ -89,7 +89,7 @@ test("serves overlay networks and the routing mesh on a node behind NAT", async 
     const flags = `--name on-${host} --constraint node.hostname==${host} --network wide -p ${port}:80`;
     await sh("m1", `docker service create -d ${flags} busybox sh -c 'echo ${host} >index.html; httpd -f'`);
   }
-  await bothWaysWork();
+  await expectTrafficInBothDirections();
 });
 
 test("keeps the WireGuard endpoint that was discovered for a node behind NAT", async () => {
@@ -101,7 +101,7 @@ test("keeps the WireGuard endpoint that was discovered for a node behind NAT", a
   await sh("m1", `${skein} swarm update --rotate-encryption-keys`);
   await eventually("the new key of w1", async () => !(await peer()).includes(key));
   expect((await peer())[1]).toBe(endpoint);
-  await bothWaysWork();
+  await expectTrafficInBothDirections();
 });
 
 test("removes a node's WireGuard configuration when the node leaves", async () => {

@@ -22,7 +22,7 @@ const restart = (host: string, daysAhead: number) => restartWithClock(lab, host,
 const getNodeState = (host: string) => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}: {{.Swarm.Error}}");
 
 /** Verifies that the worker has a session with the leader. */
-async function workerStarts(name: string): Promise<void> {
+async function expectWorkerSession(name: string): Promise<void> {
   await eventually("a leader", async () => (await docker("m1", "node", "ls")).includes("Leader"));
   await docker("m1", "service", "create", "-d", "--name", name, "--constraint", "node.role==worker", ...sleeper);
   await eventually(`a container of ${name}`, async () => (await docker("w1", "ps")).includes(`${name}.1.`));
@@ -38,14 +38,14 @@ test.each([-1_500, 1_500])(
     await eventually("the cause", async () => (await getNodeState("w1")).includes("correct whichever clock is wrong"));
     expect(await getNodeState("w1")).toMatch(/^error: .*the clock on this host is/);
     await restart("w1", 0);
-    await workerStarts(`after${days}`);
+    await expectWorkerSession(`after${days}`);
   },
 );
 
 test("automatically renews certificates that expired while their nodes were offline", async () => {
   await lab.killAgent("w1");
   for (const host of ["m1", "w1"]) await restart(host, 200);
-  await workerStarts("later");
+  await expectWorkerSession("later");
   for (const { name, stateDirectory } of lab.nodes) {
     const { certificate } = JSON.parse(readFileSync(`${stateDirectory}/skein/identity.json`, "utf8"));
     expect(new X509Certificate(certificate).validToDate.getTime()).toBeGreaterThan(Date.now() + 280 * dayMs);

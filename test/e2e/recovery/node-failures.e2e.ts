@@ -158,7 +158,7 @@ describe("faults", () => {
   test("keeps the cluster, services and data when all five hosts lose power", async () => {
     const nodesBefore = splitLines(await docker("m1", "node", "ls", "-q")).sort();
     const servicesBefore = splitLines(await docker("m1", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort();
-    const counted = await countShown(getPageUrl("m1"));
+    const counted = await fetchVisitCount(getPageUrl("m1"));
     const [redis] = await runningContainers("counter_redis");
     // The demo's redis flushes its append-only file only once a second, so save explicitly to get the count onto disk.
     await engine(redis?.host ?? "", "exec", redis?.id ?? "", "redis-cli", "SAVE");
@@ -170,12 +170,12 @@ describe("faults", () => {
     expect(splitLines(await docker("m2", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort()).toEqual(
       servicesBefore,
     );
-    expect(await countShown(getPageUrl("m2"))).toBeGreaterThan(counted);
+    expect(await fetchVisitCount(getPageUrl("m2"))).toBeGreaterThan(counted);
     expect(await orphanContainers()).toEqual([]);
   });
 });
 
-async function countShown(url: string): Promise<number> {
+async function fetchVisitCount(url: string): Promise<number> {
   return eventually("a count", async () => {
     const count = Number(/^count: (\d+)$/m.exec((await fetchFromClient(url)) ?? "")?.[1]);
     return Number.isInteger(count) && count > 0 ? count : undefined;

@@ -29,7 +29,7 @@ afterAll(async () => {
  * Returns the hosts that run a task of the "witness" service. Both the desired state and the current state of the task
  * must be "running".
  */
-async function witnesses(managerHost: string): Promise<string[]> {
+async function listWitnessHosts(managerHost: string): Promise<string[]> {
   const args = ["--filter", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}"];
   const rows = splitLines(await docker(managerHost, "service", "ps", "witness", ...args));
   return rows.filter((row) => / Running/.test(row)).map((row) => row.split(" ")[0] ?? "");
@@ -42,7 +42,7 @@ async function witnesses(managerHost: string): Promise<string[]> {
 async function waitUntilConverged(): Promise<void> {
   await waitUntilHealthy();
   await eventually("exactly five witnesses", async () => {
-    const wanted = await witnesses("m1");
+    const wanted = await listWitnessHosts("m1");
     const real = (await runningContainers("witness")).map(({ host }) => host);
     return wanted.length === 5 && JSON.stringify(wanted.sort()) === JSON.stringify(real.sort());
   });
@@ -73,7 +73,7 @@ describe("partitioned and frozen hosts", () => {
     expect(alone.code).not.toBe(0);
     expect((await runningContainers("witness")).filter(({ host }) => host === old)).toHaveLength(1);
     await eventually("five witnesses on the other nodes", async () => {
-      const running = await witnesses(managerHost);
+      const running = await listWitnessHosts(managerHost);
       return running.length === 5 && !running.includes(old);
     });
     await lab.heal(old);
@@ -87,10 +87,10 @@ describe("partitioned and frozen hosts", () => {
   test("reschedules the tasks of a frozen worker", async () => {
     await docker("m1", "service", "update", "--quiet", "--force", "witness");
     await waitUntilConverged();
-    expect(await witnesses("m1")).toContain("w1");
+    expect(await listWitnessHosts("m1")).toContain("w1");
     await lab.freeze("w1");
     await eventually("five witnesses on nodes other than w1", async () => {
-      const running = await witnesses("m1");
+      const running = await listWitnessHosts("m1");
       return running.length === 5 && !running.includes("w1");
     });
     expect(await docker("m1", "node", "ls", "--filter", "name=w1", "--format", "{{.Status}}")).toBe("Down");

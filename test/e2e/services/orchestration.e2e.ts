@@ -119,7 +119,7 @@ async function computeMoves(
 }
 
 /** Waits until a service's only task reports why it is pending, and returns that reason. */
-function explanation(service: string): Promise<string> {
+function waitForPendingReason(service: string): Promise<string> {
   return eventually(`an explanation for ${service}`, async () => {
     const rows = await taskRows(service, "{{.CurrentState}}|{{.Error}}", "--filter", "desired-state=running");
     const pending = rows.filter((row) => /^Pending.*\|./.test(row));
@@ -316,8 +316,8 @@ test("reports tasks that are blocked by a replica limit or a port conflict", asy
   await create("most", "--replicas", "3", "--replicas-max-per-node", "1", ...onWorkers, ...sleeper);
   const port = ["--publish", "mode=host,target=80,published=18080"];
   await create("port", "--replicas", "3", ...port, ...onWorkers, ...sleeper);
-  expect(await explanation("most")).toMatch(/max replicas per node limit exceed/);
-  expect(await explanation("port")).toMatch(/host-mode port already in use on 2 nodes/);
+  expect(await waitForPendingReason("most")).toMatch(/max replicas per node limit exceed/);
+  expect(await waitForPendingReason("port")).toMatch(/host-mode port already in use on 2 nodes/);
   expect((await waitForContainers("most", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
   expect((await waitForContainers("port", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
   const claim = ["--detach", "--name", "claim", "--publish", "target=80,published=18080", ...sleeper];

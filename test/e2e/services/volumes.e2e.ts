@@ -51,7 +51,7 @@ function create(service: string, volume: string): Promise<string> {
   return docker("m1", "service", "create", "-d", "--name", service, "--mount", `src=${volume},dst=/data`, ...sleeper);
 }
 
-function waitsWith(service: string, text: string): Promise<true> {
+function waitForTaskError(service: string, text: string): Promise<true> {
   return eventually(`the task error "${text}"`, async () => {
     return (await docker("m1", "service", "ps", "--no-trunc", service)).includes(text) || undefined;
   });
@@ -83,7 +83,7 @@ test("waits for the user to choose a node when several nodes have data for the s
     return (await skein("m1", "volume", "ls")).match(/follow_two +w\d +available/g)?.length === 2 || undefined;
   });
   await create("two", "follow_two");
-  await waitsWith("two", "has data on several nodes (w1, w2)");
+  await waitForTaskError("two", "has data on several nodes (w1, w2)");
   expect((await skeinTry("m1", "service", "explain", "two")).stdout).toContain("skein volume use follow_two --node");
   await skein("m1", "volume", "use", "follow_two", "--node", "w2");
   expect(await read("two")).toBe("w2 new");
@@ -105,10 +105,10 @@ test("finds a volume's data after its node rejoins the swarm", async () => {
 
   const second = await nodeId();
   await docker("w1", "swarm", "leave");
-  await waitsWith("rejoin", "which is down");
+  await waitForTaskError("rejoin", "which is down");
   expect((await dockerTry("m1", "node", "rm", second)).stderr).toContain("stores the data of volume follow_rejoin");
   expect((await skeinTry("m1", "node", "rm", "--force", second)).stderr).toContain("follow_rejoin (used by rejoin)");
-  await waitsWith("rejoin", "skein volume forget follow_rejoin --node w1");
+  await waitForTaskError("rejoin", "skein volume forget follow_rejoin --node w1");
   await docker("w1", "swarm", "join", "--token", token, manager);
   expect(await read("rejoin")).toBe("w1 precious");
   await waitUntilHealthy();

@@ -3,14 +3,14 @@ import { docker, dockerTry, lab, leader, splitLines } from "../harness/cluster.t
 import {
   expectMtus,
   expectPublished,
-  expectReach,
+  expectServiceReachable,
   freshLab,
   getContainer,
-  narrowPath,
+  limitPathMtu,
   onHost,
   polling,
   serve,
-  touchRoutes,
+  triggerMtuProbe,
 } from "./traffic.ts";
 
 beforeAll(() => freshLab({ managers: 3, workers: 2, ipv6Only: true }));
@@ -39,7 +39,7 @@ test("connects tasks on encrypted and unencrypted networks, and lets managers re
     serve("vault", "w1", "--network", "secret", "-p", "8081:80"),
   ]);
   await expectMtus("caller", "m2", 1_350, 1_430);
-  for (const target of ["web", "vault"]) await expectReach("caller", "m2", target);
+  for (const target of ["web", "vault"]) await expectServiceReachable("caller", "m2", target);
   expect(await docker("m3", "exec", await getContainer("web", "w1"), "echo", "here")).toBe("here");
 });
 
@@ -54,10 +54,10 @@ test("restores the deleted firewall rule that filters VXLAN packets from outside
 });
 
 test("detects a network path that has a small MTU", async () => {
-  await narrowPath("m2", "w1", 1_440);
-  await touchRoutes("w1");
+  await limitPathMtu("m2", "w1", 1_440);
+  await triggerMtuProbe("w1");
   await expectMtus("caller", "m2", 1_290, 1_370);
-  for (const target of ["web", "vault"]) await expectReach("caller", "m2", target);
+  for (const target of ["web", "vault"]) await expectServiceReachable("caller", "m2", target);
   await Promise.all([expectPublished("m2", 8_080), expectPublished("m2", 8_081)]);
 });
 
@@ -81,6 +81,6 @@ test("survives a network partition of the leader and a power failure of a worker
   await Promise.all([lab.heal(first), lab.start("w1")]);
   await onHost("w1", "ip link set eth0 gso_max_segs 1");
   await expectReady(5);
-  for (const target of ["web", "vault"]) await expectReach("caller", "m2", target);
+  for (const target of ["web", "vault"]) await expectServiceReachable("caller", "m2", target);
   await Promise.all([expectPublished(first, 8_080), expectPublished(first, 8_081)]);
 });

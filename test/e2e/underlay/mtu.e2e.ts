@@ -3,15 +3,15 @@ import { docker, lab, skein } from "../harness/cluster.ts";
 import {
   expectMtus,
   expectPublished,
-  expectReach,
+  expectServiceReachable,
   freshLab,
   getContainer,
   inTask,
-  narrowPath,
+  limitPathMtu,
   onHost,
   onSwitch,
   serve,
-  touchRoutes,
+  triggerMtuProbe,
 } from "./traffic.ts";
 
 let started: readonly string[];
@@ -35,22 +35,22 @@ function containers(): Promise<readonly string[]> {
 }
 
 /** Checks that the original containers have this MTU and that large packets arrive. */
-async function expectEverywhere(mtu: number): Promise<void> {
+async function expectMtuEverywhere(mtu: number): Promise<void> {
   await expectMtus("near", "m1", mtu);
   await expectMtus("far", "w1", mtu);
   await expectMtus("alone", "w1", mtu);
-  await expectReach("near", "m1", "far");
+  await expectServiceReachable("near", "m1", "far");
   await Promise.all([expectPublished("m1", 8_080), expectPublished("m1", 8_081)]);
   expect(await containers()).toEqual(started);
 }
 
 test("enables jumbo frames in running containers when the nodes support them", async () => {
-  await expectEverywhere(1_450);
+  await expectMtuEverywhere(1_450);
   for (const { name } of lab.nodes) {
     await onSwitch("ip", "link", "set", name, "mtu", "9000");
     await onHost(name, "ip link set eth0 mtu 9000");
   }
-  await expectEverywhere(8_950);
+  await expectMtuEverywhere(8_950);
 });
 
 test("updates the MTU on all nodes when one node's interface MTU changes", async () => {
@@ -58,16 +58,16 @@ test("updates the MTU on all nodes when one node's interface MTU changes", async
   await onHost("w2", "ip link set eth0 mtu 1460");
   await expectMtus("near", "m1", 1_410);
   await lab.start("w1");
-  await expectEverywhere(1_410);
+  await expectMtuEverywhere(1_410);
   for (const { name } of lab.nodes) await onHost(name, "ip link set eth0 mtu 1500");
-  await expectEverywhere(1_450);
+  await expectMtuEverywhere(1_450);
 });
 
 test("detects a path that silently drops large packets, and resumes a stalled download", async () => {
-  await narrowPath("m1", "w1", 1_380);
+  await limitPathMtu("m1", "w1", 1_380);
   const download = inTask("near", "m1", "wget -qO- http://far/file | wc -c");
-  await touchRoutes("w1");
-  await expectEverywhere(1_330);
+  await triggerMtuProbe("w1");
+  await expectMtuEverywhere(1_330);
   expect(await download).toBe("200000");
   // The network paths from w2 support a large MTU, but w2 must still use the same small MTU as the other nodes.
   await serve("third", "w2", "--network", "app");
@@ -85,21 +85,21 @@ test("keeps a network's explicit MTU, and clamps the TCP MSS on its published po
 test("lowers the MTU only while a node with a small path MTU is in the swarm", async () => {
   await docker("w2", "swarm", "leave");
   await docker("m1", "node", "rm", "-f", "w2");
-  await narrowPath("m1", "w2", 1_280);
+  await limitPathMtu("m1", "w2", 1_280);
   await docker("w2", "swarm", "join", "--token", await docker("m1", "swarm", "join-token", "-q", "worker"), "m1");
-  await expectEverywhere(1_230);
+  await expectMtuEverywhere(1_230);
   expect(await onHost("w2", "ss -tin dport = 2377")).toContain(" mss:1208 ");
-  await expectReach("third", "w2", "near");
+  await expectServiceReachable("third", "w2", "near");
   await lab.kill("w2");
   await docker("m1", "node", "rm", "-f", "w2");
-  await expectEverywhere(1_450);
+  await expectMtuEverywhere(1_450);
 });
 
 test("detects a small path MTU through WireGuard in an encrypted swarm", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await expectMtus("alone", "w1", 1_370);
-  await narrowPath("m1", "w1", 1_404);
-  await touchRoutes("w1");
+  await limitPathMtu("m1", "w1", 1_404);
+  await triggerMtuProbe("w1");
   await expectMtus("alone", "w1", 1_274);
   await expectPublished("m1", 8_081);
 });

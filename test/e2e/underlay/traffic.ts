@@ -33,7 +33,7 @@ export async function onSwitch(...args: readonly string[]): Promise<void> {
 }
 
 /** Makes the lab's switch drop packets larger than `mtu` between two hosts, without sending an ICMP error. */
-export async function narrowPath(item: string, other: string, mtu: number): Promise<void> {
+export async function limitPathMtu(item: string, other: string, mtu: number): Promise<void> {
   const rule = `iifname { ${item}, ${other} } oifname { ${item}, ${other} } meta length > ${mtu} drop`;
   const table = "table bridge narrow";
   await onSwitch(
@@ -46,7 +46,7 @@ export async function narrowPath(item: string, other: string, mtu: number): Prom
  * Adds and deletes a route, which makes the node probe its path MTUs immediately. Otherwise the next probe could take
  * up to a minute.
  */
-export async function touchRoutes(host: string): Promise<void> {
+export async function triggerMtuProbe(host: string): Promise<void> {
   await onHost(host, "ip route add blackhole 192.0.2.1; ip route delete 192.0.2.1");
 }
 
@@ -81,7 +81,7 @@ export async function expectMtus(service: string, host: string, ...mtus: readonl
 /**
  * Waits until a task can download the whole file from another service. Also checks that a fragmented ping gets a reply.
  */
-export async function expectReach(service: string, host: string, target: string): Promise<void> {
+export async function expectServiceReachable(service: string, host: string, target: string): Promise<void> {
   const line = `ping -c 1 -W 2 -s 20000 tasks.${target} >/dev/null && timeout 5 wget -qO- http://${target}/file | wc -c`;
   await expect.poll(() => inTask(service, host, line), polling).toBe(`${fileBytes}`);
 }

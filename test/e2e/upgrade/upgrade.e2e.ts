@@ -31,7 +31,7 @@ beforeAll(async () => {
   await lab.down();
   await lab.up({ managers: 3, workers: 2, agents: true, images: await buildDemoImages(() => undefined) });
   await docker("m1", "stack", "deploy", "--resolve-image=never", "--compose-file", composeFile, "counter");
-  await serving(3);
+  await waitUntilServing(3);
 });
 
 afterAll(() => lab.down());
@@ -40,7 +40,7 @@ afterAll(() => lab.down());
  * Waits until the given number of web tasks respond through every node. Each response must include a visit count from
  * Redis.
  */
-async function serving(replicas: number): Promise<void> {
+async function waitUntilServing(replicas: number): Promise<void> {
   await waitForContainers("counter_agent", nodeNames.length);
   for (const url of pages()) {
     const tasks = new Set<string>();
@@ -67,7 +67,7 @@ async function addresses(): Promise<string[]> {
 }
 
 /** Restarts the nodes one at a time with the given `skeind`, while a client sends requests to all nodes. */
-async function moveTo(skeind: string): Promise<void> {
+async function restartNodesWith(skeind: string): Promise<void> {
   const before = await addresses();
   const load = startLoad(pages().map((url) => `${url}healthz`));
   process.env["SKEIN_LAB_SKEIND"] = skeind;
@@ -85,12 +85,12 @@ async function moveTo(skeind: string): Promise<void> {
 
 async function scale(replicas: number): Promise<void> {
   await docker("m1", "service", "scale", "--detach", `counter_web=${replicas}`);
-  await serving(replicas);
+  await waitUntilServing(replicas);
 }
 
 test("upgrades without restarting a container, changing an address or failing a request", async () => {
-  await moveTo(current);
-  await serving(3);
+  await restartNodesWith(current);
+  await waitUntilServing(3);
 });
 
 test("runs new tasks alongside tasks that the older version started, and passes `skein doctor`", async () => {
@@ -99,7 +99,7 @@ test("runs new tasks alongside tasks that the older version started, and passes 
 });
 
 test("keeps serving while nodes are downgraded one at a time", async () => {
-  await moveTo(previous);
-  await serving(5);
+  await restartNodesWith(previous);
+  await waitUntilServing(5);
   await scale(6);
 });
