@@ -38,7 +38,7 @@ function splitTotal({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   const level = findFillLevel(bins, total);
   const evenTargets = new Map(bins.map((bin) => [bin, Math.min(bin.cap, level)] as const));
   const left = total - [...evenTargets.values()].reduce((sum, amount) => sum + amount, 0);
-  const open = bins.filter((bin) => bin.cap > level).map((bin) => ({ bin, gain: getGain(bin, level) }));
+  const open = bins.filter((bin) => bin.cap > level).map((bin) => ({ bin, gain: countAvoidedMoves(bin, level) }));
   open.sort((first, second) => second.gain - first.gain || first.bin.rank - second.bin.rank);
   for (const { bin } of open.slice(0, left)) evenTargets.set(bin, level + 1);
   return evenTargets;
@@ -52,15 +52,15 @@ function findFillLevel(bins: readonly Bin[], total: number): number {
   let [low, high] = [0, total];
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
-    const needed = bins.reduce((sum, { cap }) => sum + Math.min(cap, middle), 0);
-    if (needed <= total) low = middle;
+    const tasksNeeded = bins.reduce((sum, { cap }) => sum + Math.min(cap, middle), 0);
+    if (tasksNeeded <= total) low = middle;
     else high = middle - 1;
   }
   return low;
 }
 
 /** Returns 1 if one more place in this bin would save an existing task from being moved. Returns 0 otherwise. */
-function getGain(bin: Bin, level: number): number {
+function countAvoidedMoves(bin: Bin, level: number): number {
   return countKeptTasks(bin, level + 1) - countKeptTasks(bin, level);
 }
 

@@ -391,9 +391,9 @@ function getPlugins(spec: TaskSpec): readonly Plugin[] {
  * type is unknown, and the check passes.
  */
 function hasPlugins(node: Node, required: readonly Plugin[]): boolean {
-  const offered = node.description?.plugins ?? [];
+  const availablePlugins = node.description?.plugins ?? [];
   return required.every(({ type, name }) => {
-    const names = offered.filter((plugin) => plugin.type === type).map((plugin) => plugin.name);
+    const names = availablePlugins.filter((plugin) => plugin.type === type).map((plugin) => plugin.name);
     return names.length === 0 || names.includes(name) || names.includes(`${name}:latest`);
   });
 }

@@ -12,7 +12,7 @@ import { Load } from "./load.ts";
 export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();
   readonly #records = new Map<NodeId, NodeRecord>();
-  readonly #ranking = new Ranking();
+  readonly #ranking = new HostHeap();
   /** Caches the eligible hosts for each set of requirements. Cleared whenever a node changes. */
   readonly #eligibleCache = new Map<string, readonly Host[]>();
   #nextHostNumber = 0;
@@ -152,7 +152,7 @@ interface HeapEntry {
  * A binary heap of hosts, ordered by desired task count. Each entry stores its position in the heap, so that the entry
  * can be moved when the host's load changes.
  */
-class Ranking {
+class HostHeap {
   readonly #entries: HeapEntry[] = [];
   #moved: HeapEntry[] = [];
 

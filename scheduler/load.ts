@@ -57,7 +57,7 @@ export class Load {
     for (const port of demand.hostPorts) addToCount(this.ports, port, by);
   }
 
-  #reserve({ nanoCpus, memoryBytes, generic }: Amounts, by: number): void {
+  #reserve({ nanoCpus, memoryBytes, generic }: ResourceAmounts, by: number): void {
     this.nanoCpus += by * nanoCpus;
     this.memoryBytes += by * memoryBytes;
     for (const [kind, count] of generic) addToCount(this.generic, kind, by * count);
@@ -73,10 +73,10 @@ export function holdsResources(task: Task): boolean {
 }
 
 /** Amounts of reserved node resources. */
-export type Amounts = Pick<Demand, "nanoCpus" | "memoryBytes" | "generic">;
+export type ResourceAmounts = Pick<Demand, "nanoCpus" | "memoryBytes" | "generic">;
 
 /** Returns the additional resources that a task needs beyond what its predecessor releases. */
-export function getExcessDemand(demand: Amounts, other: Amounts): Amounts {
+export function getExcessDemand(demand: ResourceAmounts, other: ResourceAmounts): ResourceAmounts {
   const generic = [...demand.generic].map(([kind, count]) => [kind, count - (other.generic.get(kind) ?? 0)] as const);
   return {
     nanoCpus: Math.max(0, demand.nanoCpus - other.nanoCpus),

@@ -30,7 +30,7 @@ export interface Spread {
 /** Builds a tree with one level per label, or a plain heap if there are no labels. */
 export function createSpread(labels: readonly string[], candidates: readonly Candidate[]): Spread {
   const [label, ...rest] = labels;
-  if (label === undefined) return new Leaf(candidates);
+  if (label === undefined) return new HostSpread(candidates);
   const read = getAttributeReader(label);
   const byValue = Map.groupBy(candidates, ({ host }) => read?.(host.node) ?? "");
   const branches = [...byValue].map(([value, members]) => ({
@@ -38,7 +38,7 @@ export function createSpread(labels: readonly string[], candidates: readonly Can
     tasks: members.reduce((sum, { ofService }) => sum + ofService, 0),
     spread: createSpread(rest, members),
   }));
-  return new Branches(branches);
+  return new LabelSpread(branches);
 }
 
 /** Returns the labels in the placement preferences. Like swarmkit, it ignores any descriptor that is not a label. */
@@ -53,7 +53,7 @@ interface Branch {
   readonly spread: Spread;
 }
 
-class Branches implements Spread {
+class LabelSpread implements Spread {
   readonly #openBranches: Heap<Branch>;
 
   constructor(branches: readonly Branch[]) {
@@ -82,11 +82,11 @@ function hasFewerTasks(left: Branch, right: Branch): boolean {
   return left.tasks === right.tasks ? left.value < right.value : left.tasks < right.tasks;
 }
 
-class Leaf implements Spread {
+class HostSpread implements Spread {
   readonly #heap: Heap<Candidate>;
 
   constructor(candidates: readonly Candidate[]) {
-    this.#heap = new Heap(isBetter, candidates);
+    this.#heap = new Heap(isBetterCandidate, candidates);
   }
 
   best(): Candidate | undefined {
@@ -104,7 +104,7 @@ class Leaf implements Spread {
  * service's tasks, reserved resources (if enabled), the total number of tasks, and the ID. swarmkit uses the same
  * order, but has no criteria for affinity or reserved resources.
  */
-function isBetter(left: Candidate, right: Candidate): boolean {
+function isBetterCandidate(left: Candidate, right: Candidate): boolean {
   const order =
     left.failures - right.failures ||
     (left.unmet ?? 0) - (right.unmet ?? 0) ||

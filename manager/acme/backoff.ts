@@ -6,7 +6,7 @@ import type { Diagnosis } from "./diagnosis.ts";
 import { type CertificateState, dayMs, getDirectory, hourMs, isFromFuture, minuteMs } from "./state.ts";
 
 /** The reason why an attempt to obtain a certificate failed. */
-export type Setback = Diagnosis &
+export type OrderFailure = Diagnosis &
   (
     | /** The CA was not contacted, because the HTTP probe failed. */ { readonly kind: "probe" }
     /** The CA was not contacted, because no proxy is running. */
@@ -43,9 +43,9 @@ function getBackoff({ backoff }: CertificateState, ingress: Settings, now: numbe
 export function getRetryTime(row: CertificateState, ingress: Settings, now: number): number {
   const backoff = getBackoff(row, ingress, now);
   if (backoff === undefined) return 0;
-  const waitedForUser = row.failure !== undefined && row.failure.retryAt === row.failure.at;
-  const mayBeFixed = waitedForUser || backoff.settingsChangedAt !== (ingress.settingsChangedAt ?? 0);
-  return mayBeFixed && backoff.isRateLimited !== true ? 0 : backoff.retryAt;
+  const neededUserAction = row.failure !== undefined && row.failure.retryAt === row.failure.at;
+  const mayHaveBeenFixed = neededUserAction || backoff.settingsChangedAt !== (ingress.settingsChangedAt ?? 0);
+  return mayHaveBeenFixed && backoff.isRateLimited !== true ? 0 : backoff.retryAt;
 }
 
 /** Whether a failed probe postpones the order. The first attempt of a renewal is not postponed. */
@@ -56,9 +56,9 @@ export function isDelayedByProbe(row: CertificateState, ingress: Settings, now: 
 }
 
 /** Stores the failure, and schedules the next attempt. */
-export function recordSetback(
+export function recordOrderFailure(
   row: CertificateState,
-  setback: Setback,
+  setback: OrderFailure,
   ingress: Settings,
   now: number,
 ): CertificateState {
@@ -77,7 +77,7 @@ export function recordSetback(
 
 function computeBackoff(
   { issued }: CertificateState,
-  setback: Setback,
+  setback: OrderFailure,
   previousBackoff: OrderBackoff | undefined,
   now: number,
 ): Partial<OrderBackoff> & Pick<OrderBackoff, "retryAt"> {

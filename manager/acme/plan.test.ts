@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { never } from "../../base/clock.ts";
 import type { Attempt, AttemptKind } from "../../model/http/certificate.ts";
 import { defaultAcmeDirectory as directory, stagingAcmeDirectory } from "../../model/http/ingress.ts";
-import { recordSetback, type Setback } from "./backoff.ts";
+import { type OrderFailure, recordOrderFailure } from "./backoff.ts";
 import { addAttempt, getIssuanceKind, getRegisteredDomain } from "./budget.ts";
 import {
   backgroundJobsMax,
@@ -18,7 +18,7 @@ import { type CertificateState, dayMs, hourMs, minuteMs } from "./state.ts";
 
 const now = 1000 * dayMs;
 const ingress = { settings: {} };
-const rejection: Setback = { kind: "rejection", isProbeFailing: false, code: "port-closed", message: "closed" };
+const rejection: OrderFailure = { kind: "rejection", isProbeFailing: false, code: "port-closed", message: "closed" };
 
 function createRow(host: string, fields: Partial<CertificateState> = {}): CertificateState {
   return { id: `acme/${host}`, issuer: "acme", host, ...fields };
@@ -58,7 +58,7 @@ test("issues internal certificates while the cluster is suspended", () => {
 });
 
 test("reserves job capacity for new hosts when many other hosts are failing", () => {
-  const failing = createRows(40, "bad").map((row) => recordSetback(row, rejection, ingress, now - hourMs));
+  const failing = createRows(40, "bad").map((row) => recordOrderFailure(row, rejection, ingress, now - hourMs));
   const { jobs } = plan(failing);
   expect(jobs).toHaveLength(backgroundJobsMax);
   const running = new Map<string, Job>(jobs.map((job) => [job.row.id, job]));
@@ -105,7 +105,7 @@ describe("renewal", () => {
   test("clears the failure when the user switches back to the CA that issued the current certificate", () => {
     const staging = { settings: { acmeDirectory: stagingAcmeDirectory } };
     const row = createRow("shop.com", { issued });
-    expect(plan([recordSetback(row, rejection, staging, now)]).saved).toEqual([row]);
+    expect(plan([recordOrderFailure(row, rejection, staging, now)]).saved).toEqual([row]);
   });
 });
 
@@ -113,7 +113,7 @@ describe("backoff", () => {
   test("doubles the retry delay after each rejection, up to a maximum of one day", () => {
     let row = createRow("shop.com");
     const delays = Array.from({ length: 12 }, () => {
-      row = recordSetback(row, rejection, ingress, now);
+      row = recordOrderFailure(row, rejection, ingress, now);
       return (plan([row]).wakeAt - now) / minuteMs;
     });
     expect(delays).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1440, 1440]);
@@ -121,7 +121,7 @@ describe("backoff", () => {
 
   test("ignores the stored backoff and recorded attempts when the clock has been set back", () => {
     const future = now + 365 * dayMs;
-    const row = recordSetback(
+    const row = recordOrderFailure(
       createRow("shop.com", { attempts: createAttempts("validation", 4, future) }),
       rejection,
       ingress,
@@ -131,7 +131,7 @@ describe("backoff", () => {
   });
 
   test("retries immediately when a suspended cluster is resumed", () => {
-    const { saved } = plan([recordSetback(createRow("shop.com"), rejection, ingress, now)], { isSuspended: true });
+    const { saved } = plan([recordOrderFailure(createRow("shop.com"), rejection, ingress, now)], { isSuspended: true });
     expect(listOrdered(plan(saved))).toEqual(["shop.com"]);
   });
 });
@@ -221,7 +221,7 @@ describe("budgets", () => {
               row.id,
               succeeds
                 ? { ...next, issued: createIssued(time, 1 / 24) }
-                : recordSetback(next, rejection, changed, time),
+                : recordOrderFailure(next, rejection, changed, time),
             );
           }
         }

@@ -81,7 +81,7 @@ class Planner {
     for (const certificate of required) {
       const row: CertificateState = unusedCertificates.get(certificate.id) ?? certificate;
       unusedCertificates.delete(row.id);
-      if (row.issuer === "internal") this.#planInternal(row);
+      if (row.issuer === "internal") this.#planInternalCertificate(row);
       else if (!running.has(row.id)) this.#planAcme(row);
     }
     for (const row of unusedCertificates.values()) if (!running.has(row.id)) this.#planUnused(row);
@@ -89,7 +89,7 @@ class Planner {
     return { jobs, internal: this.#internal, saved: this.#saved, removed: this.#removed, wakeAt: this.#wakeAt };
   }
 
-  #planInternal({ id, host, issuer, issued }: CertificateState): void {
+  #planInternalCertificate({ id, host, issuer, issued }: CertificateState): void {
     const { now } = this.#input;
     if (issued === undefined || issued.notBefore > now || this.#isDue(getRenewalTime(issued, undefined, now)))
       this.#internal.push({ id, host, issuer });
@@ -98,8 +98,8 @@ class Planner {
   #planAcme(row: CertificateState): void {
     const { now, ingress, isSuspended } = this.#input;
     const issued = row.issued?.directory === this.#directory ? row.issued : undefined;
-    const isOrdering = row.order?.directory === this.#directory;
-    if (issued === undefined || isOrdering || this.#isDue(getRenewalTime(issued, row.renewal, now))) {
+    const hasOpenOrder = row.order?.directory === this.#directory;
+    if (issued === undefined || hasOpenOrder || this.#isDue(getRenewalTime(issued, row.renewal, now))) {
       const obstacle = isSuspended ? suspendedDiagnosis : diagnoseSettings(row.host, ingress.settings);
       if (obstacle !== undefined) this.#saveFailure(row, { ...obstacle, at: now, retryAt: now });
       else if (this.#isDue(getRetryTime(row, ingress, now))) this.#planOrder(row);

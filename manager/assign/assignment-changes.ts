@@ -163,8 +163,8 @@ export class AssignmentChanges {
         getNetworks(getServingService(service)).map(({ Target }) => asId(Target)),
       );
     }
-    const kept = new Set(getIngressKeys(row));
-    for (const key of getIngressKeys(before)) if (!kept.has(key)) this.removedPorts.add(key);
+    const keptPortKeys = new Set(getIngressKeys(row));
+    for (const key of getIngressKeys(before)) if (!keptPortKeys.has(key)) this.removedPorts.add(key);
     // Host-mode ports are node-specific assignments, so a change of the publish options affects every node that runs
     // one of the tasks.
     const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));

@@ -50,10 +50,10 @@ export function planDrains(view: IndexedView, stopping: readonly Task[]): readon
 
 /** Returns one drain per task, so that a long request delays the shutdown of only the task that serves it. */
 function planProxyDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
-  const routed = stopping.filter(({ serviceId }) => getRoutes(view.service(serviceId)).length > 0);
-  const callers = new Set(routed.length === 0 ? [] : listIngressNodes(view).map(({ id }) => id));
+  const tasksWithRoutes = stopping.filter(({ serviceId }) => getRoutes(view.service(serviceId)).length > 0);
+  const callers = new Set(tasksWithRoutes.length === 0 ? [] : listIngressNodes(view).map(({ id }) => id));
   if (callers.size === 0) return [];
-  return [...Map.groupBy(routed, ({ serviceId }) => serviceId)].flatMap(([serviceId, tasks]) => {
+  return [...Map.groupBy(tasksWithRoutes, ({ serviceId }) => serviceId)].flatMap(([serviceId, tasks]) => {
     const all = [...view.tasksOfService(serviceId)];
     const holdsRequests = all.some(isDesiredAlive) && !all.some(isBackend);
     return tasks.map((task): Drain => ({ tasks: [task], callers, isProxy: true, holdsRequests }));

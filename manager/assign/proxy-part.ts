@@ -104,9 +104,9 @@ export class ProxyPart {
 
 function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "certificates"> {
   const { id, meta, spec } = service;
-  const ready = [...view.tasksOfService(id)].filter(isReady);
-  const tasks = ready.filter(isBackend);
-  const canaries = ready.filter(({ canary }) => canary !== undefined);
+  const readyTasks = [...view.tasksOfService(id)].filter(isReady);
+  const tasks = readyTasks.filter(isBackend);
+  const canaries = readyTasks.filter(({ canary }) => canary !== undefined);
   // The preview route sends traffic to the canary tasks only during a canary update. At other times it is an ordinary
   // route.
   const isPreview = ({ name }: HttpRoute): boolean =>

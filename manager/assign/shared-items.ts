@@ -103,9 +103,9 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
   const tasks = [...view.tasksOfService(service.id)];
   // As in Docker, a standalone container has no DNS records while it is stopped.
   if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
-  const named = (selected: readonly Task[]): readonly NamedTask[] =>
+  const toNamedTasks = (selected: readonly Task[]): readonly NamedTask[] =>
     selected.flatMap((task) => toNamedTask(task, networkId, names) ?? []).sort(byAddress);
-  const starting = named(tasks.filter(isAwaitingPorts));
+  const starting = toNamedTasks(tasks.filter(isAwaitingPorts));
   return {
     kind: "service",
     networkId,
@@ -113,7 +113,7 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
     names,
     ...(virtualIp === undefined ? {} : { virtualIp: stripPrefixLength(virtualIp.address) }),
     ...(getPublishOptions(service).isSticky === true && { isSticky: true }),
-    backends: named(tasks.filter(isBackend)),
+    backends: toNamedTasks(tasks.filter(isBackend)),
     ...(starting.length > 0 && { starting }),
   };
 }

@@ -63,9 +63,9 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Sub
   // Suspended schedules are reported as a separate problem.
   const isSuspended = view.cluster()?.schedulesSuspendedAt !== undefined;
   return slots.flatMap(([slot, status]) => {
-    const ofSlot = { ...subject, name: slots.length > 1 ? `${subject.name}.${slot}` : subject.name };
+    const slotSubject = { ...subject, name: slots.length > 1 ? `${subject.name}.${slot}` : subject.name };
     const id = `${row?.id}/${slot}`;
-    return [...checkFailures(id, status, ofSlot), ...(isSuspended ? [] : checkAge(id, status, ofSlot, now))];
+    return [...checkFailures(id, status, slotSubject), ...(isSuspended ? [] : checkAge(id, status, slotSubject, now))];
   });
 }
 
@@ -88,14 +88,14 @@ function checkAge(id: string, status: SlotStatus, subject: Subject, now: Instant
   const { since, lastGoodAt } = status;
   // If the last backup has a timestamp in the future, the age of that backup is unknown. Do not trust the timestamp,
   // because it would suppress this alert.
-  const isMisdated = lastGoodAt !== undefined && isInFuture(lastGoodAt, now);
+  const hasFutureTimestamp = lastGoodAt !== undefined && isInFuture(lastGoodAt, now);
   const staleAt = getStaleTime(policy, lastGoodAt ?? since);
-  if (staleAt === undefined || (now < staleAt && !isMisdated)) return [];
+  if (staleAt === undefined || (now < staleAt && !hasFutureTimestamp)) return [];
   const time = new Date(lastGoodAt ?? since).toISOString().replace(/\.\d+/, "");
   const cause =
     lastGoodAt === undefined
       ? `no backup has succeeded since ${time}`
-      : `the last good backup is from ${time}${isMisdated ? ", which is in the future: check the clock" : ""}`;
+      : `the last good backup is from ${time}${hasFutureTimestamp ? ", which is in the future: check the clock" : ""}`;
   const [title, command] = [`There is no recent backup of ${name}`, `skein backup run ${selector}`];
   return [{ id: `backup-age/${id}`, level: "error", about, title, cause, since: Math.min(staleAt, now), command }];
 }

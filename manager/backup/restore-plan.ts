@@ -138,12 +138,12 @@ export function findLostCopies(view: View, replica: Replica): readonly Volume[] 
 function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefined): readonly Volume[] {
   const nodeId = lastNodeId ?? ("node" as NodeId); // If the node is unknown, use a placeholder ID. Volume names that are templated with the node ID then match no copy.
   const isSingleReplica = (replica.service.spec.Mode.Replicated?.Replicas ?? 1) <= 1;
-  const namesOfNextSlot = listVolumes(view, { ...replica, slot: replica.slot + 1 }, nodeId).map(({ name }) => name);
+  const nextSlotVolumeNames = listVolumes(view, { ...replica, slot: replica.slot + 1 }, nodeId).map(({ name }) => name);
   return listVolumes(view, replica, nodeId).flatMap(({ name }) =>
     [...view.volumesNamed(name)].filter(
       (copy) =>
         isSingleReplica ||
-        !namesOfNextSlot.includes(name) ||
+        !nextSlotVolumeNames.includes(name) ||
         copy.nodeId === nodeId ||
         copy.formerNodeIds?.includes(nodeId) === true,
     ),

@@ -7,7 +7,7 @@ import type { Node } from "../../model/node/node.ts";
 import { isIndex, isSamePlatform } from "../../model/registry/manifest.ts";
 
 /** An image from an external registry that a stack needs. */
-export interface WantedImage {
+export interface RequiredImage {
   readonly stack: string;
   /** The registry and repository, such as "docker.io/library/nginx". */
   readonly source: string;
@@ -34,7 +34,7 @@ export function listClusterPlatforms(view: View): readonly ImagePlatform[] {
 }
 
 /** Returns the stack's stored copy of the image, if the node can currently pull that copy. */
-export function findUsableCopy(view: View, { stack, digest }: WantedImage, node: Node): StoredImage | undefined {
+export function findUsableCopy(view: View, { stack, digest }: RequiredImage, node: Node): StoredImage | undefined {
   const image = view.image(digest);
   if (image === undefined || getImageOwner(image, stack) === undefined) return undefined;
   const platform = getNodePlatform(node);
@@ -55,7 +55,7 @@ export interface DownloadPlan {
  * Existing blobs are therefore reused only from the stack's own images, and from images of the same repository. Returns
  * undefined if caching the image would give the stack access to blobs that it must not read.
  */
-export function planDownload(view: View, wanted: WantedImage, { blobs }: ImageContent): DownloadPlan | undefined {
+export function planDownload(view: View, wanted: RequiredImage, { blobs }: ImageContent): DownloadPlan | undefined {
   const canReuseBlobs = ({ owners }: StoredImage): boolean =>
     owners.some(({ stack, source }) => stack === wanted.stack || source === wanted.source);
   const missing = new Map(blobs.map((blob) => [blob.digest, blob]));

@@ -48,8 +48,8 @@ class PlacementPlanner {
     const { seeds: oldSeeds = [], failures: _, ...rest } = image;
     const nodeExists = (id: NodeId): boolean => this.#view.node(id) !== undefined;
     const oldTargets = image.targets.filter(nodeExists);
-    const complete = this.#sortSources(oldTargets.filter((id) => this.#isComplete(image, id)));
-    const available = complete.filter(this.#isAvailable);
+    const nodesWithCompleteCopy = this.#sortSources(oldTargets.filter((id) => this.#isComplete(image, id)));
+    const available = nodesWithCompleteCopy.filter(this.#isAvailable);
     if (available.length >= copyCount) {
       const keptHolders = available.slice(0, copyCount);
       // Drop surplus copies only if all remaining nodes are ready. A node that has not reconnected after a leader
@@ -58,8 +58,8 @@ class PlacementPlanner {
       // Keep the copies on nodes that are down. Such copies cost nothing, and one of them may become the last remaining
       // copy.
       const holders = areKeptHoldersReady
-        ? [...keptHolders, ...complete.filter((id) => !this.#isAvailable(id))]
-        : complete;
+        ? [...keptHolders, ...nodesWithCompleteCopy.filter((id) => !this.#isAvailable(id))]
+        : nodesWithCompleteCopy;
       return { ...rest, targets: holders, holders };
     }
     const failures = oldTargets.filter(this.#isAvailable).flatMap((id) => this.#getFailure(image, id) ?? []);
@@ -70,7 +70,7 @@ class PlacementPlanner {
     return {
       ...rest,
       targets: [...oldTargets, ...this.#selectTargets(image, oldTargets, missing)],
-      holders: complete,
+      holders: nodesWithCompleteCopy,
       ...(seeds.length > 0 && { seeds }),
       ...(failures.length > 0 && { failures }),
     };
@@ -123,7 +123,7 @@ class PlacementPlanner {
    * preferred, so that only the changed layers are transferred.
    */
   #getCost(image: StoredImage, node: Node): readonly number[] {
-    const assigned = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
+    const nodeBlobSizes = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
     const [isCached, isDrained] = [isCacheOnlyImage(image), node.spec.Availability === "drain"];
     // Prefer the leader for pushed images, because uploads pass through the leader anyway. Cached images do not pass
     // through the leader, and they must not all accumulate on the disk that holds the Raft log.
@@ -132,29 +132,33 @@ class PlacementPlanner {
       Number(getExhaustedDirectories(node).length > 0),
       Number(hasNearlyFullDisk(node)),
       Number(isCached && isDrained),
-      image.blobs.reduce((sum, { digest, size }) => sum + (assigned.has(digest) ? 0 : size), 0),
+      image.blobs.reduce((sum, { digest, size }) => sum + (nodeBlobSizes.has(digest) ? 0 : size), 0),
       Number(node.status.state !== "ready"),
       Number(!isPreferred),
       Number(isDrained),
-      [...assigned.values()].reduce((sum, size) => sum + size, 0),
+      [...nodeBlobSizes.values()].reduce((sum, size) => sum + size, 0),
     ];
   }
 
   /** Returns the sizes of the blobs that each node must store, keyed by node and then by digest. */
   #getAssignedBlobs(): Map<NodeId, Map<string, number>> {
     if (this.#assignedBlobs !== undefined) return this.#assignedBlobs;
-    const assigned = new Map<NodeId, Map<string, number>>();
-    for (const image of this.#view.images()) for (const id of image.targets) addBlobs(assigned, id, image);
-    for (const { nodeId, layer } of this.#view.layerUploads()) addBlobs(assigned, nodeId, { blobs: [layer] });
-    this.#assignedBlobs = assigned;
-    return assigned;
+    const blobSizesByNode = new Map<NodeId, Map<string, number>>();
+    for (const image of this.#view.images()) for (const id of image.targets) addBlobs(blobSizesByNode, id, image);
+    for (const { nodeId, layer } of this.#view.layerUploads()) addBlobs(blobSizesByNode, nodeId, { blobs: [layer] });
+    this.#assignedBlobs = blobSizesByNode;
+    return blobSizesByNode;
   }
 }
 
-function addBlobs(assigned: Map<NodeId, Map<string, number>>, id: NodeId, { blobs }: Pick<StoredImage, "blobs">): void {
-  const sizes = assigned.get(id) ?? new Map<string, number>();
+function addBlobs(
+  blobSizesByNode: Map<NodeId, Map<string, number>>,
+  id: NodeId,
+  { blobs }: Pick<StoredImage, "blobs">,
+): void {
+  const sizes = blobSizesByNode.get(id) ?? new Map<string, number>();
   for (const { digest, size } of blobs) sizes.set(digest, size);
-  assigned.set(id, sizes);
+  blobSizesByNode.set(id, sizes);
 }
 
 /** Compares lexicographically. */

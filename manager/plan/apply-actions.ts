@@ -26,7 +26,7 @@ import { type Action, isLaterState, type StartAction } from "./reconcile/action.
 import { isFenced } from "./reconcile/down-node.ts";
 import { getTaskSpec } from "./reconcile/outdated.ts";
 import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./reconcile/stopping.ts";
-import { getHoldTaskFields } from "./release/task-fields.ts";
+import { getReleaseOrCanaryFields } from "./release/task-fields.ts";
 
 /**
  * Writes a reconciler's actions to `draft`, which holds the uncommitted changes of this planning cycle. Returns false
@@ -153,7 +153,7 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
     ...(replaces === undefined ? {} : { replaces }),
     ...(evacuates === undefined ? {} : { evacuates }),
     ...(restart === undefined ? {} : { restart }),
-    ...getHoldTaskFields(service, cycle.spec, action),
+    ...getReleaseOrCanaryFields(service, cycle.spec, action),
   };
   draft.put("task", withAttachments(draft, service, task, clusterIndex.fullNetworks));
   // Record the release task's ID in the same Raft entry that creates the task, so that a new leader cannot run the

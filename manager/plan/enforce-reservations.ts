@@ -5,7 +5,7 @@ import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
 import { countGenericResources } from "../../scheduler/generic-resources.ts";
-import { type Amounts, type Demand, getDemand, getExcessDemand } from "../../scheduler/load.ts";
+import { type Demand, getDemand, getExcessDemand, type ResourceAmounts } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";
 import { withDesiredState } from "./apply-actions.ts";
 import type { PlanContext } from "./index/plan-context.ts";
@@ -82,14 +82,14 @@ class NodeCapacity {
     this.#generic = new Map(countGenericResources(genericResources));
   }
 
-  fits({ nanoCpus, memoryBytes, generic }: Amounts): boolean {
+  fits({ nanoCpus, memoryBytes, generic }: ResourceAmounts): boolean {
     // If a task does not reserve a resource, the task fits even when that resource is overcommitted.
     if (nanoCpus > 0 && nanoCpus > this.#nanoCpus) return false;
     if (memoryBytes > 0 && memoryBytes > this.#memoryBytes) return false;
     return [...generic].every(([kind, count]) => count <= (this.#generic.get(kind) ?? 0));
   }
 
-  take({ nanoCpus, memoryBytes, generic }: Amounts): void {
+  take({ nanoCpus, memoryBytes, generic }: ResourceAmounts): void {
     this.#nanoCpus -= nanoCpus;
     this.#memoryBytes -= memoryBytes;
     for (const [kind, count] of generic) this.#generic.set(kind, (this.#generic.get(kind) ?? 0) - count);

@@ -17,7 +17,7 @@ import { PlanCache } from "./index/plan-cache.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { getSlot, type SlotKey } from "./index/slot-index.ts";
 import { allocateEndpoint } from "./place/allocate.ts";
-import { placeWaiting } from "./place/place.ts";
+import { placePendingTasks } from "./place/place.ts";
 import { relocateWaitingTasks } from "./place/volume-affinity.ts";
 import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
 import { noActions, type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
@@ -86,7 +86,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   errors.check();
   for (const { id, wakeAt } of serviceResults) cache.schedule("service", id, wakeAt);
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
-    cache.schedule("place", "", placeWaiting(draft, cycle) ? never : options.now);
+    cache.schedule("place", "", placePendingTasks(draft, cycle) ? never : options.now);
     for (const id of findNewlyBlockedServices(draft)) cache.schedule("service", id, options.now);
   }
   for (const { id, isSeen, rest } of serviceResults) {
@@ -160,9 +160,9 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     const update = reconcileHeldUpdate(dirty.tasks, { service, view: draft, now: cycle.now, disruptionBudget });
     if (!applyActions(draft, service, update.actions, cycle)) return unfinishedResult;
     if (update.actions.length > 0) continue;
-    const serving = getServingService(service);
-    const result = reconcile(draft, serving, dirty, { now: cycle.now, disruptionBudget });
-    if (!applyActions(draft, serving, result.actions, cycle)) return unfinishedResult;
+    const servingService = getServingService(service);
+    const result = reconcile(draft, servingService, dirty, { now: cycle.now, disruptionBudget });
+    if (!applyActions(draft, servingService, result.actions, cycle)) return unfinishedResult;
     markReconciled(draft, cycle.clusterIndex, service, dirty);
     if (result.actions.length > 0) continue;
     const moves = reconcileRebalance(service, { view: draft, clusterIndex: cycle.clusterIndex, now: cycle.now });

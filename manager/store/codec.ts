@@ -13,9 +13,9 @@ export interface Entry {
 
 /** Encodes the changes of one planning cycle as a Raft entry. Rows are encoded as JSON (docs/adr/0003). */
 export function encodeEntry(nowMs: Instant, changes: readonly Change[]): Uint8Array {
-  const packer = new Packer();
-  for (const change of changes) packer.add(change);
-  return packer.finish(nowMs);
+  const rowEncoder = new RowEncoder();
+  for (const change of changes) rowEncoder.add(change);
+  return rowEncoder.finish(nowMs);
 }
 
 /**
@@ -32,7 +32,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
  * Encodes rows into a Raft entry or a snapshot chunk. The fields that all tasks of a service share are encoded only
  * once, and are decoded into a single shared object.
  */
-export class Packer {
+export class RowEncoder {
   readonly #changes: { table: string; id: string; row: Uint8Array; shared: number }[] = [];
   readonly #shared: Uint8Array[] = [];
   readonly #parts = new Map<TaskSpec, Part>();

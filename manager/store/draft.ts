@@ -44,7 +44,7 @@ export type Write = {
  * use.
  */
 export function createDraft(base: IndexedView): Draft {
-  return new Overlay(base);
+  return new OverlayDraft(base);
 }
 
 /** Copies the changes of the nested draft `subDraft` into its parent `draft`. */
@@ -69,7 +69,7 @@ function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknow
   return row.meta.specIndex === specIndex ? row : { ...row, meta: { ...row.meta, specIndex } };
 }
 
-class Overlay extends BaseView implements Draft {
+class OverlayDraft extends BaseView implements Draft {
   readonly base: IndexedView;
   readonly #written = emptyTables("lazy");
   readonly #dropped = new Map<TableName, Set<string>>();
@@ -140,7 +140,7 @@ class Overlay extends BaseView implements Draft {
 
   touched(table: TableName, id: string): boolean {
     if (this.#written[table].get(id) !== undefined || this.#dropped.get(table)?.has(id) === true) return true;
-    return this.base instanceof Overlay && this.base.touched(table, id);
+    return this.base instanceof OverlayDraft && this.base.touched(table, id);
   }
 
   override get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined {

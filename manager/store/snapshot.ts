@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
 import type { Task } from "../../model/task/task.ts";
-import { Packer, serializeRow } from "./codec.ts";
+import { RowEncoder, serializeRow } from "./codec.ts";
 import type { IndexedView } from "./reads.ts";
 import { SnapshotDecoder } from "./snapshot-decoder.ts";
 import { restoreState, type State } from "./state.ts";
@@ -86,12 +86,12 @@ function getChanges(state: IndexedView, table: TableName): Change[] {
 }
 
 function* encodeChunks(capturedRows: readonly Change[]): Generator<Uint8Array> {
-  let packer = new Packer();
+  let rowEncoder = new RowEncoder();
   for (const change of capturedRows) {
-    if (packer.add(change, maxChunkBytes)) continue;
-    yield packer.finish(0);
-    packer = new Packer();
-    packer.add(change);
+    if (rowEncoder.add(change, maxChunkBytes)) continue;
+    yield rowEncoder.finish(0);
+    rowEncoder = new RowEncoder();
+    rowEncoder.add(change);
   }
-  if (!packer.isEmpty) yield packer.finish(0);
+  if (!rowEncoder.isEmpty) yield rowEncoder.finish(0);
 }

@@ -105,7 +105,7 @@ export class VolumeLocator {
     const found = volumes.flatMap(({ copies }) => copies.filter(isOnLastNode));
     if (found.length === 0)
       return this.#mayHoldUnreportedVolume(lastNodeId, slot) ? { kind: "node", nodeId: lastNodeId } : undefined;
-    const isElsewhere = ({ isExclusive, copies, withData }: MountedVolume): boolean => {
+    const hasDataOnOtherNode = ({ isExclusive, copies, withData }: MountedVolume): boolean => {
       if (!isExclusive || withData.length === 0) return false;
       const copy = copies.find(isOnLastNode);
       if (copy === undefined) return !this.#mayHoldUnreportedVolume(lastNodeId, slot);
@@ -115,7 +115,7 @@ export class VolumeLocator {
         withData.some((other) => this.#satisfiesNodeConstraints(other.nodeId))
       );
     };
-    return volumes.some(isElsewhere) ? undefined : this.#locateCopies(found);
+    return volumes.some(hasDataOnOtherNode) ? undefined : this.#locateCopies(found);
   }
 
   /** Whether the node may have the slot's volumes even though it has not reported them. */
@@ -157,14 +157,19 @@ export class VolumeLocator {
     const chosen = candidates.filter((onNode) => onNode.some(({ isChosen }) => isChosen === true));
     const [first, second] = chosen.length > 0 ? chosen : candidates;
     if (first === undefined) {
-      const places = volumes.map(({ withData }) => `${withData[0]?.name} on ${this.#formatHosts(withData)}`);
+      const locationDescriptions = volumes.map(
+        ({ withData }) => `${withData[0]?.name} on ${this.#formatHosts(withData)}`,
+      );
       const fix = 'copy them to one node, then run "skein volume use VOLUME --node NODE" for each';
-      return { kind: "wait", reason: `no node has all of the task's volumes (${places.join("; ")}); ${fix}` };
+      return {
+        kind: "wait",
+        reason: `no node has all of the task's volumes (${locationDescriptions.join("; ")}); ${fix}`,
+      };
     }
     // All copies of a remote volume have the same data.
     if (second === undefined || copies.every(({ content }) => content === "remote")) {
-      const usable = candidates.find((onNode) => onNode.every((copy) => this.#isUsable(copy)));
-      return this.#locateCopies(second === undefined ? first : (usable ?? first));
+      const usableCopies = candidates.find((onNode) => onNode.every((copy) => this.#isUsable(copy)));
+      return this.#locateCopies(second === undefined ? first : (usableCopies ?? first));
     }
     const names = [...new Set(first.map(({ name }) => name))].join(" ");
     const hosts = this.#formatHosts(candidates.flat());
@@ -202,8 +207,9 @@ export class VolumeLocator {
     const copies = volumes.flatMap(({ withData }) => withData);
     if (copies.length === 0) return anyNodeLocation;
     this.#unclaimedCopies ??= this.#findUnclaimedCopies(copies, slot);
-    const claimed = this.#unclaimedCopies.shift();
-    if (claimed !== undefined) return this.#locateCopies(copies.filter(({ nodeId }) => nodeId === claimed.nodeId));
+    const claimedCopy = this.#unclaimedCopies.shift();
+    if (claimedCopy !== undefined)
+      return this.#locateCopies(copies.filter(({ nodeId }) => nodeId === claimedCopy.nodeId));
     const [first] = copies;
     if (first === undefined || copies.some(({ nodeId }) => this.#satisfiesNodeConstraints(nodeId)))
       return anyNodeLocation;
@@ -215,13 +221,13 @@ export class VolumeLocator {
     const isOtherSlot = (number: number): boolean => number !== slot && number <= this.#slotCount;
     const volumeNodes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOtherSlot(Number(number)));
     const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
-    const claimed = new Set([
+    const claimedNodeIds = new Set([
       ...volumeNodes.map(([, nodeId]) => nodeId),
-      ...tasks.flatMap((task) => getClaim(task, isOtherSlot)),
+      ...tasks.flatMap((task) => getClaimedNodeIds(task, isOtherSlot)),
     ]);
     const freeCopies = copies.filter(
       ({ nodeId, formerNodeIds = [] }) =>
-        this.#satisfiesNodeConstraints(nodeId) && ![nodeId, ...formerNodeIds].some((id) => claimed.has(id)),
+        this.#satisfiesNodeConstraints(nodeId) && ![nodeId, ...formerNodeIds].some((id) => claimedNodeIds.has(id)),
     );
     const rank = (copy: Volume): number => Number(!this.#isUsable(copy)) + Number(isDetached(this.#view, copy));
     const copiesByNode = new Map(freeCopies.map((copy) => [copy.nodeId, copy]));
@@ -345,7 +351,7 @@ const placeholderNodeId = "node" as NodeId;
  * Returns the node that has the volume copy which this task reserves for its slot. The result is a list with one
  * element, or an empty list if the task reserves no copy.
  */
-function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
+function getClaimedNodeIds(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
   const nodeId = task.movedTo ?? task.nodeId ?? task.homeId;
   return hasClaim && nodeId !== undefined ? [nodeId] : [];

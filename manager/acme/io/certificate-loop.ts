@@ -12,9 +12,9 @@ import { type CertificateState, minuteMs } from "../state.ts";
 import type { AcmeClient } from "./acme-client.ts";
 import { createAcmeAccount, createInternalCa, issueInternal } from "./certificates.ts";
 import { removeChallenge } from "./dns-challenge.ts";
-import { createClient, type JobContext, RowWriter } from "./job-context.ts";
+import { CertificateWriter, createClient, type JobContext } from "./job-context.ts";
 import { OrderJob } from "./order-job.ts";
-import { type CertificatePort, defaultTuning, type Tuning } from "./port.ts";
+import { type AcmeTuning, type CertificatePort, defaultTuning } from "./port.ts";
 import { ProxyReadiness } from "./proxy-readiness.ts";
 import { checkRenewal } from "./renewal-job.ts";
 
@@ -36,7 +36,7 @@ const batchMax = 25;
  * continue the work.
  */
 export class CertificateLoop {
-  readonly #port: CertificatePort & { readonly tuning: Tuning };
+  readonly #port: CertificatePort & { readonly tuning: AcmeTuning };
   readonly #proxies: ProxyReadiness;
   readonly #pass = new CoalescedJob(() => this.#runPass());
   readonly #runningJobs = new Map<string, Job>();
@@ -149,7 +149,7 @@ export class CertificateLoop {
 }
 
 function runJob({ kind, row }: Job, context: JobContext): Promise<void> {
-  const writer = new RowWriter(context, row);
+  const writer = new CertificateWriter(context, row);
   if (kind === "order") return new OrderJob(context, writer).run();
   return kind === "check-renewal" ? checkRenewal(context, writer) : removeChallenge(context, writer);
 }

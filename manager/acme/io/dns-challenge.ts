@@ -3,7 +3,7 @@ import { getErrorMessage } from "../../../base/error.ts";
 import type { Diagnosis } from "../diagnosis.ts";
 import { dayMs, getValidatedName, minuteMs } from "../state.ts";
 import { createResolver, findAuthoritativeServers, isPublished } from "./dns-lookup.ts";
-import { createDnsProvider, type JobContext, type RowWriter, SetbackError } from "./job-context.ts";
+import { type CertificateWriter, createDnsProvider, type JobContext, OrderFailureError } from "./job-context.ts";
 import { hashToBase64Url } from "./jws.ts";
 import { poll } from "./poll.ts";
 
@@ -15,7 +15,7 @@ const removalRetryMs = 10 * minuteMs;
  */
 export async function publishChallenge(
   context: JobContext,
-  writer: RowWriter,
+  writer: CertificateWriter,
   token: string,
 ): Promise<Diagnosis | undefined> {
   const { account, clock, ingress, tuning, signal } = context;
@@ -29,7 +29,7 @@ export async function publishChallenge(
     await createDnsProvider(context).addRecord(record, signal);
   } catch (error) {
     const message = `failed to create the TXT record ${name}: ${getErrorMessage(error)}`;
-    throw new SetbackError({ kind: "error", code: "dns-provider", message });
+    throw new OrderFailureError({ kind: "error", code: "dns-provider", message });
   }
   const { dnsResolver } = ingress.settings;
   const resolver = createResolver(dnsResolver);
@@ -44,7 +44,7 @@ export async function publishChallenge(
 }
 
 /** Removes the certificate's challenge TXT record, if there is one. A failed removal is retried for a day. */
-export async function removeChallenge(context: JobContext, writer: RowWriter): Promise<void> {
+export async function removeChallenge(context: JobContext, writer: CertificateWriter): Promise<void> {
   const { clock, log, signal } = context;
   const { challengeRecord: record } = writer.row;
   if (record === undefined) return;

@@ -3,7 +3,7 @@ import { listIngressNodes } from "../../../model/http/ingress-node.ts";
 import { type Diagnosis, diagnoseProbes } from "../diagnosis.ts";
 import { createResolver, resolveAddresses } from "./dns-lookup.ts";
 import { probeAddress } from "./http-probe.ts";
-import { type JobContext, SetbackError } from "./job-context.ts";
+import { type JobContext, OrderFailureError } from "./job-context.ts";
 
 const probedAddressesMax = 32;
 
@@ -17,7 +17,7 @@ export async function checkHttpChallenge(context: JobContext, host: string): Pro
   const { thumbprint } = account;
   if (!(await proxies.wait(thumbprint))) {
     const message = `cannot validate ${host}, because no ingress node is listening on port 80: run "skein service explain" to check the proxies`;
-    throw new SetbackError({ kind: "no-proxy", code: "port-closed", message });
+    throw new OrderFailureError({ kind: "no-proxy", code: "port-closed", message });
   }
   let addresses: readonly string[];
   try {

@@ -2,12 +2,12 @@ import { assertPresent } from "../../../base/assert.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { AcmeAccount, Ingress } from "../../../model/http/ingress.ts";
 import { parseServerAddress } from "../../../model/http/server-address.ts";
-import type { Setback } from "../backoff.ts";
+import type { OrderFailure } from "../backoff.ts";
 import { type CertificateState, getDirectory } from "../state.ts";
 import { AcmeClient } from "./acme-client.ts";
 import { CloudflareProvider } from "./cloudflare.ts";
 import type { DnsProvider } from "./dns-provider.ts";
-import type { CertificatePort, Tuning } from "./port.ts";
+import type { AcmeTuning, CertificatePort } from "./port.ts";
 import type { ProxyReadiness } from "./proxy-readiness.ts";
 import { Rfc2136Provider } from "./rfc2136.ts";
 
@@ -16,7 +16,7 @@ import { Rfc2136Provider } from "./rfc2136.ts";
  * job runs.
  */
 export interface JobContext extends CertificatePort {
-  readonly tuning: Tuning;
+  readonly tuning: AcmeTuning;
   readonly ingress: Ingress;
   readonly account: AcmeAccount;
   readonly client: AcmeClient;
@@ -24,17 +24,17 @@ export interface JobContext extends CertificatePort {
 }
 
 /** An error that aborts a certificate order and carries a diagnosis of the cause. */
-export class SetbackError extends Error {
-  readonly setback: Setback;
+export class OrderFailureError extends Error {
+  readonly setback: OrderFailure;
 
-  constructor(setback: Setback) {
+  constructor(setback: OrderFailure) {
     super(setback.message);
     this.setback = setback;
   }
 }
 
 /** Updates the stored certificate that an ACME job is working on. */
-export class RowWriter {
+export class CertificateWriter {
   readonly #port: CertificatePort;
   #row: CertificateState;
 

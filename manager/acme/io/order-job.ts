@@ -5,7 +5,7 @@ import type { AttemptKind, PendingOrder } from "../../../model/http/certificate.
 import type { ChallengeType } from "../../../model/http/ingress.ts";
 import { generateKey } from "../../ca/io/key.ts";
 import { createHostRequest } from "../../ca/io/request.ts";
-import { isDelayedByProbe, recordSetback, type Setback } from "../backoff.ts";
+import { isDelayedByProbe, type OrderFailure, recordOrderFailure } from "../backoff.ts";
 import { addAttempt, getIssuanceKind } from "../budget.ts";
 import { type Diagnosis, diagnoseProblem, diagnoseValidation, isValidationProblem } from "../diagnosis.ts";
 import { getChallengeType, getDirectory, isValidating } from "../state.ts";
@@ -14,7 +14,7 @@ import type { Authorization, Challenge, Order } from "./acme-resources.ts";
 import { getRenewalId, parseIssued } from "./certificates.ts";
 import { publishChallenge, removeChallenge } from "./dns-challenge.ts";
 import { checkHttpChallenge } from "./http-challenge.ts";
-import { type JobContext, type RowWriter, SetbackError } from "./job-context.ts";
+import { type CertificateWriter, type JobContext, OrderFailureError } from "./job-context.ts";
 import { poll } from "./poll.ts";
 
 /**
@@ -23,14 +23,14 @@ import { poll } from "./poll.ts";
  */
 export class OrderJob {
   readonly #context: JobContext;
-  readonly #writer: RowWriter;
+  readonly #writer: CertificateWriter;
   readonly #host: string;
   readonly #directory: string;
   readonly #challengeType: ChallengeType;
   /** The diagnosis from Skein's own check of the challenge, if that check failed. */
   #selfCheckFailure: Diagnosis | undefined;
 
-  constructor(context: JobContext, writer: RowWriter) {
+  constructor(context: JobContext, writer: CertificateWriter) {
     this.#context = context;
     this.#writer = writer;
     this.#host = writer.row.host;
@@ -50,7 +50,7 @@ export class OrderJob {
       const setback = this.#classifyError(error);
       if (setback.message !== this.#writer.row.failure?.message)
         log("failed to obtain a certificate", { host: this.#host, error: setback.message });
-      await this.#writer.save(recordSetback(this.#writer.row, setback, ingress, clock.now()));
+      await this.#writer.save(recordOrderFailure(this.#writer.row, setback, ingress, clock.now()));
     }
     if (!isValidating(this.#writer.row)) await removeChallenge(this.#context, this.#writer);
   }
@@ -59,7 +59,7 @@ export class OrderJob {
     const { client, ingress, clock, tuning } = this.#context;
     if (this.#challengeType === "http-01") this.#selfCheckFailure = await checkHttpChallenge(this.#context, this.#host);
     if (this.#selfCheckFailure !== undefined && isDelayedByProbe(this.#writer.row, ingress, clock.now()))
-      throw new SetbackError({ kind: "probe", ...this.#selfCheckFailure });
+      throw new OrderFailureError({ kind: "probe", ...this.#selfCheckFailure });
     let order = await this.#openOrder();
     const { url } = order;
     const waitWhile = (status: string): Promise<Order> =>
@@ -79,7 +79,7 @@ export class OrderJob {
     }
     if (order.status === "processing") order = await waitWhile("processing");
     if (order.status === "valid") return await this.#store(await client.downloadCertificate(order));
-    throw new SetbackError(await this.#explainFailure(order));
+    throw new OrderFailureError(await this.#explainFailure(order));
   }
 
   /** Returns the order of an earlier attempt, or places a new order. */
@@ -109,7 +109,7 @@ export class OrderJob {
       // Discard the order. The next attempt places a new order if the rate limits allow it.
       await this.#writer.save(omit(this.#writer.row, ["order"]));
       const message = `the CA no longer has the order for ${this.#host}; Skein will place a new order`;
-      throw new SetbackError({ kind: "error", code: "other", message });
+      throw new OrderFailureError({ kind: "error", code: "other", message });
     }
   }
 
@@ -126,14 +126,14 @@ export class OrderJob {
         timeoutMs: tuning.caTimeoutMs,
       });
     }
-    if (authorization.status === "pending") throw new SetbackError(this.#describeDelay(authorization));
-    if (authorization.status !== "valid") throw new SetbackError(this.#explainValidation(authorization));
+    if (authorization.status === "pending") throw new OrderFailureError(this.#describeDelay(authorization));
+    if (authorization.status !== "valid") throw new OrderFailureError(this.#explainValidation(authorization));
   }
 
   async #startValidation(authorization: Authorization, read: () => Promise<Authorization>): Promise<void> {
     const challenge = this.#findChallenge(authorization);
     if (challenge === undefined)
-      throw new SetbackError(
+      throw new OrderFailureError(
         reject(`the CA offers no ${this.#challengeType} challenge for ${this.#host}: change --acme-challenge`),
       );
     if (this.#challengeType === "dns-01")
@@ -154,7 +154,9 @@ export class OrderJob {
     const { key, recorded } = this.#pending;
     const certificate = parseIssued(response, this.#host, key);
     if (certificate === undefined)
-      throw new SetbackError(reject(`the CA returned a certificate that does not match ${this.#host} and its key`));
+      throw new OrderFailureError(
+        reject(`the CA returned a certificate that does not match ${this.#host} and its key`),
+      );
     const { attempts = [], ...row } = omit(this.#writer.row, ["order", "failure", "backoff", "renewal"]);
     const validationIndex = recorded.includes("validation")
       ? attempts.findLastIndex(({ kind }) => kind === "validation")
@@ -189,7 +191,7 @@ export class OrderJob {
     return challenges.find(({ type }) => type === this.#challengeType);
   }
 
-  async #explainFailure(order: Order): Promise<Setback> {
+  async #explainFailure(order: Order): Promise<OrderFailure> {
     if (["pending", "ready", "processing"].includes(order.status)) return this.#describeDelay(order);
     for (const url of order.authorizations) {
       const authorization = await this.#context.client.getAuthorization(url);
@@ -200,7 +202,7 @@ export class OrderJob {
     return { kind: "rejection", isProbeFailing: false, ...diagnoseProblem(this.#host, problem) };
   }
 
-  #explainValidation({ status, challenges }: Authorization): Setback {
+  #explainValidation({ status, challenges }: Authorization): OrderFailure {
     const problem = challenges.find((challenge) => challenge.problem !== undefined)?.problem;
     if (problem === undefined)
       return reject(`the CA's authorization for ${this.#host} is ${status}; Skein will place a new order`);
@@ -213,13 +215,13 @@ export class OrderJob {
     };
   }
 
-  #describeDelay({ retryAfterMs }: Order | Authorization): Setback {
+  #describeDelay({ retryAfterMs }: Order | Authorization): OrderFailure {
     const message = `the CA is still processing the order for ${this.#host}; Skein will keep checking the order`;
     return { kind: "error", code: "other", message, retryAfterMs };
   }
 
-  #classifyError(error: unknown): Setback {
-    if (error instanceof SetbackError) return error.setback;
+  #classifyError(error: unknown): OrderFailure {
+    if (error instanceof OrderFailureError) return error.setback;
     if (!(error instanceof AcmeError)) return { kind: "error", code: "other", message: getErrorMessage(error) };
     const { problem, retryAfterMs } = error;
     const diagnosis = diagnoseProblem(this.#host, problem);
@@ -230,7 +232,7 @@ export class OrderJob {
   }
 }
 
-function reject(message: string): Setback {
+function reject(message: string): OrderFailure {
   return { kind: "rejection", isProbeFailing: false, code: "other", message };
 }
 

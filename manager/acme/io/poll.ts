@@ -2,7 +2,7 @@ import { backoffDelay } from "../../../base/backoff.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { wait } from "../../../base/io/wait.ts";
 
-export interface Polling<Value> {
+export interface PollOptions<Value> {
   readonly read: () => Promise<Value>;
   readonly isDone: (value: Value) => boolean;
   readonly timeoutMs: number;
@@ -20,12 +20,12 @@ export interface PollContext {
  * Polls until a result is final, and returns that result. Returns the latest result instead if the next poll would
  * exceed the timeout.
  */
-export async function poll<Value>({ clock, signal, tuning }: PollContext, polling: Polling<Value>): Promise<Value> {
+export async function poll<Value>({ clock, signal, tuning }: PollContext, polling: PollOptions<Value>): Promise<Value> {
   const deadline = clock.monotonic() + polling.timeoutMs;
   for (let attempt = 0; ; attempt += 1) {
     const value = await polling.read();
-    const ownDelayMs = backoffDelay({ first: tuning.pollMs, max: 16 * tuning.pollMs }, attempt);
-    const delayMs = Math.max(ownDelayMs, polling.getRetryAfterMs?.(value) ?? 0);
+    const backoffDelayMs = backoffDelay({ first: tuning.pollMs, max: 16 * tuning.pollMs }, attempt);
+    const delayMs = Math.max(backoffDelayMs, polling.getRetryAfterMs?.(value) ?? 0);
     if (polling.isDone(value) || clock.monotonic() + delayMs > deadline) return value;
     await wait(delayMs, signal);
   }

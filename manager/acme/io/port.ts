@@ -15,10 +15,10 @@ export interface CertificatePort {
   readonly queryProxy: (node: NodeId, signal: AbortSignal) => Promise<unknown>;
   /** Aborts when the leader stops. */
   readonly signal: AbortSignal;
-  readonly tuning?: Partial<Tuning>;
+  readonly tuning?: Partial<AcmeTuning>;
 }
 
-export interface Tuning {
+export interface AcmeTuning {
   /** The initial delay between polls. The delay grows with later polls. */
   readonly pollMs: number;
   /** These timeouts limit the waits for the proxies, for TXT record propagation, and for the CA's validation result. */
@@ -29,7 +29,7 @@ export interface Tuning {
   readonly cloudflareApiUrl: string;
 }
 
-export const defaultTuning: Tuning = {
+export const defaultTuning: AcmeTuning = {
   pollMs: 250,
   proxyTimeoutMs: 15_000,
   propagationTimeoutMs: 120_000,

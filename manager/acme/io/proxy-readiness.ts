@@ -3,18 +3,18 @@ import { listIngressNodes } from "../../../model/http/ingress-node.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { asObject } from "./http.ts";
 import { poll } from "./poll.ts";
-import type { CertificatePort, Tuning } from "./port.ts";
+import type { AcmeTuning, CertificatePort } from "./port.ts";
 
 const queryTimeoutMs = 3_000;
 const cacheMs = 30_000;
 
 /** Waits until the ingress nodes respond to HTTP-01 challenges. Concurrent orders share one wait. */
 export class ProxyReadiness {
-  readonly #port: CertificatePort & { readonly tuning: Tuning };
+  readonly #port: CertificatePort & { readonly tuning: AcmeTuning };
   #pending: Promise<boolean> | undefined;
   #readyUntil = Number.NEGATIVE_INFINITY;
 
-  constructor(port: CertificatePort & { readonly tuning: Tuning }) {
+  constructor(port: CertificatePort & { readonly tuning: AcmeTuning }) {
     this.#port = port;
   }
 

@@ -1,10 +1,10 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { type RenewalInfo, updateSchedule } from "../renewal.ts";
 import { getRenewalId } from "./certificates.ts";
-import type { JobContext, RowWriter } from "./job-context.ts";
+import type { CertificateWriter, JobContext } from "./job-context.ts";
 
 /** Requests the CA's suggested renewal window. If the request fails, the previous renewal schedule stays in effect. */
-export async function checkRenewal(context: JobContext, writer: RowWriter): Promise<void> {
+export async function checkRenewal(context: JobContext, writer: CertificateWriter): Promise<void> {
   const { client, clock, random, log, signal } = context;
   const { row } = writer;
   let info: RenewalInfo | undefined;

@@ -105,8 +105,8 @@ function describeRowChange<Row extends object>(
   getName: (row: Row) => string,
   getAttributes: (row: Row) => Record<string, string>,
 ): EventDescription | undefined {
-  const before = ifVisible(rows.before);
-  const after = ifVisible(rows.after);
+  const before = getRowIfVisible(rows.before);
+  const after = getRowIfVisible(rows.after);
   if (after === undefined) {
     return before === undefined
       ? undefined
@@ -133,7 +133,7 @@ function getStackLabels(row: object): Record<string, string> {
   );
 }
 
-function ifVisible<Row extends object>(row: Row | undefined): Row | undefined {
+function getRowIfVisible<Row extends object>(row: Row | undefined): Row | undefined {
   const isHidden = row !== undefined && (("removedAt" in row && row.removedAt !== undefined) || "attachedTo" in row);
   return isHidden ? undefined : row;
 }

@@ -60,12 +60,12 @@ function evaluatePair(
 
   const data = findPortProblem("Data", pair);
   if (needsDataPort && findResult("sendData") !== undefined) {
-    const limited = data && {
+    const dataPortWarning = data && {
       ...data,
       cause: `${data.cause}; only unencrypted networks need this port`,
       isWarning: true,
     };
-    report.add("data-port", pair, isMeshUnencrypted ? data : limited);
+    report.add("data-port", pair, isMeshUnencrypted ? data : dataPortWarning);
   }
   // A WireGuard tunnel works if at least one of its two peers is reachable, so a closed port alone is not a fault. The
   // result for the port is used only to explain a failed WireGuard probe.

@@ -10,7 +10,7 @@ interface ObjectType {
   readonly summary: string;
   isActive(item: unknown): boolean;
   /** The number of bytes that would be freed if only this object were removed. */
-  ownBytes(item: unknown): number;
+  getReclaimableBytes(item: unknown): number;
 }
 
 const types: readonly ObjectType[] = [
@@ -18,25 +18,25 @@ const types: readonly ObjectType[] = [
     list: "Images",
     summary: "ImageUsage",
     isActive: (image) => readCount(image, "Containers") > 0,
-    ownBytes: (image) => Math.max(readCount(image, "Size") - readCount(image, "SharedSize"), 0),
+    getReclaimableBytes: (image) => Math.max(readCount(image, "Size") - readCount(image, "SharedSize"), 0),
   },
   {
     list: "Containers",
     summary: "ContainerUsage",
     isActive: (container) => ["running", "paused", "restarting"].includes(asString(getField(container, "State"))),
-    ownBytes: (container) => readCount(container, "SizeRw"),
+    getReclaimableBytes: (container) => readCount(container, "SizeRw"),
   },
   {
     list: "Volumes",
     summary: "VolumeUsage",
     isActive: (volume) => readCount(getField(volume, "UsageData"), "RefCount") > 0,
-    ownBytes: (volume) => readCount(getField(volume, "UsageData"), "Size"),
+    getReclaimableBytes: (volume) => readCount(getField(volume, "UsageData"), "Size"),
   },
   {
     list: "BuildCache",
     summary: "BuildCacheUsage",
     isActive: (record) => getField(record, "InUse") === true,
-    ownBytes: (record) => (getField(record, "Shared") === true ? 0 : readCount(record, "Size")),
+    getReclaimableBytes: (record) => (getField(record, "Shared") === true ? 0 : readCount(record, "Size")),
   },
 ];
 
@@ -47,11 +47,11 @@ const types: readonly ObjectType[] = [
 export function convertDiskUsage(lists: Document, isVerbose: boolean): Document {
   const summaries = types
     .filter(({ list }) => Array.isArray(lists[list]))
-    .map(({ list, summary, isActive, ownBytes }) => {
+    .map(({ list, summary, isActive, getReclaimableBytes }) => {
       const items = asArray(lists[list]);
       const unused = items.filter((item) => !isActive(item));
       const sum = (subset: readonly unknown[]): number =>
-        subset.reduce<number>((total, item) => total + ownBytes(item), 0);
+        subset.reduce<number>((total, item) => total + getReclaimableBytes(item), 0);
       // Images share layers, so their total size is not the sum of their sizes.
       const TotalSize = list === "Images" ? readCount(lists, "LayersSize") : sum(items);
       const usage = {

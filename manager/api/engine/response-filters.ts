@@ -26,14 +26,14 @@ export const filterContainer: ResponseFilter = (container, objects) =>
 function withoutHiddenNetworks(container: unknown, objects: VisibleObjects): unknown {
   const settings = asObject(getField(container, "NetworkSettings"));
   const networks = Object.entries(asObject(settings["Networks"]));
-  const visible = networks.filter(([name]) => objects.hasNetworkNamed(name));
-  if (visible.length === networks.length) return container;
+  const visibleNetworks = networks.filter(([name]) => objects.hasNetworkNamed(name));
+  if (visibleNetworks.length === networks.length) return container;
   const host = asObject(getField(container, "HostConfig"));
   const mode = objects.hasNetworkNamed(asString(host["NetworkMode"])) ? host["NetworkMode"] : "default";
   return {
     ...asObject(container),
     HostConfig: { ...host, NetworkMode: mode },
-    NetworkSettings: { ...settings, Networks: Object.fromEntries(visible) },
+    NetworkSettings: { ...settings, Networks: Object.fromEntries(visibleNetworks) },
   };
 }
 
@@ -48,10 +48,13 @@ export const filterNetwork: ResponseFilter = async (network, objects, fetchDocum
   if (!objects.hasNetwork(network)) return undefined;
   const attachedContainers = Object.entries(asObject(getField(network, "Containers")));
   if (attachedContainers.length === 0) return network;
-  const visible = new Set(
+  const visibleContainerIds = new Set(
     asArray(await filterContainers(await fetchDocument(allContainersPath), objects, fetchDocument)).map(getId),
   );
-  return { ...asObject(network), Containers: Object.fromEntries(attachedContainers.filter(([id]) => visible.has(id))) };
+  return {
+    ...asObject(network),
+    Containers: Object.fromEntries(attachedContainers.filter(([id]) => visibleContainerIds.has(id))),
+  };
 };
 
 const allContainersPath = "/containers/json?all=1";
@@ -69,12 +72,12 @@ export const filterImage: ResponseFilter = (image, objects) => withVisibleNames(
  */
 function withVisibleNames(image: unknown, visibleNames: ReadonlySet<string>): unknown {
   if (!getImageNames(image).some((name) => visibleNames.has(name))) return undefined;
-  const visible = (key: string): readonly unknown[] =>
+  const getVisibleNames = (key: string): readonly unknown[] =>
     asArray(getField(image, key)).filter((name) => visibleNames.has(asString(name)));
   // Drop `Identity`, because it lists every repository that the image was pulled from.
   const { Identity: _, Manifests, ...rest } = asObject(image);
   const manifests = Array.isArray(Manifests) && { Manifests: Manifests.map(withoutIdentity) };
-  return { ...rest, ...manifests, RepoTags: visible("RepoTags"), RepoDigests: visible("RepoDigests") };
+  return { ...rest, ...manifests, RepoTags: getVisibleNames("RepoTags"), RepoDigests: getVisibleNames("RepoDigests") };
 }
 
 function withoutIdentity(manifest: unknown): unknown {

@@ -42,9 +42,9 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
     const fetchDocument = async (other: string): Promise<unknown> => (await engine.get(other, call.signal)).value;
     const uncompressedCall = { ...call, headers: withoutEncoding(call.headers) };
     if (path === "/events") return filterEvents(await engine.relay(uncompressedCall, url), objects);
-    if (path === "/containers/json" && objects.isPartial)
+    if (path === "/containers/json" && objects.hasHiddenObjects)
       return await listContainers(engine, uncompressedCall, { url, objects });
-    if (/^\/images\/.*\/history$/.test(path) && objects.isPartial) {
+    if (/^\/images\/.*\/history$/.test(path) && objects.hasHiddenObjects) {
       const image = await fetchDocument(path.replace(/history$/, "json"));
       if (filterImage(image, objects, fetchDocument) === undefined) return notFoundResponse(path);
     }
@@ -54,7 +54,7 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
     return toFilteredResponse(
       response,
       path,
-      objects.isPartial ? await matchedRoute.show(value, objects, fetchDocument) : value,
+      objects.hasHiddenObjects ? await matchedRoute.show(value, objects, fetchDocument) : value,
     );
   };
   return {
@@ -161,7 +161,7 @@ async function listContainers(
 }
 
 function filterEvents(response: ApiResponse, objects: VisibleObjects): ApiResponse {
-  if (!objects.isPartial || response.body instanceof Uint8Array || response.status !== 200) return response;
+  if (!objects.hasHiddenObjects || response.body instanceof Uint8Array || response.status !== 200) return response;
   return { ...response, body: filterEventLines(response.body, objects) };
 }
 

@@ -35,7 +35,7 @@ export class VisibleObjects {
   }
 
   /** Whether there are objects that the caller must not see. */
-  get isPartial(): boolean {
+  get hasHiddenObjects(): boolean {
     return this.caller.stacks !== undefined;
   }
 
@@ -48,7 +48,7 @@ export class VisibleObjects {
   }
 
   hasContainer(labels: Labels): boolean {
-    if (!this.isPartial) return true;
+    if (!this.hasHiddenObjects) return true;
     if (labels[taskLabel] === undefined) return false; // A container without a task label is a standalone container.
     const task = this.getTask(labels);
     if (task !== undefined) return isVisible(this.caller, "task", task);
@@ -60,7 +60,7 @@ export class VisibleObjects {
   }
 
   hasNetwork(network: unknown): boolean {
-    if (!this.isPartial) return true;
+    if (!this.hasHiddenObjects) return true;
     const id = getSwarmId(network);
     if (id !== "") return this.#isVisibleNetwork(this.getNetwork(id));
     const stack = getField(getField(network, "Labels"), stackLabel);
@@ -70,11 +70,11 @@ export class VisibleObjects {
   /** A swarm network has the same name on every engine. */
   hasNetworkNamed(name: string): boolean {
     const network = this.#rows()?.networkByName(name);
-    return !this.isPartial || network === undefined || this.#isVisibleNetwork(network);
+    return !this.hasHiddenObjects || network === undefined || this.#isVisibleNetwork(network);
   }
 
   hasVolume(volume: unknown): boolean {
-    if (!this.isPartial) return true;
+    if (!this.hasHiddenObjects) return true;
     const stack = getField(getField(volume, "Labels"), stackLabel);
     return stack === undefined ? this.hasVolumeNamed(asString(getField(volume, "Name"))) : this.#isOwnStack(stack);
   }

@@ -3,14 +3,14 @@ import { limits } from "../../../base/limit.ts";
 import type { ApiResponse, BufferedResponse } from "../call.ts";
 
 /** Converts a row to its JSON value. Returns undefined for a row that a filter excludes. */
-type Convert<Row> = (row: Row) => unknown;
+type RowConverter<Row> = (row: Row) => unknown;
 
 /**
  * Builds a JSON list response without blocking the event loop for long. A leader must keep sending heartbeats even
  * while it serializes gigabytes. A long list is therefore streamed: each event loop iteration sends one batch, and the
  * stream waits for a slow client. Stored objects are immutable, so the list shows the state at the time of this call.
  */
-export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): ApiResponse {
+export function jsonList<Row>(rows: readonly Row[], convert: RowConverter<Row>): ApiResponse {
   const batches = serializeInBatches(rows, convert);
   const first = batches.next();
   const body = first.done ? Buffer.from(`[${first.value}]\n`) : streamList(first.value, batches);
@@ -29,7 +29,7 @@ export function prependToList(values: readonly unknown[], list: BufferedResponse
  * Serializes the rows in batches of comma-separated JSON values. The generator returns the last batch and yields all
  * earlier batches. A batch can be empty.
  */
-export function* serializeInBatches<Row>(rows: Iterable<Row>, convert: Convert<Row>): Generator<string, string> {
+export function* serializeInBatches<Row>(rows: Iterable<Row>, convert: RowConverter<Row>): Generator<string, string> {
   let batch = "";
   let count = 0;
   for (const row of rows) {

@@ -49,11 +49,13 @@ export interface UploadNode {
  */
 export function selectUploadNode(rows: ReadBackend): UploadNode {
   const states = rows.managerStates();
-  const rank = (node: Node): number =>
+  const getRank = (node: Node): number =>
     4 * Number(getExhaustedDirectories(node).length > 0) +
     2 * Number(node.status.state !== "ready") +
     Number(states.get(node.id)?.leader !== true);
-  const [node] = [...rows.view().nodes()].filter(isImageStoreAvailable).sort((left, right) => rank(left) - rank(right));
+  const [node] = [...rows.view().nodes()]
+    .filter(isImageStoreAvailable)
+    .sort((left, right) => getRank(left) - getRank(right));
   if (node !== undefined) return { id: node.id, hostname: getHostname(node) };
   throw new SkeinError("UNAVAILABLE", {
     reason: "failed to store the image: no node with an image store is available",

@@ -45,9 +45,9 @@ async function removeImage(manager: ManagerBackend, call: Call): Promise<ApiResp
   const { id: digest } = image;
   await manager.submit({ kind: "removeImage", stack: owner.stack, digest, tags, force }, call.signal);
   const remainingImage = manager.view().image(digest);
-  const isKept =
+  const isImageKept =
     remainingImage !== undefined && (owner.stack === "" || getImageOwner(remainingImage, owner.stack) !== undefined);
-  const response: RemoveImageResponse = { Untagged: tags, ...(!isKept && { Deleted: digest }) };
+  const response: RemoveImageResponse = { Untagged: tags, ...(!isImageKept && { Deleted: digest }) };
   return json(200, response);
 }
 

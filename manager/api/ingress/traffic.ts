@@ -83,9 +83,9 @@ function getRates(id: string, { latest, previous }: Samples): RouteStatistics | 
   const [after, before] = [latest.routes.get(id), previous?.routes.get(id)];
   const intervalMs = latest.at - (previous?.at ?? latest.at);
   if (after === undefined || before === undefined || intervalMs <= 0 || intervalMs > intervalMaxMs) return undefined;
-  const wasReset = after.requests < before.requests;
+  const wasCounterReset = after.requests < before.requests;
   const getRate = (key: keyof RouteCounters): number =>
-    (Math.max(0, after[key] - (wasReset ? 0 : before[key])) * 1_000) / intervalMs;
+    (Math.max(0, after[key] - (wasCounterReset ? 0 : before[key])) * 1_000) / intervalMs;
   return {
     requests: getRate("requests"),
     responses4xx: getRate("responses4xx"),

@@ -37,7 +37,7 @@ export function localLogRoutes(clock: Clock): readonly LocalRoute[] {
       if (header === undefined) return connection.response;
       const info = JSON.parse(header) as RecordStreamInfo; // The cast is safe because another manager wrote the header.
       const format = getLogFormat(call, info.isTerminal);
-      const stream = new FollowedLog({ context, call, clock, collection, info, format });
+      const stream = new ResumableLogStream({ context, call, clock, collection, info, format });
       return { status: 200, headers: getLogHeaders(call, format), body: stream.read(connection) };
     },
   }));
@@ -76,7 +76,7 @@ async function* readRecords({ response: { body }, close }: Connection): AsyncGen
   }
 }
 
-interface FollowedLogOptions {
+interface ResumableLogStreamOptions {
   readonly context: LocalContext;
   readonly call: Call;
   readonly clock: Clock;
@@ -89,8 +89,8 @@ interface FollowedLogOptions {
  * One client's log stream. Stores the client's position in each task's log, and resumes from those positions after a
  * leader change.
  */
-class FollowedLog {
-  readonly #options: FollowedLogOptions;
+class ResumableLogStream {
+  readonly #options: ResumableLogStreamOptions;
   readonly #positions = new Map<TaskId, LogPosition>();
   readonly #finished = new Set<TaskId>();
   /**
@@ -99,7 +99,7 @@ class FollowedLog {
    */
   #origin: LogOrigin | undefined;
 
-  constructor(options: FollowedLogOptions) {
+  constructor(options: ResumableLogStreamOptions) {
     this.#options = options;
   }
 

@@ -9,7 +9,7 @@ import { ProxyReports } from "../ingress/proxies.ts";
 import { queryIngressNodes } from "../ingress/query-nodes.ts";
 import { fetchRouteStatistics } from "../ingress/traffic.ts";
 import { listVisibleServices } from "../rows.ts";
-import { formatLabel, type Labelled, type MetricFamily, renderFamilies } from "./text-format.ts";
+import { formatLabel, type LabelledSample, type MetricFamily, renderFamilies } from "./text-format.ts";
 
 const trafficFamilies: readonly MetricFamily<RouteStatistics>[] = [
   ["requests_total", "Total HTTP requests", ({ requests }) => requests],
@@ -63,7 +63,7 @@ export async function renderRouteMetrics(manager: ManagerBackend, includesTraffi
   const { replies } = await queryIngressNodes(manager, fetchRouteStatistics);
   const traffic = replies.flatMap(({ node, reply }) =>
     services.flatMap(({ id, label, routes }) =>
-      routes.flatMap((route): readonly (RouteStatistics & Labelled)[] => {
+      routes.flatMap((route): readonly (RouteStatistics & LabelledSample)[] => {
         const statistics = reply.get(getRouteId(id, route));
         const labels = `${formatNodeLabels(node)},${label},${formatLabel("route", route.name)}`;
         return statistics === undefined ? [] : [{ ...statistics, labels }];

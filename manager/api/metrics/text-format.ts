@@ -4,9 +4,9 @@
  */
 
 export type MetricFamily<Sample> = readonly [name: string, help: string, value: (sample: Sample) => number];
-export type Labelled = { readonly labels: string };
+export type LabelledSample = { readonly labels: string };
 
-export function renderFamilies<Sample extends Labelled>(
+export function renderFamilies<Sample extends LabelledSample>(
   prefix: string,
   families: readonly MetricFamily<Sample>[],
   all: readonly Sample[],

@@ -4,10 +4,10 @@ import { formatTaskName } from "../../../model/service/service.ts";
 import { getEnforcedMemoryLimit } from "../../../model/service/unsupported-limits.ts";
 import type { HostUsage, TaskUsage } from "../../../model/usage/usage.ts";
 import type { ManagerBackend } from "../backend.ts";
-import { formatLabel, type Labelled, type MetricFamily, renderFamilies } from "./text-format.ts";
+import { formatLabel, type LabelledSample, type MetricFamily, renderFamilies } from "./text-format.ts";
 
-type HostSample = HostUsage & Labelled & { readonly cores: number; readonly memorySize: number };
-type TaskSample = TaskUsage & Labelled & { readonly memoryLimit: number };
+type HostSample = HostUsage & LabelledSample & { readonly cores: number; readonly memorySize: number };
+type TaskSample = TaskUsage & LabelledSample & { readonly memoryLimit: number };
 
 const commonFamilies: readonly MetricFamily<HostUsage | TaskUsage>[] = [
   ["cpu_seconds_total", "Total CPU time in seconds", ({ counters }) => counters.cpu],
@@ -52,12 +52,12 @@ export async function renderUsageMetrics(manager: ManagerBackend): Promise<strin
       cores: nanoCpus / 1e9,
       memorySize,
     });
-    for (const used of reply.tasks) {
-      const task = view.task(asId(used.id));
+    for (const taskUsage of reply.tasks) {
+      const task = view.task(asId(taskUsage.id));
       if (task?.nodeId !== node.id) continue;
       const name = formatTaskName(task.serviceName, task.slot, node.id, task.id);
       const labels = `${nodeLabel},${formatLabel("service", task.serviceName)},${formatLabel("task", name)}`;
-      tasks.push({ ...used, labels, memoryLimit: getEnforcedMemoryLimit(task.spec, node) });
+      tasks.push({ ...taskUsage, labels, memoryLimit: getEnforcedMemoryLimit(task.spec, node) });
     }
   }
   return renderFamilies("skein_machine", hostFamilies, hosts) + renderFamilies("skein_task", taskFamilies, tasks);

@@ -11,8 +11,8 @@ export function withLimitWarnings<Result extends { readonly warnings: readonly s
   spec: ServiceSpec,
   result: Result,
 ): Result {
-  const added = getLimitWarnings(spec.TaskTemplate, () => manager.view().nodes());
-  return { ...result, warnings: [...result.warnings, ...added] };
+  const limitWarnings = getLimitWarnings(spec.TaskTemplate, () => manager.view().nodes());
+  return { ...result, warnings: [...result.warnings, ...limitWarnings] };
 }
 
 /**
@@ -20,9 +20,9 @@ export function withLimitWarnings<Result extends { readonly warnings: readonly s
  * engine's own warnings suggest no fix.
  */
 export function getControllerWarnings(info: Readonly<Record<string, unknown>>): readonly string[] {
-  const missing = [
+  const missingControllers = [
     ...(info["MemoryLimit"] === false ? ["memory"] : []),
     ...(info["PidsLimit"] === false ? ["pids"] : []),
   ];
-  return describeDisabledControllers(missing).map(({ cause, fix }) => `${cause}; ${fix}`);
+  return describeDisabledControllers(missingControllers).map(({ cause, fix }) => `${cause}; ${fix}`);
 }

@@ -28,14 +28,14 @@ async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResp
   const upToDate = parseBooleanFilter(filters, "_up-to-date");
   // Most calls filter by service, so use the index of tasks by service if possible.
   const candidates = services.size === 0 ? view.tasks() : [...services].flatMap((id) => [...view.tasksOfService(id)]);
-  const isListed = (task: Task): boolean =>
+  const matchesFilters = (task: Task): boolean =>
     (nodes.size === 0 || (task.nodeId !== undefined && nodes.has(task.nodeId))) &&
     (states.length === 0 || states.includes(getReportedDesiredState(task, now))) &&
     (upToDate === undefined || manager.isUpToDate(task) === upToDate) &&
     matches(task, filters);
   const ingressOf = createIngressLookup(view);
   return jsonList([...candidates], (task) =>
-    isListed(task) ? convertTask(task, { networkOf: (id) => view.network(id), ingressOf, now }) : undefined,
+    matchesFilters(task) ? convertTask(task, { networkOf: (id) => view.network(id), ingressOf, now }) : undefined,
   );
 }
 

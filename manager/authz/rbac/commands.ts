@@ -110,7 +110,7 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
   }
 }
 
-interface Views {
+interface ClusterViews {
   readonly all: View;
   readonly visible: View;
 }
@@ -118,7 +118,7 @@ interface Views {
 type SpecCommand = Command & { kind: "createService" | "updateService" | "rollBackService" };
 
 /** Throws unless the caller may apply this spec to a service. */
-function authorizeSpec(caller: Caller, command: SpecCommand, rows: Views): void {
+function authorizeSpec(caller: Caller, command: SpecCommand, rows: ClusterViews): void {
   const before = command.kind === "createService" ? undefined : requireService(rows, command.id);
   const spec = getResultingSpec(command, before);
   // The revision does not exist, so the leader will reject the command anyway.
@@ -150,7 +150,7 @@ function setsLabel(before: ServiceSpec, { Labels }: ServiceSpec, labels: readonl
  * Throws unless the caller may run commands in all of the service's current tasks. This includes tasks with an earlier
  * spec, because a backup command also runs in those tasks until an update replaces them.
  */
-function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpec, rows: Views): void {
+function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpec, rows: ClusterViews): void {
   const tasks = [...rows.all.tasksOfService(service.id)].filter((task) => !isTerminal(task));
   const templates = new Set([getServingService(service).spec.TaskTemplate, ...tasks.map((task) => task.spec)]);
   for (const TaskTemplate of templates) {
@@ -167,27 +167,30 @@ function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpe
 function requireOwnData(caller: Caller, { Labels, TaskTemplate }: ServiceSpec, all: View): void {
   if (caller.stacks === undefined || caller.privileged === true) return;
   const stacks = listStacks(all);
-  const foreign = getNodeVolumeSources(TaskTemplate).find(
+  const otherStackVolume = getNodeVolumeSources(TaskTemplate).find(
     (source) => !isOwnVolume(Labels[stackLabel] ?? "", source, stacks),
   );
-  if (foreign !== undefined)
-    throw permissionError(caller, `permission to back up or restore volume ${foreign}, which is not in its stack`);
+  if (otherStackVolume !== undefined)
+    throw permissionError(
+      caller,
+      `permission to back up or restore volume ${otherStackVolume}, which is not in its stack`,
+    );
 }
 
 /**
  * Throws if the service mounts another stack's volume. An admin may have set up such a mount, and only an admin may
  * move that volume.
  */
-function requireMovableVolumes(caller: Caller, spec: ServiceSpec, { all, visible }: Views): void {
+function requireMovableVolumes(caller: Caller, spec: ServiceSpec, { all, visible }: ClusterViews): void {
   if (caller.stacks === undefined) return;
   const stacks = listStacks(all);
   for (const source of getNodeVolumeSources(spec.TaskTemplate)) {
     const copies = [...all.volumesNamed(source)];
-    const isOwn =
+    const isInGrantedStack =
       copies.length > 0
         ? copies.every(({ id }) => visible.volume(id) !== undefined)
         : isOwnVolume(spec.Labels[stackLabel] ?? "", source, stacks);
-    if (!isOwn)
+    if (!isInGrantedStack)
       throw permissionError(caller, `permission to move volume ${source}, which is not in the granted stacks`);
   }
 }
@@ -200,7 +203,7 @@ function getResultingSpec(command: SpecCommand, before: Service | undefined): Se
   return isRollback ? before && getRollbackTarget(before)?.spec : command.spec;
 }
 
-function requireService({ visible }: Views, id: ServiceId): Service {
+function requireService({ visible }: ClusterViews, id: ServiceId): Service {
   const service = visible.service(id);
   if (service === undefined) throw notFoundError("service", id);
   return service;
@@ -247,7 +250,7 @@ function getStack(kind: string, labels: Labels): string {
   return kind === "secret" || kind === "config" ? getOwner(labels) : (labels[stackLabel] ?? "");
 }
 
-interface SpecContext extends Views {
+interface SpecContext extends ClusterViews {
   /** The service's current spec. */
   readonly before?: ServiceSpec;
 }
@@ -266,10 +269,10 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
     isSame(getContainerInputs(before, all), getContainerInputs(spec, all)) &&
     (parseFollowInterval(spec.Labels) === undefined || parseFollowInterval(before.Labels) !== undefined);
   if (!isUnchanged) requireVisible(spec, visible);
-  const mounted = isUnchanged
+  const mountedSecretNames = isUnchanged
     ? []
     : (spec.TaskTemplate.ContainerSpec.Secrets ?? []).map(({ SecretName }) => SecretName);
-  rejectIngressSecrets(caller, [...mounted, ...authorizeRouteReferences(spec, rows)], all);
+  rejectIngressSecrets(caller, [...mountedSecretNames, ...authorizeRouteReferences(spec, rows)], all);
   const privileges = caller.privileged === true ? [] : listAllPrivileges(caller, spec, all);
   const previous = isUnchanged ? listAllPrivileges(caller, before, all) : [];
   const privilege = privileges.find((name) => !previous.includes(name));
@@ -329,7 +332,7 @@ function mayReadLabels(container: ContainerSpec, all: View): boolean {
  * Rejects affinity to services of other stacks. The caller must not be able to discover or influence where the tasks of
  * those services run.
  */
-function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, visible }: Views): void {
+function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, visible }: ClusterViews): void {
   const { needs = [], prefers = [] } = parseAffinity(spec.Labels) ?? {};
   for (const { names } of [...needs, ...prefers]) {
     const written = names.at(-1) ?? "";
@@ -397,7 +400,7 @@ function getSampleHostname({ Name, TaskTemplate }: ServiceSpec): string {
 }
 
 /** Whether an admin has attached a service of another stack to the network. */
-function hasOtherStacks(networkId: string | undefined, { all, visible }: Views): boolean {
+function hasOtherStacks(networkId: string | undefined, { all, visible }: ClusterViews): boolean {
   return [...all.services()].some(
     ({ id, spec }) =>
       visible.service(id) === undefined &&
@@ -433,9 +436,11 @@ function requireOwnStackLabel(caller: Caller, subject: string, labels: Labels): 
 function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
   const [before = "", ...templates] = source.split("{{");
   // Ignore trailing whitespace, because a template that starts with "{{- " removes the whitespace before it.
-  const fixed = before.trimEnd();
-  if (!isNamedAfter(stack, fixed, stacks)) return false;
-  return templates.length === 0 || (fixed !== stack && ![...stacks].some((other) => other.startsWith(fixed)));
+  const literalPrefix = before.trimEnd();
+  if (!isNamedAfter(stack, literalPrefix, stacks)) return false;
+  return (
+    templates.length === 0 || (literalPrefix !== stack && ![...stacks].some((other) => other.startsWith(literalPrefix)))
+  );
 }
 
 /**

@@ -36,8 +36,8 @@ const redactedSecrets = new WeakMap<object, Secret | Config>();
  * expiry date. The API never returns a secret's content.
  */
 export function withOnlyCertificate<Row extends Secret | Config>(row: Row): Row {
-  const known = redactedSecrets.get(row);
-  if (known !== undefined) return known as Row; // The cast is safe because each cached value has the same type as its key.
+  const cachedRow = redactedSecrets.get(row);
+  if (cachedRow !== undefined) return cachedRow as Row; // The cast is safe because each cached value has the same type as its key.
   const certificate = findLeafCertificate(row.spec.Data);
   const empty = withoutContent(row);
   const redacted = certificate === undefined ? empty : { ...empty, spec: { ...empty.spec, Data: btoa(certificate) } };

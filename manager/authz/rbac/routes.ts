@@ -166,13 +166,13 @@ export function requireEngineRole(caller: Caller, request: Route): void {
  */
 function decodeCanonicalPath(path: string): string {
   try {
-    const plain = decodeURIComponent(path);
-    return plain
+    const decodedPath = decodeURIComponent(path);
+    return decodedPath
       .split("/")
       .slice(1)
       .some((segment) => /^\.{0,2}$/.test(segment))
       ? ""
-      : plain;
+      : decodedPath;
   } catch {
     return "";
   }

@@ -234,7 +234,7 @@ function withVisibleAuthors(permissions: Permissions, service: Service): Service
  */
 export function getVisibleAuthor({ stacks }: Permissions, by: string): string {
   const [, service] = /^service (.+)$/.exec(by) ?? [];
-  const isOwn =
+  const isInGrantedStack =
     service === undefined || stacks === undefined || stacks.some((stack) => service.startsWith(`${stack}_`));
-  return isOwn ? by : "a service of another stack";
+  return isInGrantedStack ? by : "a service of another stack";
 }

@@ -26,8 +26,8 @@ export function recordChange(
   command: Command,
   { result, context }: { readonly result: CommandResult; readonly context: Context },
 ): void {
-  const isAccess = command.kind === "noteBackup" || command.kind === "forwardPort";
-  if (command.by === undefined || !isAudited(command) || (draft.empty && !isAccess)) return;
+  const isReadOnlyAccess = command.kind === "noteBackup" || command.kind === "forwardPort";
+  if (command.by === undefined || !isAudited(command) || (draft.empty && !isReadOnlyAccess)) return;
   const table = getTable(command);
   // Do not use the result ID of a backup command. That ID lists the runs that the command started. It does not identify
   // the object that the command applies to.
@@ -171,8 +171,8 @@ function trimRejections(draft: Draft, rejected: readonly AuditBatch[]): void {
   const sorted = rejected.toSorted((left, right) => left.meta.updatedAt - right.meta.updatedAt);
   const users = [...Map.groupBy(sorted, ({ changes }) => changes[0]?.by).values()].map((rows) => ({ rows, gone: 0 }));
   for (let surplus = rejected.length - limits.auditedDenialsMax; surplus > 0; surplus -= 1) {
-    const left = (user: (typeof users)[number]): number => user.rows.length - user.gone;
-    const busiestUser = users.reduce((most, user) => (left(user) > left(most) ? user : most));
+    const countRemaining = (user: (typeof users)[number]): number => user.rows.length - user.gone;
+    const busiestUser = users.reduce((most, user) => (countRemaining(user) > countRemaining(most) ? user : most));
     draft.drop("audit", busiestUser.rows[busiestUser.gone]?.id ?? "");
     busiestUser.gone += 1;
   }

@@ -6,7 +6,7 @@ import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { hasStopped, isLost } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
-import { getDowntimeError, getDowntimeLimit, isHeld } from "./hold.ts";
+import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./hold.ts";
 import { cancelledError, finishRun, listUnfinished } from "./runs.ts";
 import { advanceSchedules } from "./schedules.ts";
 import {
@@ -81,7 +81,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
     return end(draft, run, now, `the run did not finish within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
   if (run.heldAt === undefined || replica === undefined) return startedAt + timeoutMs;
   const resumeAt = run.heldAt + getDowntimeLimit(replica, run);
-  if (now >= resumeAt || !isHeld(replica, run)) return end(draft, run, now, getDowntimeError(replica, run));
+  if (now >= resumeAt || !isStoppedByRun(replica, run)) return end(draft, run, now, getDowntimeError(replica, run));
   if (step === "stopping" && hasStopped(draft, replica, nodeId)) continueAfterStop(draft, run, replica);
   return Math.min(resumeAt, startedAt + timeoutMs);
 }

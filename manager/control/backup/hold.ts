@@ -24,7 +24,7 @@ export function holdReplica(
   holdSlot(draft, service.id, { owner: run.id, slot, reason, ...(until !== undefined && { until }) });
 }
 
-export function isHeld({ service, slot }: Replica, run: BackupRun): boolean {
+export function isStoppedByRun({ service, slot }: Replica, run: BackupRun): boolean {
   return findHold(service, slot)?.owner === run.id;
 }
 
@@ -32,7 +32,7 @@ export function isHeld({ service, slot }: Replica, run: BackupRun): boolean {
  * Returns an obstacle if another operation, such as a volume move, has already stopped the task and is keeping it
  * stopped.
  */
-export function findOtherHold({ service, slot }: Replica): Obstacle | undefined {
+export function findConflictingHold({ service, slot }: Replica): Obstacle | undefined {
   const hold = findHold(service, slot);
   return hold && { obstacle: `the task is stopped for ${hold.reason}`, isBrief: true };
 }

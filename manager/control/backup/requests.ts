@@ -11,7 +11,7 @@ import { selectRestoreSlot, selectSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
-import { findOtherHold } from "./hold.ts";
+import { findConflictingHold } from "./hold.ts";
 import { cancelledError, findDuplicate, finishRun, listUnfinished, type NewRun, queueRun } from "./runs.ts";
 import { requireTarget } from "./targets.ts";
 
@@ -77,7 +77,7 @@ export function restoreService(
     finishRun(draft, other, { ...context, error: `node ${other.hostname} went down` });
   }
   const input = { kind, service: getServingService(requireRow(draft, "service", id)), slot, backup, nodeId } as const;
-  const hold = listUnfinished(draft).some((run) => run.service?.id === id) ? undefined : findOtherHold(input);
+  const hold = listUnfinished(draft).some((run) => run.service?.id === id) ? undefined : findConflictingHold(input);
   if (hold !== undefined) throw precondition(`cannot ${kind} service ${service.spec.Name}: ${hold.obstacle}`);
   const { job, warnings } = planRestoreJob(draft, input, "");
   checkDestination(draft, input, job);

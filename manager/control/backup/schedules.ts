@@ -41,17 +41,17 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
 }
 
 function listSubjects(draft: Draft): readonly Subject[] {
-  const ofServices = draft.find("service", "trait", "backedUp").flatMap((service): readonly Subject[] => {
+  const serviceSubjects = draft.find("service", "trait", "backedUp").flatMap((service): readonly Subject[] => {
     const policy = getBackupPolicy(service.spec);
     if (policy === undefined) return [];
     const { target, schedule: backup, verify } = policy;
     return [{ target, service, slots: listSlots(draft, service), backup, verify }];
   });
-  const ofCluster = [...draft.backupTargets()].flatMap(({ id, clusterState }): readonly Subject[] => {
+  const clusterStateSubjects = [...draft.backupTargets()].flatMap(({ id, clusterState }): readonly Subject[] => {
     if (clusterState === undefined) return [];
     return [{ target: id, slots: [0], backup: { expression: clusterState.schedule, timezone: "UTC" } }];
   });
-  return [...ofServices, ...ofCluster];
+  return [...serviceSubjects, ...clusterStateSubjects];
 }
 
 function advanceSchedule(draft: Draft, id: string, subject: Subject, context: RunContext): BackupSchedule {

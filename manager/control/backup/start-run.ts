@@ -10,7 +10,7 @@ import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
 import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
-import { findOtherHold } from "./hold.ts";
+import { findConflictingHold } from "./hold.ts";
 import { assignJob, listUnfinished, type RunContext } from "./runs.ts";
 
 export interface AdvanceContext extends RunContext {
@@ -107,7 +107,8 @@ export function startRun(draft: Draft, queued: BackupRun, nodeId: NodeId, { now 
   } else if (run.kind !== "backup") {
     startRestoreJob(draft, run, replica);
   } else if (policy !== undefined) {
-    const job = findOtherHold(replica) ?? planBackupJob(draft, { ...replica, policy, nodeId, runId: run.id, now });
+    const job =
+      findConflictingHold(replica) ?? planBackupJob(draft, { ...replica, policy, nodeId, runId: run.id, now });
     if ("obstacle" in job) return job;
     assignJob(draft, run, policy.mode === "stop" ? "warmUp" : "store", job);
   }

@@ -13,7 +13,14 @@ import { findDataNode } from "../../backup/backup-job.ts";
 import { listVolumes, type Replica } from "../../backup/replica.ts";
 import { checkDestination } from "../../backup/restore-plan.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
-import { abandonReleaseTasks, getDowntimeError, getDowntimeLimit, holdReplica, isHeld, switchReplica } from "./hold.ts";
+import {
+  abandonReleaseTasks,
+  getDowntimeError,
+  getDowntimeLimit,
+  holdReplica,
+  isStoppedByRun,
+  switchReplica,
+} from "./hold.ts";
 import { assignJob, findDuplicate, finishRun, listUnfinished, queueRun, type RunContext, releaseRun } from "./runs.ts";
 import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
 
@@ -146,7 +153,7 @@ function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobRes
   const expected = spec.kind === "volumes" ? spec.volumes.length : 1;
   if (snapshotIds.length !== expected) throw fail(`the node reported ${snapshotIds.length} of ${expected} snapshots`);
   const replica = run.heldAt === undefined ? undefined : requireReplica(draft, run);
-  if (replica !== undefined && !isHeld(replica, run)) throw fail(getDowntimeError(replica, run));
+  if (replica !== undefined && !isStoppedByRun(replica, run)) throw fail(getDowntimeError(replica, run));
   assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", { kind: "commit", snapshotIds });
 }
 

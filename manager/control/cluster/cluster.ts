@@ -65,11 +65,13 @@ export function updateCluster(
   }
   const joinTokens = { ...cluster.joinTokens, ...command.newTokens };
   const isExpiryShortened = command.spec.CAConfig.NodeCertExpiry < cluster.spec.CAConfig.NodeCertExpiry;
-  const older = isExpiryShortened ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) } : {};
+  const olderCertificatesField = isExpiryShortened
+    ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) }
+    : {};
   const Labels = withImageCacheLabel(command.spec.Labels, cluster.spec.Labels);
   const spec = withEncryptionLabels({ ...command.spec, Labels }, cluster.spec);
   const changed = withoutRevokedTokens(
-    { ...cluster, ...older, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens },
+    { ...cluster, ...olderCertificatesField, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens },
     cluster.joinTokens,
   );
   draft.put("cluster", command.root === undefined ? changed : applyRootChange(draft, changed, command.root));

@@ -35,13 +35,13 @@ export function observeStandalone(draft: Draft, before: Task, { isStopped: repor
 export function reserveForStart(draft: Draft, service: Service, bindings: readonly PortBinding[]): void {
   const [task] = draft.tasksOfService(service.id);
   if (task === undefined) throw new SkeinError("NOT_FOUND", { kind: "service", name: service.id });
-  const bound = bindPorts(draft, task, bindings);
-  const taken = bindings.find((_, index) => bound[index] === undefined);
-  if (taken !== undefined) {
-    const reason = `Bind for ${taken.HostIps?.[0] ?? "0.0.0.0"}:${taken.PublishedPort} failed: port is already allocated`;
+  const boundPorts = bindPorts(draft, task, bindings);
+  const conflictingBinding = bindings.find((_, index) => boundPorts[index] === undefined);
+  if (conflictingBinding !== undefined) {
+    const reason = `Bind for ${conflictingBinding.HostIps?.[0] ?? "0.0.0.0"}:${conflictingBinding.PublishedPort} failed: port is already allocated`;
     throw new SkeinError("UNKNOWN", { reason });
   }
-  const ports = bound.flatMap((port) => port ?? []);
+  const ports = boundPorts.flatMap((port) => port ?? []);
   putPorts(draft, { ...service, standalone: { bindings, isStarting: true } }, task, ports);
 }
 

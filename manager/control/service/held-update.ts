@@ -39,7 +39,7 @@ import { done, precondition, requireRow } from "../check.ts";
  * Returns the initial update status of a new service. If the service has a release command, its tasks wait until that
  * command has succeeded.
  */
-export function getInitialHold(draft: Draft, spec: ServiceSpec, now: Instant): Pick<Service, "updateStatus"> {
+export function getInitialUpdateStatus(draft: Draft, spec: ServiceSpec, now: Instant): Pick<Service, "updateStatus"> {
   if (getServiceSettings(spec).release === undefined) return {};
   requireCurrentManagers(draft, spec);
   return { updateStatus: startRelease(now) };
@@ -104,7 +104,7 @@ function continueHold(
   if (!hasSameContainer(before.spec, next.spec)) return startHold(next, now);
   if (isCanaryPhase(updateStatus.hold)) {
     if (release !== undefined && getServiceSettings(before.spec).release === undefined) return startHold(next, now);
-    if (!hasNewTasks) return retry(before, options) ?? updateStatus;
+    if (!hasNewTasks) return getRetryStatus(before, options) ?? updateStatus;
     return countRequiredCanaries(next) > 0 ? startCanaries(now) : undefined;
   }
   if (release === undefined || !hasSameCommand(before.spec, next.spec)) return startHold(next, now);
@@ -113,14 +113,14 @@ function continueHold(
   // timeout or placement.
   const isPrepared = releaseTaskId !== undefined && draft.task(releaseTaskId)?.desiredState === "ready";
   if (isPrepared && phase === "release_pending") return startRelease(updateStatus.startedAt);
-  return retry(before, options) ?? updateStatus;
+  return getRetryStatus(before, options) ?? updateStatus;
 }
 
 /**
  * Returns the update status for retrying a failed release command or canary. Returns undefined if the update has not
  * failed.
  */
-export function retry(
+export function getRetryStatus(
   { updateStatus: { hold } }: HeldService,
   { now, isRetry }: UpdateOptions,
 ): HeldStatus | undefined {
@@ -161,7 +161,7 @@ function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
  * that update does not become the previous spec. Otherwise a second rollback would deploy that spec without running its
  * release command or canary tasks.
  */
-export function afterRollback(before: Service, rolledBack: Service): Service {
+export function finalizeManualRollback(before: Service, rolledBack: Service): Service {
   const next = rolledBack.specVersion === before.specVersion ? rolledBack : omit(rolledBack, ["automaticRollback"]);
   if (!isHeld(before)) return next;
   return omit(next, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
@@ -189,7 +189,7 @@ export function failUnfinishedReleases(draft: Draft): void {
 /** Promotes an update that is on hold, so that the replicas are updated. */
 export function promoteService(draft: Draft, command: Command & { kind: "promoteService" }): CommandResult {
   const service = requireRow(draft, "service", command.id);
-  if (command.attempt !== undefined && !isAttempt(service, command.attempt, ["canary_observing"])) return done;
+  if (command.attempt !== undefined && !isCurrentAttempt(service, command.attempt, ["canary_observing"])) return done;
   const { Name } = service.spec;
   if (!isHeld(service)) throw precondition(`service ${Name} has no update that is waiting for promotion`);
   const { hold, message } = service.updateStatus;
@@ -207,7 +207,7 @@ export function promoteService(draft: Draft, command: Command & { kind: "promote
 /** Marks a canary update as failed because its error rate is too high. */
 export function failCanary(draft: Draft, { id, attempt, reason }: Command & { kind: "failCanary" }): CommandResult {
   const service = requireRow(draft, "service", id);
-  if (isAttempt(service, attempt, ["canary_starting", "canary_observing", "canary_ready"]))
+  if (isCurrentAttempt(service, attempt, ["canary_starting", "canary_observing", "canary_ready"]))
     draft.put("service", withUpdateStatus(service, failCanaries(service, reason)));
   return done;
 }
@@ -215,7 +215,7 @@ export function failCanary(draft: Draft, { id, attempt, reason }: Command & { ki
 /**
  * Whether the leader's measurements belong to the service's current canary attempt, rather than to an earlier attempt.
  */
-function isAttempt(
+function isCurrentAttempt(
   service: Service,
   attempt: string,
   phases: readonly HeldStatus["hold"]["phase"][],

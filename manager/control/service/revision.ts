@@ -9,7 +9,7 @@ import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
-import { afterRollback } from "./held-update.ts";
+import { finalizeManualRollback } from "./held-update.ts";
 import { getRolledBackJobFields } from "./job.ts";
 import { checkRoutes } from "./routes.ts";
 import { getRollbackStatus, validateAndResolveSpec } from "./service.ts";
@@ -46,7 +46,7 @@ export function rollBackTo(
     ...getRollbackStatus(service, `manually requested rollback to revision ${revision}`, now),
     ...getRolledBackJobFields(service, to.spec, now),
   };
-  draft.put("service", afterRollback(service, rolledBack));
+  draft.put("service", finalizeManualRollback(service, rolledBack));
   return { warnings };
 }
 

@@ -30,8 +30,8 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck):
   if (getServiceSettings(spec).routes.length === 0) return [];
   rejectExclusiveNetwork(draft, spec);
   requireMatchingCertificates(draft, spec, check);
-  const blocking = check.isDeploy === true ? undefined : findBlockingConflict(draft, spec, check.service);
-  if (blocking !== undefined) throw invalid(blocking);
+  const blockingConflict = check.isDeploy === true ? undefined : findBlockingConflict(draft, spec, check.service);
+  if (blockingConflict !== undefined) throw invalid(blockingConflict);
   const [conflict] = listRouteConflicts(draft, spec, check.service);
   return [
     ...(conflict === undefined

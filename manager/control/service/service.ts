@@ -37,7 +37,7 @@ import { done, isInSequence, notImplemented, precondition, requireInSequence, re
 import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
 import { withForcedRestart } from "./force-update.ts";
-import { afterRollback, getInitialHold, holdUpdate, retry } from "./held-update.ts";
+import { finalizeManualRollback, getInitialUpdateStatus, getRetryStatus, holdUpdate } from "./held-update.ts";
 import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields, isJob } from "./job.ts";
 import { checkRoutes } from "./routes.ts";
 import { asComposeSpec, isFromComposeFile } from "./stack.ts";
@@ -52,14 +52,14 @@ export function createService(
   const name = command.spec.Name;
   const [existing] = draft.find("service", "name", nameKey(name));
   if (existing !== undefined) {
-    const deployed = asComposeSpec(draft, existing, command.spec);
-    if (deployed === undefined) throw new SkeinError("EXISTS", { kind: "service", name });
-    const replacement = { ...command, spec: deployed, registryAuthFrom: "spec" } as const;
+    const composeSpec = asComposeSpec(draft, existing, command.spec);
+    if (composeSpec === undefined) throw new SkeinError("EXISTS", { kind: "service", name });
+    const replacement = { ...command, spec: composeSpec, registryAuthFrom: "spec" } as const;
     const { warnings } = overwriteConcurrentChange(draft, existing, replacement, context);
     return { id: existing.id, warnings };
   }
-  const scaled = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
-  const { spec } = scaled;
+  const scaledSpec = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
+  const { spec } = scaledSpec;
   const warnings = checkRoutes(draft, spec, {
     service: undefined,
     context,
@@ -69,12 +69,12 @@ export function createService(
   draft.put("service", {
     id,
     meta: newMeta(context.now),
-    ...scaled,
+    ...scaledSpec,
     specVersion: 1,
     ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
     ...getNewJobFields(spec, context.now),
-    ...getInitialHold(draft, spec, context.now),
+    ...getInitialUpdateStatus(draft, spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
   });
   return { id, warnings: [...warnings, ...getVolumeWarnings(draft, requireRow(draft, "service", id))] };
@@ -86,15 +86,15 @@ export function updateService(
   context: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", command.id);
-  const deployed = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
-  if (deployed === undefined) requireInSequence(draft, "service", service, command.version);
+  const composeSpec = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
+  if (composeSpec === undefined) requireInSequence(draft, "service", service, command.version);
   if (command.rollback) return rollBack(draft, service, context, command.by);
-  if (deployed !== undefined && !isInSequence(draft, "service", service, command.version))
-    return overwriteConcurrentChange(draft, service, { ...command, spec: deployed }, context);
-  const reruns = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
+  if (composeSpec !== undefined && !isInSequence(draft, "service", service, command.version))
+    return overwriteConcurrentChange(draft, service, { ...command, spec: composeSpec }, context);
+  const shouldRerunJob = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
   const result = replaceSpec(draft, service, command, context);
   const updated = requireRow(draft, "service", service.id);
-  const run = reruns && updated.spec === service.spec ? getRerunJobFields(updated, context.now) : undefined;
+  const run = shouldRerunJob && updated.spec === service.spec ? getRerunJobFields(updated, context.now) : undefined;
   if (run !== undefined) draft.put("service", { ...updated, ...run });
   return result;
 }
@@ -139,13 +139,13 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   );
   const isDeploy = isFromComposeFile(draft, command.spec);
   const warnings = checkRoutes(draft, requested, { service, context, isDeploy });
-  const sent = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
-  const registryAuth = sent ?? selectRegistryAuth(service, command.registryAuthFrom);
+  const requestedAuth = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
+  const registryAuth = requestedAuth ?? selectRegistryAuth(service, command.registryAuthFrom);
   if (compareSafely(isSameSpec, service.spec, requested)) {
     const isRetry = isDeploy || command.retriesHold === true;
-    const updateStatus = isHeld(service) ? retry(service, { now: context.now, isRetry }) : undefined;
+    const updateStatus = isHeld(service) ? getRetryStatus(service, { now: context.now, isRetry }) : undefined;
     if (updateStatus !== undefined) draft.put("service", { ...service, updateStatus });
-    return keepSpec(draft, updateStatus === undefined ? service : { ...service, updateStatus }, registryAuth);
+    return applyNoOpUpdate(draft, updateStatus === undefined ? service : { ...service, updateStatus }, registryAuth);
   }
   const keepsTasks = compareSafely(hasSameTasks, service.spec, requested);
   // Changes to labels, scale and update settings do not restart tasks.
@@ -221,7 +221,7 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Origin["
     ...getRollbackStatus(service, "manually requested rollback", now),
     ...getRolledBackJobFields(service, previousSpec, now),
   };
-  draft.put("service", afterRollback(service, rolledBack));
+  draft.put("service", finalizeManualRollback(service, rolledBack));
   return { warnings };
 }
 
@@ -283,7 +283,7 @@ function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
  * Handles a no-op update. No new version or event is created, and the previous spec is kept for rollback. A paused
  * update is resumed, unless it is on hold for a release command or canary.
  */
-function keepSpec(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
+function applyNoOpUpdate(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
   const { updateStatus, ...rest } = service;
   const isPaused = !isHeld(service) && (updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused");
   const kept = isPaused ? rest : service;

@@ -105,12 +105,12 @@ async function issueWithoutLeader(
   request: IssueRequest,
   call: AuthenticatedCall,
 ): Promise<IssueResponse | undefined> {
-  const leaderless = port.leaderless();
-  if (leaderless === undefined) return undefined;
+  const leaderlessContext = port.leaderless();
+  if (leaderlessContext === undefined) return undefined;
   // Fail immediately, so that the caller retries with its expired certificate instead of waiting for a leader.
   if (!request.token && !request.expiredCertificate && getCallerIdentity(call) === undefined)
     throw createUnauthenticatedError();
-  return await reissueCertificate(leaderless, request);
+  return await reissueCertificate(leaderlessContext, request);
 }
 
 interface IssueContext {
@@ -132,12 +132,12 @@ async function identifyByExpiredCertificate(
   leader: Leader,
 ): Promise<Identity> {
   const { verifyPresentedCertificate } = await import("../../ca/io/presented-certificate.ts");
-  const presented = verifyPresentedCertificate(request.expiredCertificate ?? "", publicKey, cluster);
-  const { identity } = presented;
+  const presentedCertificate = verifyPresentedCertificate(request.expiredCertificate ?? "", publicKey, cluster);
+  const { identity } = presentedCertificate;
   if (identity.clusterId !== cluster.id) {
     throw new SkeinError("FORBIDDEN", { reason: "the certificate belongs to another swarm" });
   }
-  presented.requireLatest(leader.view().node(identity.nodeId)?.certificate);
+  presentedCertificate.requireLatest(leader.view().node(identity.nodeId)?.certificate);
   return identity;
 }
 
@@ -170,8 +170,12 @@ async function buildCertificateRecord({
     import("../../ca/io/presented-certificate.ts"),
     import("../../ca/io/certificate.ts"),
   ]);
-  const presented = getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
-  const keys = [...(presented === undefined ? [] : [keyDigestOf(presented)]), keyDigest(publicKey)];
+  const presentedCertificate =
+    getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
+  const keys = [
+    ...(presentedCertificate === undefined ? [] : [keyDigestOf(presentedCertificate)]),
+    keyDigest(publicKey),
+  ];
   return { record: { issuedAt: now, keys }, tls: describeTls(roots) };
 }
 

@@ -7,7 +7,7 @@ import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
-import { nextCaRotationStep } from "./ca-rotation.ts";
+import { getNextCaRotationStep } from "./ca-rotation.ts";
 
 const [m1, w1] = [asId<"node">("m1"), asId<"node">("w1")];
 const rootNamed = (name: string): RootCa => ({ certificate: `${name}\n`, key: `key of ${name}` });
@@ -69,8 +69,8 @@ class TestRotation {
     }
   }
 
-  step(...reachable: readonly NodeId[]): ReturnType<typeof nextCaRotationStep> {
-    return nextCaRotationStep({
+  step(...reachable: readonly NodeId[]): ReturnType<typeof getNextCaRotationStep> {
+    return getNextCaRotationStep({
       cluster: this.cluster,
       nodes: this.world.state.nodes(),
       reachable: new Set(reachable),

@@ -24,7 +24,7 @@ export interface CaRotationState {
 }
 
 /** Returns the next step, or undefined if nodes are still rotating or the rotation is complete. */
-export function nextCaRotationStep({ cluster, nodes, reachable }: CaRotationState): CaRotationStep | undefined {
+export function getNextCaRotationStep({ cluster, nodes, reachable }: CaRotationState): CaRotationStep | undefined {
   const roots = getTrustedRoots(cluster);
   const unreachableNodeIds: NodeId[] = [];
   for (const { id, status, description } of nodes) {

@@ -18,7 +18,7 @@ export class LeaderClock {
   readonly #onBehind: (ms: number) => void;
   #time: Instant;
   #monotonicAt: number;
-  #isBehind = false;
+  #isWallClockBehind = false;
 
   /** `atLeast` is the time of the previous leader's last decision. */
   constructor(clock: Clock, atLeast: Instant, onBehind: (ms: number) => void) {
@@ -33,8 +33,8 @@ export class LeaderClock {
     const halfSpeedTime = this.#time + (at - this.#monotonicAt) / 2;
     const wallTime = this.#clock.now();
     const behindMs = halfSpeedTime - wallTime;
-    if (behindMs > behindWarningMs && !this.#isBehind) this.#onBehind(Math.round(behindMs));
-    this.#isBehind = behindMs > behindWarningMs;
+    if (behindMs > behindWarningMs && !this.#isWallClockBehind) this.#onBehind(Math.round(behindMs));
+    this.#isWallClockBehind = behindMs > behindWarningMs;
     this.#time = behindMs > 0 && behindMs <= maxBehindMs ? halfSpeedTime : wallTime;
     this.#monotonicAt = at;
     return Math.floor(this.#time);

@@ -45,14 +45,14 @@ import { simulateOutage } from "../../plan/outage.ts";
 import { isUpToDate } from "../../plan/reconcile/outdated.ts";
 import { previewMoves } from "../../plan/reconcile/rebalance.ts";
 import { captureSnapshot } from "../../store/snapshot.ts";
-import { nextCaRotationStep } from "../certificates/ca-rotation.ts";
+import { getNextCaRotationStep } from "../certificates/ca-rotation.ts";
 import { ChannelRelay } from "../dispatcher/channels.ts";
 import { Sessions } from "../dispatcher/sessions.ts";
 import { Tunnels } from "../dispatcher/tunnels.ts";
 import { LogRelay } from "../logs/relay.ts";
 import { getManagerAddresses, type ManagerAddresses } from "../membership/addresses.ts";
 import { FullDiskGuard, getLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
-import { type MembershipAction, nextMembershipAction, UnknownMembers } from "../membership/reconcile.ts";
+import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
 import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.ts";
 import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
@@ -65,7 +65,7 @@ import type { Store } from "../store.ts";
 import { MoveLoop } from "../volume-move/loop.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
-import { RepeatedUpdates } from "./repeated-updates.ts";
+import { NoOpUpdateTracker } from "./repeated-updates.ts";
 
 export interface LeaderOptions {
   readonly self: NodeId;
@@ -109,7 +109,7 @@ export class Leader implements ManagerBackend {
   readonly #shutdown = new AbortController();
   readonly #snapshots = new SnapshotLister(this, this.#shutdown.signal);
   readonly #watchers = new Set<AsyncQueue<CommittedChange>>();
-  readonly #repeatedUpdates = new RepeatedUpdates();
+  readonly #repeatedUpdates = new NoOpUpdateTracker();
   readonly #unknownMembers = new UnknownMembers();
   readonly #diskGuard: FullDiskGuard;
   readonly #images: ImageLoop;
@@ -540,7 +540,7 @@ export class Leader implements ManagerBackend {
       if (role !== "leader" || store.state.cluster() === undefined) return;
       const nodes = [...store.state.nodes()];
       const expiredIds = this.#unknownMembers.findExpired({ nodes, members }, this.joiningRaftIds, clock.monotonic());
-      const action = nextMembershipAction({ self, raftId, nodes, members, forgotten: expiredIds });
+      const action = getNextMembershipAction({ self, raftId, nodes, members, forgotten: expiredIds });
       if (action === undefined) return;
       this.#options.log("changing Raft membership", { ...action });
       await this.#applyMembershipAction(action);
@@ -559,7 +559,7 @@ export class Leader implements ManagerBackend {
       ({ manager }) => manager && reachableRaftIds.includes(manager.raftId),
     );
     const reachable = new Set(managers.map(({ id }) => id));
-    const step = nextCaRotationStep({ cluster, nodes: store.state.nodes(), reachable });
+    const step = getNextCaRotationStep({ cluster, nodes: store.state.nodes(), reachable });
     if (step?.kind === "finish" && cluster.nextRoot !== undefined) {
       const { certificate } = cluster.nextRoot;
       const joinTokens = { worker: this.#createJoinToken(certificate), manager: this.#createJoinToken(certificate) };

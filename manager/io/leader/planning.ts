@@ -7,7 +7,7 @@ import { type DirtySet, plan } from "../../plan/plan.ts";
 import { Quarantine } from "../../plan/quarantine/quarantine.ts";
 import type { Draft } from "../../store/draft.ts";
 
-const nothingDirty: DirtySet = { services: new Set(), nodes: new Set() };
+const emptyDirtySet: DirtySet = { services: new Set(), nodes: new Set() };
 /** How long to suspend planning after a plan fails for an unknown reason. */
 const suspensionMs = 10_000;
 
@@ -72,7 +72,7 @@ export class IncrementalPlanner {
     this.#quarantine.endCycle();
     this.#suspension = undefined;
     this.#isPlanPending = false;
-    this.#dirty = nothingDirty;
+    this.#dirty = emptyDirtySet;
   }
 
   /** Call when the last plan was not committed. Everything must then be replanned. */

@@ -7,7 +7,7 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
  * Tracks the services whose last update was a no-op. For such a service, Docker reports the current spec as
  * `PreviousSpec`.
  */
-export class RepeatedUpdates {
+export class NoOpUpdateTracker {
   readonly #specs = new Map<ServiceId, ServiceSpec>();
 
   record({ id, spec }: Service): void {

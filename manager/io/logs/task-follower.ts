@@ -42,7 +42,7 @@ export class TaskFollower {
    * True if the request to the worker is sent noticeably later than the client's request. In that case, `tail` could
    * skip lines that were written between the two requests.
    */
-  #isLate: boolean;
+  #isRequestDelayed: boolean;
   #ignoresTail = false;
   #isFinished = false;
   #retries = 0;
@@ -58,7 +58,7 @@ export class TaskFollower {
     this.task = task;
     this.#context = context;
     this.#position = start.position;
-    this.#isLate = start.isLate;
+    this.#isRequestDelayed = start.isLate;
   }
 
   /** Reconnects if the node has a new session or a retry is due. */
@@ -81,10 +81,10 @@ export class TaskFollower {
     const { reader, request } = this.#context;
     const range = this.#getRange();
     const position = this.#position;
-    const replay = position && new ReplayFilter(position);
-    const mustVerifyTail = this.#isLate && range.tail !== "all";
+    const replayFilter = position && new ReplayFilter(position);
+    const mustVerifyTail = this.#isRequestDelayed && range.tail !== "all";
     const wasTerminal = this.#isTerminal();
-    this.#isLate = true;
+    this.#isRequestDelayed = true;
     const onLine = (line: TimedLine): void => {
       if (
         mustVerifyTail &&
@@ -94,7 +94,7 @@ export class TaskFollower {
         this.#restartWithoutTail();
         return;
       }
-      const text = replay === undefined ? line.text : replay.filter(line);
+      const text = replayFilter === undefined ? line.text : replayFilter.filter(line);
       if (text !== undefined) this.#deliver({ ...line, text });
     };
     const onEnd = (end: SourceEnd): void => this.#handleStreamEnd(end, wasTerminal && this.#position === position);
@@ -105,7 +105,7 @@ export class TaskFollower {
     const { request, startedAt } = this.#context;
     const { tail, since } = request;
     if (this.#position !== undefined) return { tail: "all", since: formatSince(getResumeNanos(this.#position)) };
-    if (!this.#isLate) return { tail, since };
+    if (!this.#isRequestDelayed) return { tail, since };
     if (tail === "all" || this.task.meta.createdAt >= startedAt) return { tail: "all", since };
     if (!this.#ignoresTail && Number(tail) > 0) return { tail, since };
     return { tail: "all", since: formatSince(maxNanos(parseSince(since), this.#getStartNanos())) };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { Node, Role } from "../../../model/node/node.ts";
-import { type MembershipState, nextMembershipAction, UnknownMembers, unknownMemberTimeoutMs } from "./reconcile.ts";
+import { getNextMembershipAction, type MembershipState, UnknownMembers, unknownMemberTimeoutMs } from "./reconcile.ts";
 
 const node = (id: string, wanted: Role, raftId?: number): Node =>
   // The code under test reads only these fields.
@@ -12,7 +12,7 @@ const node = (id: string, wanted: Role, raftId?: number): Node =>
   }) as unknown as Node;
 const members = (...ids: number[]) => ids.map((id) => ({ id, address: "", learner: false, reachable: true }));
 const nextAction = (part: Partial<MembershipState>) =>
-  nextMembershipAction({
+  getNextMembershipAction({
     self: asId("n1"),
     raftId: 1,
     nodes: [],

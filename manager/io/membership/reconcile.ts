@@ -37,7 +37,7 @@ export interface MembershipState {
  * Returns the next step, or undefined if the stored managers match the Raft members. Steps run one at a time, because
  * each step changes the quorum that the next step needs. A member is not removed if that would cause loss of quorum.
  */
-export function nextMembershipAction(state: MembershipState): MembershipAction | undefined {
+export function getNextMembershipAction(state: MembershipState): MembershipAction | undefined {
   const { self, raftId, members, forgotten } = state;
   const nodes = [...state.nodes];
   const managers = nodes.filter((node) => node.manager !== undefined);

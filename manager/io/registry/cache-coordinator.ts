@@ -26,7 +26,7 @@ import {
   getNodePlatform,
   listClusterPlatforms,
   planDownload,
-  type WantedImage,
+  type RequiredImage,
 } from "../../images/cache.ts";
 
 export interface CachePort {
@@ -43,10 +43,10 @@ interface Lease {
 }
 
 /** A task that needs an image from an external registry. */
-interface Claimant {
+interface ImageRequester {
   readonly taskId: TaskId;
   readonly node: Node;
-  readonly wanted: WantedImage;
+  readonly wanted: RequiredImage;
 }
 
 const useEngineResponse: CacheResponse = { action: "useEngine" };
@@ -76,25 +76,25 @@ export class ImageCacheCoordinator {
   /** Serves the RPC `CacheImage`. Throws SkeinError. */
   async handle(nodeId: NodeId, json: Uint8Array, signal: AbortSignal): Promise<CacheResponse> {
     const request = parseRequest(json);
-    const claimant = this.#findClaimant(nodeId, request.taskId);
-    if (claimant === undefined) return useEngineResponse;
+    const requester = this.#findRequester(nodeId, request.taskId);
+    if (requester === undefined) return useEngineResponse;
     this.#removeExpired();
     switch (request.step) {
       case "claim":
-        return await this.#claim(claimant, signal);
+        return await this.#claim(requester, signal);
       case "renew":
-        this.#acquire(claimant);
+        this.#acquire(requester);
         return { action: "none" };
       case "release":
-        this.#release(claimant, request.hasFailed);
+        this.#release(requester, request.hasFailed);
         return { action: "none" };
       case "plan": {
-        const { plan, documents } = this.#plan(claimant, request.manifests);
+        const { plan, documents } = this.#plan(requester, request.manifests);
         const blobs = plan?.missing.filter(({ digest }) => !documents.some((document) => document.digest === digest));
         return blobs === undefined ? useEngineResponse : { action: "getBlobs", blobs };
       }
       case "finish":
-        return await this.#finish(claimant, request, signal);
+        return await this.#finish(requester, request, signal);
     }
   }
 
@@ -102,7 +102,7 @@ export class ImageCacheCoordinator {
    * Returns the task's image and stack, or undefined if the image cache does not apply to the task. Both are read from
    * the cluster state rather than from the node's request.
    */
-  #findClaimant(nodeId: NodeId, taskId: TaskId): Claimant | undefined {
+  #findRequester(nodeId: NodeId, taskId: TaskId): ImageRequester | undefined {
     const view = this.#port.view();
     const [node, task] = [view.node(nodeId), view.task(taskId)];
     if (node === undefined || task?.nodeId !== nodeId || !isImageCacheOn(view.cluster()?.spec.Labels)) return undefined;
@@ -111,9 +111,9 @@ export class ImageCacheCoordinator {
     return { taskId, node, wanted: { stack: getStackName(task.serviceLabels), source: `${registry}/${path}`, digest } };
   }
 
-  async #claim(claimant: Claimant, signal: AbortSignal): Promise<CacheResponse> {
-    const response = this.#decide(claimant);
-    const lease = this.#leases.get(getLeaseKey(claimant.wanted));
+  async #claim(requester: ImageRequester, signal: AbortSignal): Promise<CacheResponse> {
+    const response = this.#decide(requester);
+    const lease = this.#leases.get(getLeaseKey(requester.wanted));
     if (response.action !== "wait" || lease === undefined) return response;
     // Wait until the current lease ends, but do not grant the lease here. The worker must send another request. This
     // ensures that the lease never goes to a worker that has disconnected in the meantime.
@@ -123,22 +123,22 @@ export class ImageCacheCoordinator {
     return response;
   }
 
-  #decide(claimant: Claimant): CacheResponse {
-    const { node, wanted } = claimant;
+  #decide(requester: ImageRequester): CacheResponse {
+    const { node, wanted } = requester;
     const view = this.#port.view();
     const copy = findUsableCopy(view, wanted, node);
     if (copy !== undefined) return { action: "useStore", blobCount: copy.blobs.length };
     if (this.#failedUntil.has(getFailureKey(wanted)) || !hasSeveralNodes(view)) return useEngineResponse;
     const hasSpace = (node.description?.fullDisks ?? []).length === 0;
     if (!hasSpace && !this.#leases.has(getLeaseKey(wanted))) return useEngineResponse;
-    const lease = this.#acquire(claimant);
-    if (lease.taskId === claimant.taskId) return { action: "getManifests", platforms: listClusterPlatforms(view) };
+    const lease = this.#acquire(requester);
+    if (lease.taskId === requester.taskId) return { action: "getManifests", platforms: listClusterPlatforms(view) };
     const downloader = view.node(lease.nodeId);
     return { action: "wait", hostname: downloader === undefined ? lease.nodeId : getHostname(downloader) };
   }
 
   /** Takes or extends the lease, unless another task has it. Returns the current lease. */
-  #acquire({ taskId, node, wanted }: Claimant): Lease {
+  #acquire({ taskId, node, wanted }: ImageRequester): Lease {
     const until = this.#port.clock.monotonic() + imageCacheTimeouts.leaseMs;
     const key = getLeaseKey(wanted);
     const lease = this.#leases.get(key) ?? { taskId, nodeId: node.id, until, ended: Promise.withResolvers<void>() };
@@ -147,7 +147,7 @@ export class ImageCacheCoordinator {
     return lease;
   }
 
-  #release({ taskId, wanted }: Claimant, hasFailed: boolean): void {
+  #release({ taskId, wanted }: ImageRequester, hasFailed: boolean): void {
     const lease = this.#leases.get(getLeaseKey(wanted));
     if (lease?.taskId !== taskId) return;
     if (hasFailed)
@@ -166,25 +166,25 @@ export class ImageCacheCoordinator {
     }
   }
 
-  #plan({ node, wanted }: Claimant, manifests: readonly string[]) {
+  #plan({ node, wanted }: ImageRequester, manifests: readonly string[]) {
     const documents = manifests.map(toDocument);
     const content: ImageContent = describeImage(wanted.digest, documents, getNodePlatform(node));
     return { documents, content, plan: planDownload(this.#port.view(), wanted, content) };
   }
 
   async #finish(
-    claimant: Claimant,
+    requester: ImageRequester,
     { manifests, downloaded }: CacheRequest & { readonly step: "finish" },
     signal: AbortSignal,
   ): Promise<CacheResponse> {
     // Plan the download again. The first plan may reuse the blobs of an image that has been removed in the meantime.
-    const { content, plan } = this.#plan(claimant, manifests);
+    const { content, plan } = this.#plan(requester, manifests);
     if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngineResponse;
-    const seeds = [claimant.node.id, ...plan.seeds];
+    const seeds = [requester.node.id, ...plan.seeds];
     // Mark the image as unprivileged, because any deployer can trigger a download. Otherwise the cached copy would make
     // a later push of the same digest appear trusted.
-    await this.#port.submit({ kind: "stageImage", ...claimant.wanted, content, seeds, isUnprivileged: true }, signal);
-    this.#release(claimant, false);
+    await this.#port.submit({ kind: "stageImage", ...requester.wanted, content, seeds, isUnprivileged: true }, signal);
+    this.#release(requester, false);
     return { action: "useStore", blobCount: content.blobs.length };
   }
 }
@@ -197,11 +197,11 @@ function hasSeveralNodes(view: View): boolean {
   return [...view.nodes()].filter(({ description }) => description?.hasImageStore === true).length >= copyCount;
 }
 
-function getLeaseKey({ source, digest }: WantedImage): string {
+function getLeaseKey({ source, digest }: RequiredImage): string {
   return `${source}@${digest}`;
 }
 
-function getFailureKey(wanted: WantedImage): string {
+function getFailureKey(wanted: RequiredImage): string {
   return `${getLeaseKey(wanted)} ${wanted.stack}`;
 }
 

@@ -171,7 +171,7 @@ export class MoveRunner {
     }
   }
 
-  #run(node: NodeId, step: Step): Promise<unknown> {
+  #run(node: NodeId, step: OperationParams): Promise<unknown> {
     const { id: moveId, volumes: names } = this.#move;
     return runOperation(this.#port, node, { ...step, moveId, serviceId: this.#serviceId, names }, this.#signal);
   }
@@ -213,6 +213,6 @@ export class MoveRunner {
 }
 
 /** An operation without the fields that identify the move. */
-type Step<Operation = Parameters<typeof runOperation>[2]> = Operation extends { readonly names: unknown }
+type OperationParams<Operation = Parameters<typeof runOperation>[2]> = Operation extends { readonly names: unknown }
   ? Omit<Operation, "moveId" | "serviceId" | "names">
   : never;

@@ -14,11 +14,11 @@ export function findFaultyRows(error: unknown, draft: Draft): UnplannableError {
     return violation === undefined ? [] : [{ table: "node", id: node.id, cause: violation, isLasting: true }];
   });
   if (violations.length > 0) {
-    const isOld = violations.some(({ id }) => {
+    const wasAlreadyFaulty = violations.some(({ id }) => {
       const before = draft.before("node", id);
       return before !== undefined && findSchemaViolation(before) !== undefined;
     });
-    return new UnplannableError(violations, { cause: error, isOld });
+    return new UnplannableError(violations, { cause: error, isOld: wasAlreadyFaulty });
   }
   return error instanceof UnplannableError ? error : new UnplannableError([], { cause: error });
 }

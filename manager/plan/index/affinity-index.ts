@@ -14,7 +14,7 @@ export class AffinityIndex {
    * result indicates what changed for placement: nothing, the set of services, or a service's affinity rules.
    */
   change(before: Service | undefined, after: Service | undefined): "no" | "presence" | "asked" {
-    if (exists(before) !== exists(after)) {
+    if (isActiveService(before) !== isActiveService(after)) {
       this.#remove(before);
       this.#add(after);
       return "presence";
@@ -34,12 +34,13 @@ export class AffinityIndex {
    * Returns the services that may have an anti-affinity rule against this service name. The caller must verify each
    * match, because the name may refer to a different service inside a stack.
    */
-  against(name: string): Iterable<ServiceId> {
+  getAntiAffinityServices(name: string): Iterable<ServiceId> {
     return this.#antiAffinityByName.get(name) ?? [];
   }
 
   #add(service: Service | undefined): void {
-    const affinity = service === undefined || !exists(service) ? undefined : getServiceSettings(service.spec).affinity;
+    const affinity =
+      service === undefined || !isActiveService(service) ? undefined : getServiceSettings(service.spec).affinity;
     if (service === undefined || affinity === undefined) return;
     this.#servicesWithRules.add(service.id);
     for (const name of getAntiAffinityNames(affinity)) {
@@ -59,7 +60,7 @@ export class AffinityIndex {
   }
 }
 
-function exists(service: Service | undefined): boolean {
+function isActiveService(service: Service | undefined): boolean {
   return service !== undefined && service.removedAt === undefined;
 }
 

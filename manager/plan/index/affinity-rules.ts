@@ -10,7 +10,7 @@ export interface AffinityLookup {
   readonly view: View;
   serviceLoad(id: ServiceId): TaskCounter;
   /** Returns the services that may have an anti-affinity rule against this name. */
-  against(name: string): Iterable<ServiceId>;
+  getAntiAffinityServices(name: string): Iterable<ServiceId>;
 }
 
 /**
@@ -20,7 +20,7 @@ export interface AffinityLookup {
 export function resolveAffinityRules(service: Service, lookup: AffinityLookup): AffinityRules | undefined {
   const { view } = lookup;
   const { affinity } = getServiceSettings(service.spec);
-  const candidates = [...lookup.against(service.spec.Name)].flatMap((id) => view.service(id) ?? []);
+  const candidates = [...lookup.getAntiAffinityServices(service.spec.Name)].flatMap((id) => view.service(id) ?? []);
   const conflictingServices = candidates.filter(
     (other) => other.id !== service.id && hasAntiAffinity(view, other, service),
   );

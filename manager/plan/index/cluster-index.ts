@@ -142,7 +142,11 @@ export class ClusterIndex {
 
   /** Returns the service and task lookups that are needed to evaluate affinity rules. */
   affinityLookup(view: View): AffinityLookup {
-    return { view, serviceLoad: (id) => this.serviceLoad(view, id), against: (name) => this.affinities.against(name) };
+    return {
+      view,
+      serviceLoad: (id) => this.serviceLoad(view, id),
+      getAntiAffinityServices: (name) => this.affinities.getAntiAffinityServices(name),
+    };
   }
 
   /**
@@ -243,8 +247,8 @@ export class ClusterIndex {
 
 /** Throws if the stored task is corrupt in a way that would later cause planning to fail or hang for other services. */
 function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): void {
-  const isKnown = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
-  if (!isKnown) throw new Error(`task ${id} has an unknown state`);
+  const hasValidStates = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
+  if (!hasValidStates) throw new Error(`task ${id} has an unknown state`);
   if (gatewayAddress !== undefined && typeof gatewayAddress !== "string")
     throw new Error(`task ${id} has an invalid mesh address`);
 }

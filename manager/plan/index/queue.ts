@@ -178,7 +178,7 @@ export class PendingQueue {
 
   #findGroup(task: Task): WaitingGroup | undefined {
     const key = getGroupKey(task);
-    return this.#groups.get(task.serviceId)?.find((group) => group.isFor(key));
+    return this.#groups.get(task.serviceId)?.find((group) => group.matchesKey(key));
   }
 
   #createGroup(task: Task): WaitingGroup {

@@ -7,7 +7,7 @@ import type { SuccessorPair } from "../../../scheduler/service-load.ts";
  * are counted as one task on their node. When either task changes, the planner uses this index to find the other task.
  */
 export class SuccessorIndex {
-  readonly #byPredecessor = new Map<TaskId, Succession>();
+  readonly #byPredecessor = new Map<TaskId, PredecessorEntry>();
 
   /** Call when a task is created, updated or deleted. `getTask` looks up the predecessor. */
   change(before: Task | undefined, after: Task | undefined, getTask: (id: TaskId) => Task | undefined): void {
@@ -63,7 +63,7 @@ export class SuccessorIndex {
   }
 }
 
-interface Succession {
+interface PredecessorEntry {
   predecessor: Task | undefined;
   /** The successors that wait for this predecessor. Never empty. */
   readonly waiting: Map<TaskId, Task>;

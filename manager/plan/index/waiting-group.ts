@@ -64,7 +64,7 @@ export class WaitingGroup {
   }
 
   /** Whether a task with this key belongs to this group. The task must be of the same service. */
-  isFor(task: GroupKey): boolean {
+  matchesKey(task: GroupKey): boolean {
     return isSameGroup(this.#key, task);
   }
 

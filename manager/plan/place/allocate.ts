@@ -14,7 +14,7 @@ import { getNetworks, portKey } from "../../store/index.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { releaseAddress } from "../../store/stopped-containers.ts";
-import { withBlocked } from "./blocked.ts";
+import { withBlockedReason } from "./blocked.ts";
 import { findNetworkReuseWait } from "./network-reuse.ts";
 
 /**
@@ -48,7 +48,7 @@ function allocateAttachments(
   draft: Draft,
   service: Service,
   task: Task,
-  full: Set<NetworkId>,
+  fullNetworks: Set<NetworkId>,
 ): { readonly attachments: readonly NetworkAttachment[] } | { readonly full: Network } {
   const attachments: NetworkAttachment[] = [];
   const found: FreeAddress[] = [];
@@ -58,12 +58,12 @@ function allocateAttachments(
   for (const { Target, Aliases = [], DriverOpts, Address } of networks) {
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
-    const shouldAllocate = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
+    const shouldAllocate = hasManagedAddresses(network) && (Address !== undefined || !fullNetworks.has(network.id));
     const free =
       (shouldAllocate ? findFreeAddress(draft, network, Address, task) : undefined) ??
       findDownNodeAddress(draft, task, network);
     if (free === undefined && hasManagedAddresses(network)) {
-      if (Address === undefined) full.add(network.id);
+      if (Address === undefined) fullNetworks.add(network.id);
       return { full: network };
     }
     if (free !== undefined) found.push(free);
@@ -84,17 +84,21 @@ function allocateAttachments(
 }
 
 /**
- * Allocates the addresses of a new task, so that the task can be scheduled. `full` caches the networks that have no
- * free address. This function skips those networks, and adds any other full network to the cache.
+ * Allocates the addresses of a new task, so that the task can be scheduled. `fullNetworks` caches the networks that
+ * have no free address. This function skips those networks, and adds any other full network to the cache.
  */
-export function withAttachments(draft: Draft, service: Service, task: Task, full: Set<NetworkId>): Task {
+export function withAttachments(draft: Draft, service: Service, task: Task, fullNetworks: Set<NetworkId>): Task {
   const wait = findNetworkReuseWait(draft, service);
   if (wait !== undefined)
     return task.status.error === wait ? task : { ...task, status: { ...task.status, error: wait } };
-  const allocation = allocateAttachments(draft, service, task, full);
+  const allocation = allocateAttachments(draft, service, task, fullNetworks);
   if ("full" in allocation) {
     const { id: networkId, spec } = allocation.full;
-    return withBlocked(task, { kind: "networkFull", networkId, error: `no address left on network ${spec.Name}` });
+    return withBlockedReason(task, {
+      kind: "networkFull",
+      networkId,
+      error: `no address left on network ${spec.Name}`,
+    });
   }
   const { attachments } = allocation;
   const { error: _, blocked: __, ...status } = task.status;

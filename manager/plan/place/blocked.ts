@@ -6,7 +6,7 @@ import type { BlockedReason, Task } from "../../../model/task/task.ts";
  * Returns a copy of the task with a status that explains why the task is pending. Returns the task unchanged if its
  * status already has that reason, even if the reason is in the format of an older version.
  */
-export function withBlocked(task: Task, blocked: BlockedReason): Task {
+export function withBlockedReason(task: Task, blocked: BlockedReason): Task {
   const { status } = task;
   const isUnchanged =
     status.error === blocked.error && (status.blocked === undefined || isSame(status.blocked, blocked));

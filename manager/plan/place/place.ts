@@ -26,14 +26,14 @@ import type { PlanContext } from "../index/plan-context.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
-import { withBlocked } from "./blocked.ts";
+import { withBlockedReason } from "./blocked.ts";
 import { describeSupersededCopy, excludeCopies, findSupersededCopies } from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
 /**
  * Assigns a node to each pending task, or records why no node was found. Returns false if the cycle's budget ran out.
  */
-export function placeWaiting(draft: Draft, cycle: PlanContext): boolean {
+export function placePendingTasks(draft: Draft, cycle: PlanContext): boolean {
   const { clusterIndex } = cycle;
   allocateMissingAddresses(draft, cycle);
   clusterIndex.queue.wake(clusterIndex.takeChangedHosts());
@@ -52,9 +52,9 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
   while (isDone) {
     const group = queue.next();
     if (group === undefined) break;
-    const placer = new Placer(draft, cycle, group);
+    const placer = new GroupPlacer(draft, cycle, group);
     try {
-      isDone = group.isPreassigned ? placer.confirmEach() : placer.placeAll();
+      isDone = group.isPreassigned ? placer.confirmPreassignedTasks() : placer.placeAll();
     } catch (error) {
       cycle.errors.add("service", group.serviceId, error);
       continue;
@@ -63,7 +63,7 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
     group.isAwaitingVolumes = isDone && placer.isAwaitingVolumes;
     // A task that is scheduled individually may run the filters on every host, so deduct the number of hosts from the
     // budget. The budget is checked after the placement, so that every cycle places at least one such task.
-    if (!placer.isAlone) continue;
+    if (!placer.isSingleTaskGroup) continue;
     isDone &&= cycle.budget.canReconcileMore();
     cycle.budget.spendVisits(cycle.clusterIndex.fleet.size);
   }
@@ -106,10 +106,10 @@ function allocateTaskAddresses(draft: Draft, cycle: PlanContext): boolean {
  * cannot be resolved by name. Returns false if the budget ran out.
  */
 function allocateMissingVirtualIps(draft: Draft, cycle: PlanContext): boolean {
-  const full = new Set<string>();
+  const fullNetworks = new Set<string>();
   for (const id of cycle.clusterIndex.missingVirtualIps.inOrder()) {
     try {
-      if (!allocateServiceVirtualIps(draft, cycle, id, full)) return false;
+      if (!allocateServiceVirtualIps(draft, cycle, id, fullNetworks)) return false;
     } catch (error) {
       cycle.errors.add("service", id, error);
     }
@@ -121,14 +121,14 @@ function allocateServiceVirtualIps(
   draft: Draft,
   { clusterIndex, budget }: PlanContext,
   id: ServiceId,
-  full: Set<string>,
+  fullNetworks: Set<string>,
 ): boolean {
   const service = assertPresent(draft.service(id), "a service without an address");
   const missing = getNetworksWithoutVirtualIp(service).filter((network) => hasVirtualIps(draft, network));
   if (missing.length === 0) clusterIndex.missingVirtualIps.forget(id);
-  if (missing.every((network) => full.has(network))) return true;
+  if (missing.every((network) => fullNetworks.has(network))) return true;
   const next = allocateEndpoint(draft, service);
-  for (const network of getNetworksWithoutVirtualIp(next)) full.add(network);
+  for (const network of getNetworksWithoutVirtualIp(next)) fullNetworks.add(network);
   return next === service || budget.spendService(next);
 }
 
@@ -148,7 +148,7 @@ function writeWithinBudget(
 }
 
 /** Assigns nodes to one group of pending tasks, which share a service and a spec. */
-class Placer {
+class GroupPlacer {
   readonly #draft: Draft;
   readonly #cycle: PlanContext;
   readonly #group: WaitingGroup;
@@ -160,7 +160,7 @@ class Placer {
    * True if the group consists of one individually scheduled task (see isPlacedAlone). Placing such a task may require
    * running the filters on every host.
    */
-  isAlone = false;
+  isSingleTaskGroup = false;
 
   constructor(draft: Draft, cycle: PlanContext, group: WaitingGroup) {
     this.#draft = draft;
@@ -173,14 +173,16 @@ class Placer {
   placeAll(): boolean {
     const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
-    this.isAlone = isPlacedAlone(first);
-    const isStartFirst = first.byUpdate === true && !this.isAlone;
-    const leaving = isStartFirst ? findTasksBeingReplaced(first, this.#draft.tasksOfService(first.serviceId)) : [];
-    for (const task of leaving) serviceLoad.leave(task, 1);
+    this.isSingleTaskGroup = isPlacedAlone(first);
+    const isStartFirst = first.byUpdate === true && !this.isSingleTaskGroup;
+    const tasksBeingReplaced = isStartFirst
+      ? findTasksBeingReplaced(first, this.#draft.tasksOfService(first.serviceId))
+      : [];
+    for (const task of tasksBeingReplaced) serviceLoad.leave(task, 1);
     try {
-      return this.#placeEach(first, serviceLoad);
+      return this.#placeTasksInOrder(first, serviceLoad);
     } finally {
-      for (const task of leaving) serviceLoad.leave(task, -1);
+      for (const task of tasksBeingReplaced) serviceLoad.leave(task, -1);
     }
   }
 
@@ -188,10 +190,10 @@ class Placer {
    * Writes one task at a time, so that each placement accounts for the previous placements. Returns false if the budget
    * ran out.
    */
-  #placeEach(first: Task, serviceLoad: ServiceLoad): boolean {
-    const predecessor = this.isAlone ? this.#cycle.clusterIndex.predecessorOf(first) : undefined;
-    const superseded = this.#findSupersededCopies(first);
-    const group = excludeCopies(withPredecessor(this.#buildGroup(first), predecessor), superseded);
+  #placeTasksInOrder(first: Task, serviceLoad: ServiceLoad): boolean {
+    const predecessor = this.isSingleTaskGroup ? this.#cycle.clusterIndex.predecessorOf(first) : undefined;
+    const supersededCopies = this.#findSupersededCopies(first);
+    const group = excludeCopies(withPredecessor(this.#buildGroup(first), predecessor), supersededCopies);
     const selector = place(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
     let explanation: Explanation | undefined;
     const volumeLocator = this.#createVolumeLocator(first);
@@ -205,7 +207,7 @@ class Placer {
       if (host === undefined && explanation === undefined) {
         this.failure = new PlacementFailure(buildRequirements(group, serviceLoad), this.#cycle.clusterIndex.fleet);
         const { text, filters } = this.failure.explanation;
-        explanation = { text: [text, ...superseded.slice(0, 1).map(describeSupersededCopy)].join("; "), filters };
+        explanation = { text: [text, ...supersededCopies.slice(0, 1).map(describeSupersededCopy)].join("; "), filters };
       }
       const next =
         host === undefined
@@ -263,7 +265,7 @@ class Placer {
    * Handles tasks that must run on a specific node, such as global tasks. Assigns each task whose node passes the
    * filters. Returns false if the budget ran out.
    */
-  confirmEach(): boolean {
+  confirmPreassignedTasks(): boolean {
     const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
     const group = this.#buildGroup(first);
@@ -338,9 +340,9 @@ class Placer {
 
   #assign(task: Task, host: Host, message: string): Task {
     const { id, slice } = host.node;
-    const [superseded] = findSupersededCopies(this.#draft, task, id);
-    if (superseded !== undefined)
-      return withExplanation(task, { text: describeSupersededCopy(superseded), filters: [] });
+    const [supersededCopy] = findSupersededCopies(this.#draft, task, id);
+    if (supersededCopy !== undefined)
+      return withExplanation(task, { text: describeSupersededCopy(supersededCopy), filters: [] });
     const gatewayAddress = this.#cycle.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
     if (gatewayAddress === undefined) return withExplanation(task, noAddressLeft);
     const ports = assignHostPorts(this.#draft, task.ports, host);
@@ -366,7 +368,7 @@ function withPredecessor(group: Group, predecessor: Task | undefined): Group {
 }
 
 function withExplanation(task: Task, { text: error, filters }: Explanation): Task {
-  return withBlocked(task, { kind: "noNode", filters, error });
+  return withBlockedReason(task, { kind: "noNode", filters, error });
 }
 
 /**
@@ -410,9 +412,9 @@ function needsDynamicPort(port: PortConfig): boolean {
  * with a waiting successor is omitted, because the node's task count already excludes that task.
  */
 function findTasksBeingReplaced(next: Task, tasks: readonly Task[]): readonly Task[] {
-  const live = tasks.filter((task) => isLive(task) && task.release === undefined);
+  const liveTasks = tasks.filter((task) => isLive(task) && task.release === undefined);
   const isNew = (task: Task): boolean => task.specVersion === next.specVersion;
-  const filledSlots = new Set(live.filter(isNew).map(({ slot }) => slot));
-  const awaitedTaskIds = new Set(live.filter(isSuccessor).map(({ startAfterTask }) => startAfterTask));
-  return live.filter((task) => !isNew(task) && filledSlots.has(task.slot) && !awaitedTaskIds.has(task.id));
+  const filledSlots = new Set(liveTasks.filter(isNew).map(({ slot }) => slot));
+  const awaitedTaskIds = new Set(liveTasks.filter(isSuccessor).map(({ startAfterTask }) => startAfterTask));
+  return liveTasks.filter((task) => !isNew(task) && filledSlots.has(task.slot) && !awaitedTaskIds.has(task.id));
 }

@@ -23,7 +23,7 @@ import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
-import { withBlocked } from "./blocked.ts";
+import { withBlockedReason } from "./blocked.ts";
 
 /*
  * The "home" of a replica slot is the node on which the slot's task last ran. The home is derived from the slot's
@@ -79,7 +79,7 @@ export function withLocation(task: Task, location: VolumeLocation): Task {
   // Keep `homeId`, because this task may be the only record of the node on which the slot last ran.
   const unpinnedTask = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
   if (task.status.state === "new") return unpinnedTask; // Keep the error that explains why the task has no address.
-  return withBlocked(unpinnedTask, { kind: "noNode", filters: [], error: location.reason });
+  return withBlockedReason(unpinnedTask, { kind: "noNode", filters: [], error: location.reason });
 }
 
 /**

@@ -20,7 +20,7 @@ export interface NextRestart {
  * There is no backoff if the policy limits the number of attempts within a time window. With longer delays, the
  * attempts would be so far apart that their number would never reach that limit.
  */
-export function nextRestart(ended: Task, service: Service | undefined): NextRestart {
+export function getNextRestart(ended: Task, service: Service | undefined): NextRestart {
   const delayMs = restartDelayMs(ended);
   const { state, error, message } = ended.status;
   if (state !== "failed" && state !== "rejected") return { delayMs };

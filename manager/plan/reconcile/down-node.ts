@@ -28,7 +28,7 @@ export function markUnreachableTasks(
   evaluations: readonly { readonly task: Task; readonly node: Node | undefined }[],
 ): readonly Action[] {
   return evaluations.flatMap(({ task, node }): readonly Action[] => {
-    if (node?.status.state !== "down" || task.away !== undefined || !mayRun(task)) return [];
+    if (node?.status.state !== "down" || task.away !== undefined || !mayBeRunning(task)) return [];
     return [{ kind: "away", task, since: node.status.downSince ?? 0 }];
   });
 }
@@ -59,7 +59,7 @@ function getNewerUnreachableTasks(live: readonly Task[], survivor: Task): readon
  * service.
  */
 export function getPossibleWriters(service: Service, tasks: readonly Task[]): ReadonlyMap<unknown, readonly Task[]> {
-  return isFenced(service) ? Map.groupBy(tasks.filter(mayRun), (task) => getSlotKey(service, task)) : new Map();
+  return isFenced(service) ? Map.groupBy(tasks.filter(mayBeRunning), (task) => getSlotKey(service, task)) : new Map();
 }
 
 export function isFenced({ spec }: Pick<Service, "spec">): boolean {
@@ -80,6 +80,6 @@ export function isOrphanedAfterTimeout(task: Task, service: Service | undefined)
  * Whether the task may be running. This is true if the node was instructed to start the task and has not reported that
  * the task terminated.
  */
-export function mayRun(task: Task): boolean {
+export function mayBeRunning(task: Task): boolean {
   return isAssigned(task) && !isTerminal(task) && task.desiredState !== "ready" && task.neverStarted !== true;
 }

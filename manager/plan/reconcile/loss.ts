@@ -25,7 +25,7 @@ export interface ReconcileContext {
  * The reason why a task must be replaced although it should be running. Either the task has terminated, or its node
  * cannot or should not run the task any longer.
  */
-export type Loss = "ended" | "gone" | "down" | "away" | "evicted" | Displacement;
+export type ReplacementReason = "ended" | "gone" | "down" | "away" | "evicted" | Displacement;
 
 /** The reason why a task must move although its node is up and is still running the task. */
 type Displacement = "drained" | "unfit" | "crowded";
@@ -34,7 +34,7 @@ export interface TaskEvaluation {
   readonly task: Task;
   /** The task's node. Undefined if the task has no node, or if the node has left the swarm. */
   readonly node: Node | undefined;
-  readonly loss: Loss | undefined;
+  readonly loss: ReplacementReason | undefined;
 }
 
 /** Returns the slot's tasks that should be running. If a task must be replaced, its entry includes the reason. */
@@ -50,7 +50,7 @@ function getLossReason(
   node: Node | undefined,
   slot: Slot,
   { service, view, now }: ReconcileContext,
-): Loss | undefined {
+): ReplacementReason | undefined {
   if (task.status.state === "orphaned") return "gone";
   if (isTerminal(task)) return task.away === undefined ? "ended" : "gone";
   if (task.nodeId === undefined || isWaitingForVolumeNode(task, service, view)) return undefined;
@@ -86,7 +86,7 @@ function lacksEncryption(task: Task, node: Node, view: View): boolean {
 }
 
 /** Whether the task must leave its node, but can keep running until its replacement is running. */
-export function isDisplaced(loss: Loss | undefined): loss is Displacement {
+export function isDisplaced(loss: ReplacementReason | undefined): loss is Displacement {
   return loss === "drained" || loss === "unfit" || loss === "crowded";
 }
 

@@ -34,8 +34,8 @@ export function move(
   if (!isStartFirst && context.disruptionBudget.take(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {
-    const spare = displacedTasks.filter((task) => context.disruptionBudget.take([task]));
-    return createMovingResult(setDesiredStates(spare, "shutdown"));
+    const tasksToStop = displacedTasks.filter((task) => context.disruptionBudget.take([task]));
+    return createMovingResult(setDesiredStates(tasksToStop, "shutdown"));
   }
   return isStartFirst
     ? ensureSuccessor(slot, leaving, otherTasks, context)
@@ -103,12 +103,15 @@ function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], c
 function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
   const successors = evaluations.filter(({ task }) => task.evacuates === true && isLive(task));
   if (successors.length === 0) return undefined;
-  const staying = evaluations.filter((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation));
-  const spare = successors.filter(
-    (evaluation) => !staying.includes(evaluation) && staying.some(({ task }) => task.id === evaluation.task.replaces),
+  const stayingTasks = evaluations.filter(
+    (evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation),
+  );
+  const tasksToStop = successors.filter(
+    (evaluation) =>
+      !stayingTasks.includes(evaluation) && stayingTasks.some(({ task }) => task.id === evaluation.task.replaces),
   );
   const actions = setDesiredStates(
-    spare.map(({ task }) => task),
+    tasksToStop.map(({ task }) => task),
     "shutdown",
   );
   return actions.length === 0 ? undefined : createMovingResult(actions);

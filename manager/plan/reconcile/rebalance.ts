@@ -36,7 +36,7 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   if (service.removedAt !== undefined) return noActions;
   if (status?.state === "running") return continueRebalance(service, status, context);
   if (!getServiceSettings(spec).isAutoRebalanced || getRebalanceBlocker(service) !== undefined) return noActions;
-  if (!isUneven(service, context)) return noActions;
+  if (!isUnbalanced(service, context)) return noActions;
   const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceCooldownMs;
   if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };
   const tasks = [...context.view.tasksOfService(service.id)].filter((task) => isLive(task) && isReplica(task));
@@ -68,7 +68,7 @@ function continueRebalance(service: Service, status: RebalanceStatus, context: R
   const stopped = (cause: string, actions?: readonly Action[]): ReconcileResult =>
     finishRebalance({ ...status, state: "stopped", endedAt: now, message: `stopped: ${cause}` }, actions);
   if (reason !== undefined) return stopped(`the service ${reason}`);
-  const created = [...view.tasksOfService(service.id)].filter((task) => isCreatedBy(task, status));
+  const created = [...view.tasksOfService(service.id)].filter((task) => isCreatedByRebalance(task, status));
   const failed = created.find(exitedOnItsOwn);
   if (failed !== undefined) return stopped(`task ${failed.id} failed on node ${failed.nodeId}`);
   const unschedulableTasks = created.filter((task) => isUnplaced(task) && task.status.error !== undefined);
@@ -79,17 +79,22 @@ function continueRebalance(service: Service, status: RebalanceStatus, context: R
   const tasks = getPlacedTasks(view, service.id);
   const moves = computeMoves(service, getStayingTasks(tasks), context);
   const { Parallelism = 1, Delay = 0 } = service.spec.UpdateConfig ?? {};
-  const busy = created.flatMap((task) => getBusyUntil(task, Delay / nanosPerMs, view)).filter((until) => until > now);
+  const busyUntilTimes = created
+    .flatMap((task) => getBusyUntil(task, Delay / nanosPerMs, view))
+    .filter((until) => until > now);
   const moved = created.filter((task) => task.status.runningAt !== undefined).length;
-  if (busy.length === 0 && moves.length === 0) {
+  if (busyUntilTimes.length === 0 && moves.length === 0) {
     const message = `moved ${moved} ${moved === 1 ? "task" : "tasks"}`;
     return finishRebalance({ ...status, state: "completed", endedAt: now, message });
   }
-  const freeSlots = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
+  const remainingParallelism = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busyUntilTimes.length);
   // New tasks are scheduled later in this cycle. Check again shortly afterwards to see whether they were assigned to a
   // node.
   const recheckAt = created.some(isUnplaced) ? now + times.rebalanceCheckMs : never;
-  return { actions: moves.slice(0, freeSlots).map(toStartAction), wakeAt: getMinimum([recheckAt, ...busy]) };
+  return {
+    actions: moves.slice(0, remainingParallelism).map(toStartAction),
+    wakeAt: getMinimum([recheckAt, ...busyUntilTimes]),
+  };
 }
 
 function toStartAction({ task, to }: Move): Action {
@@ -100,7 +105,7 @@ function finishRebalance(status: RebalanceStatus, actions: readonly Action[] = [
   return { actions: [...actions, { kind: "rebalance", status }], wakeAt: never };
 }
 
-function isCreatedBy(task: Task, { startedAt }: RebalanceStatus): boolean {
+function isCreatedByRebalance(task: Task, { startedAt }: RebalanceStatus): boolean {
   const isMove = task.replaces !== undefined && task.evacuates !== true;
   return isMove && task.meta.createdAt >= startedAt && task.desiredState !== "remove";
 }
@@ -152,7 +157,7 @@ function computeMoves(service: Service, tasks: readonly Task[], context: Rebalan
  * Whether the service's task counts differ by at least two between one node and another node that could run these
  * tasks. A smaller imbalance does not justify restarting tasks automatically.
  */
-function isUneven(service: Service, context: RebalanceContext): boolean {
+function isUnbalanced(service: Service, context: RebalanceContext): boolean {
   const { view, clusterIndex } = context;
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const maxTasksPerNode = Math.max(0, ...[...serviceLoad.nodes()].map((node) => serviceLoad.stayingOn(node)));

@@ -5,7 +5,7 @@ import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/t
 import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
-import { getStartAfter, nextRestart } from "./backoff.ts";
+import { getNextRestart, getStartAfter } from "./backoff.ts";
 import {
   findSurplusTasks,
   getPossibleWriters,
@@ -15,7 +15,13 @@ import {
   markUnreachableTasks,
 } from "./down-node.ts";
 import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./handover.ts";
-import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
+import {
+  evaluateSlot,
+  isDisplaced,
+  type ReconcileContext,
+  type ReplacementReason,
+  type TaskEvaluation,
+} from "./loss.ts";
 import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./stopping.ts";
 
 /**
@@ -157,7 +163,7 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
   // With `skein.on-lost=fence`, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
   // The old task has not been asked to stop yet.
-  if (old !== undefined && isLive(old) && isAwaited(task, old, context)) return never;
+  if (old !== undefined && isLive(old) && mustWaitForOldTask(task, old, context)) return never;
   // The new task needs the old task's resources, so it waits until the worker has stopped the old task.
   if (old !== undefined && inheritsResourcesFrom(task, old)) return never;
   const awaitedTasks = old === undefined ? stopping : [...stopping, old];
@@ -172,7 +178,7 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
  * has left the swarm. Otherwise the new task waits if that node is up, if that node is expected to return, or if both
  * tasks are on the same node.
  */
-function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: ReconcileContext): boolean {
+function mustWaitForOldTask({ nodeId }: Task, old: Task, { service, view, now }: ReconcileContext): boolean {
   const node = old.nodeId === undefined ? undefined : view.node(old.nodeId);
   return node !== undefined && (node.id === nodeId || isNodeRetained(service, node, now));
 }
@@ -185,19 +191,19 @@ function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Reconcil
 export function buildReplacement(
   slot: Slot,
   lost: Task,
-  loss: Loss,
+  loss: ReplacementReason,
   { service, view, now }: ReconcileContext,
 ): StartAction {
   const neverStarted = lost.desiredState === "ready";
   const moved = { delayMs: 0, ...(lost.restart === undefined ? {} : { restart: lost.restart }) };
-  const { delayMs, restart } = loss === "ended" ? nextRestart(lost, service) : moved;
+  const { delayMs, restart } = loss === "ended" ? getNextRestart(lost, service) : moved;
   const due = now + delayMs;
   const startAfter = neverStarted ? Math.max(due, getStartAfter(lost) ?? 0) : due;
-  const mayRun =
+  const mayBeRunning =
     loss === "evicted" ||
     isDisplaced(loss) ||
     (loss !== "gone" && loss !== "ended" && isPinnedByVolumes(lost, service));
-  const stopping = mayRun ? lost.id : undefined;
+  const stopping = mayBeRunning ? lost.id : undefined;
   const before = isBlockedByUnkillableTask(lost, view) ? undefined : lost.startAfterTask;
   const startAfterTask = neverStarted ? before : stopping;
   const place = slot.nodeId === undefined ? {} : { nodeId: slot.nodeId };

@@ -5,7 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { getReplacementTime, mayRun } from "./down-node.ts";
+import { getReplacementTime, mayBeRunning } from "./down-node.ts";
 
 /*
  * Two tasks in a slot never run concurrently, unless the service uses start-first updates. A new task waits for the old
@@ -26,7 +26,7 @@ export function waitsForAllTasks({ spec, updateStatus }: Service): boolean {
 
 /** Whether the task was asked to stop and its termination has not been reported. */
 export function isStopping(task: Task): boolean {
-  return !isDesiredAlive(task) && mayRun(task);
+  return !isDesiredAlive(task) && mayBeRunning(task);
 }
 
 /**

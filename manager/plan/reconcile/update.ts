@@ -25,7 +25,7 @@ import {
   type StartAction,
   setDesiredStates,
 } from "./action.ts";
-import { nextRestart } from "./backoff.ts";
+import { getNextRestart } from "./backoff.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
@@ -133,7 +133,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
       { ...buildSuccessor(slot), startAfterTask: obstacle.id, ...count },
     ];
   }
-  const spare = findSurplusTasks(upToDateTasks, survivor);
+  const surplusTasks = findSurplusTasks(upToDateTasks, survivor);
   const config = getUpdateConfig(service, service.updateStatus);
   const mayStop = (task: Task): boolean => {
     if (survivor.status.state === "running") return true;
@@ -142,7 +142,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
     if (survivor.desiredState === "ready") return canStopPredecessor(survivor, task, view);
     return config.Order !== "start-first";
   };
-  const done = [...old.filter(mayStop), ...spare];
+  const done = [...old.filter(mayStop), ...surplusTasks];
   return setDesiredStates(
     done.filter((task) => disruptionBudget.take([task])),
     "shutdown",
@@ -220,7 +220,7 @@ function getRetry(
     return immediateRetry;
   // The spec has changed since the failure and may work now, so no delay applies.
   if (newest.specVersion !== service.specVersion) return immediateRetry;
-  const { delayMs, restart } = nextRestart(newest, service);
+  const { delayMs, restart } = getNextRestart(newest, service);
   return { retryAt: newest.status.timestamp + delayMs, ...(restart === undefined ? {} : { restart }) };
 }
 
@@ -278,7 +278,7 @@ function findFailure(
     // A slot is treated as failed until a later task in that slot has reached the running state.
     const newest = created.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
     if (isRerun && newest?.status.state === "complete") return [];
-    return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
+    return newest !== undefined && failedWithinMonitorPeriod(newest, config) ? [newest] : [];
   });
   const left = new Set(dirty);
   const count = slotAttempts.filter(({ slot, made: created }) => created.length > 0 || left.has(slot)).length;
@@ -292,7 +292,7 @@ function getTasksCreatedByUpdate(slot: Slot, service: Service, since: Instant): 
   );
 }
 
-function failedEarly(task: Task, config: UpdateConfig): boolean {
+function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
   if (!exitedOnItsOwn(task)) return false;
   const { runningAt, timestamp } = task.status;
   return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);

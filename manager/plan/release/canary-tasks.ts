@@ -114,13 +114,13 @@ function fillSlots(
     if (slots.has(task.slot) && loss === undefined && node?.status.state !== "down") kept.set(task.slot, task);
   }
   const surplus = activeCanaries.filter((task) => kept.get(task.slot) !== task);
-  const vacant = [...slots].filter((slot) => !kept.has(slot));
+  const vacantSlots = [...slots].filter((slot) => !kept.has(slot));
   return [
     ...setDesiredStates(surplus, "shutdown"),
     ...[...kept.values()].flatMap((task): readonly Action[] =>
       task.canary === role ? [] : [{ kind: "canary", task, role }],
     ),
-    ...vacant.map((slot): Action => ({ kind: "start", slot, desired: "running", byUpdate: true, canary: role })),
+    ...vacantSlots.map((slot): Action => ({ kind: "start", slot, desired: "running", byUpdate: true, canary: role })),
   ];
 }
 

@@ -22,10 +22,10 @@ export function reconcileHeldUpdate(tasks: readonly Task[], context: ReconcileCo
     { actions: promoteOrStopCanaries(canaries, service), wakeAt: never },
   ]);
   if (cleanup.actions.length > 0 || !isHeld(service)) return cleanup;
-  const held = { ...context, service };
+  const heldUpdateContext = { ...context, service };
   const step = isCanaryPhase(service.updateStatus.hold)
-    ? advanceCanaries({ canaries, replicas: tasks.filter(isReplica) }, held)
-    : advanceRelease(releaseTasks, held);
+    ? advanceCanaries({ canaries, replicas: tasks.filter(isReplica) }, heldUpdateContext)
+    : advanceRelease(releaseTasks, heldUpdateContext);
   return mergeResults([cleanup, step.actions.length > 0 ? step : rollBackAfterFailure(service, step)]);
 }
 

@@ -10,7 +10,7 @@ import { finishRelease, formatRetryHint } from "../../../model/release/transitio
 import { findHold } from "../../../model/service/hold.ts";
 import { exitedOnItsOwn, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
-import { mayRun } from "../reconcile/down-node.ts";
+import { mayBeRunning } from "../reconcile/down-node.ts";
 import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
 import { isUnkillable } from "../reconcile/stopping.ts";
 import { findUnreadyDependency } from "./dependencies.ts";
@@ -23,7 +23,7 @@ import { setPhase, setStatus } from "./status.ts";
  * retry.
  */
 
-type HeldContext = ReconcileContext & { readonly service: HeldService };
+type HeldUpdateContext = ReconcileContext & { readonly service: HeldService };
 
 /**
  * The interval for polling a release command's dependencies. Polling is needed because the start of one service does
@@ -64,7 +64,7 @@ function getDeadline({ status, release }: Task): Instant {
 }
 
 /** Performs one step of an update's release command phase. `tasks` lists all of the service's release tasks. */
-export function advanceRelease(tasks: readonly Task[], context: HeldContext): ReconcileResult {
+export function advanceRelease(tasks: readonly Task[], context: HeldUpdateContext): ReconcileResult {
   const { service } = context;
   const { hold } = service.updateStatus;
   const { release } = getServiceSettings(service.spec);
@@ -82,7 +82,7 @@ export function advanceRelease(tasks: readonly Task[], context: HeldContext): Re
 function prepareTask(
   tasks: readonly Task[],
   release: ReleaseCommand,
-  { service, view, now }: HeldContext,
+  { service, view, now }: HeldUpdateContext,
 ): ReconcileResult {
   const wait = (reason: string, wakeAt: Instant = never): ReconcileResult => ({
     ...setPhase(service, "release_pending", `the release command is waiting ${reason}`),
@@ -94,7 +94,8 @@ function prepareTask(
   if (slotHold !== undefined) return wait(`while the service is stopped for ${slotHold.reason}`);
   // Do not wait for an earlier release command whose node is down. By deploying again, the user has chosen not to wait
   // for that node.
-  const isRunning = (task: Task) => mayRun(task) && !isUnkillable(task) && getNode(task, view)?.status.state !== "down";
+  const isRunning = (task: Task) =>
+    mayBeRunning(task) && !isUnkillable(task) && getNode(task, view)?.status.state !== "down";
   if (tasks.some(isRunning)) return wait("for the previous release command to exit");
   const dependency = findUnreadyDependency(service, release.waitFor, view);
   if (dependency !== undefined) return wait(`for ${dependency}`, now + dependencyCheckMs);
@@ -109,13 +110,13 @@ function startWhenPrepared(task: Task, service: HeldService): ReconcileResult {
   return setPhase(service, "release_pending", message);
 }
 
-function awaitResult(task: Task, { service, view }: HeldContext): ReconcileResult {
+function awaitResult(task: Task, { service, view }: HeldUpdateContext): ReconcileResult {
   if (isTerminal(task) || isUnkillable(task)) return fail(service, describeFailure(task));
   const node = getNode(task, view);
   if (node?.status.state !== "down") return setPhase(service, "release_running", "running the release command");
   const cause = `the result of the release command is unknown, because node ${getHostname(node)} is down`;
-  const outlook = "the update will continue if the node reconnects and reports that the command succeeded";
-  return setPhase(service, "release_unknown", `${cause}; ${outlook}${formatRetryHint(service.spec)}`);
+  const nextStepHint = "the update will continue if the node reconnects and reports that the command succeeded";
+  return setPhase(service, "release_unknown", `${cause}; ${nextStepHint}${formatRetryHint(service.spec)}`);
 }
 
 function describeFailure(task: Task): string {

@@ -7,7 +7,11 @@ import type { StartAction } from "../reconcile/action.ts";
 /**
  * Returns the fields that distinguish a new release task or canary task from an ordinary replica with the same spec.
  */
-export function getHoldTaskFields(service: Service, spec: TaskSpec, { release, canary }: StartAction): Partial<Task> {
+export function getReleaseOrCanaryFields(
+  service: Service,
+  spec: TaskSpec,
+  { release, canary }: StartAction,
+): Partial<Task> {
   if (canary !== undefined) return { canary, ports: getCanaryPorts(service) };
   if (release === undefined) return {};
   return {

@@ -13,7 +13,7 @@ import { execute } from "../../../control/control.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { apply, createState } from "../../../store/state.ts";
 import { CertificateLoop } from "../certificate-loop.ts";
-import type { CertificatePort, Tuning } from "../port.ts";
+import type { AcmeTuning, CertificatePort } from "../port.ts";
 
 /**
  * A test cluster that uses the real store and commands. It has a replaceable leader, an adjustable clock and one
@@ -28,11 +28,11 @@ export class CertificateCluster {
   queryProxy: CertificatePort["queryProxy"] = async () => ({
     acmeThumbprint: this.state.ingress()?.acmeAccount?.thumbprint,
   });
-  readonly #tuning: Partial<Tuning>;
+  readonly #tuning: Partial<AcmeTuning>;
   #offsetMs = 0;
   #leader: { readonly loop: CertificateLoop; readonly shutdown: AbortController } | undefined;
 
-  constructor(tuning: Partial<Tuning>) {
+  constructor(tuning: Partial<AcmeTuning>) {
     // The Cloudflare URL defaults to a closed local port, so that no test can reach the real API.
     this.#tuning = { pollMs: 10, cloudflareApiUrl: "http://127.0.0.1:1", ...tuning };
     this.addNode("one");

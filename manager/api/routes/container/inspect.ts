@@ -67,9 +67,9 @@ async function getContainer({ engines, node }: LocalContext, call: Call): Promis
 function withSwarmIds(response: BufferedResponse, networks: readonly unknown[]): ApiResponse {
   const ids = new Map(networks.map((network) => [asString(getField(network, "Id")), getSwarmId(network)]));
   const text = response.body.toString("utf8");
-  const shown = text.replace(/(?<="NetworkID":")\w+(?=")/g, (id) => ids.get(id) ?? id);
+  const rewrittenText = text.replace(/(?<="NetworkID":")\w+(?=")/g, (id) => ids.get(id) ?? id);
   const { "content-length": _, ...headers } = response.headers;
-  return { ...response, headers, body: Buffer.from(shown) };
+  return { ...response, headers, body: Buffer.from(rewrittenText) };
 }
 
 /**
