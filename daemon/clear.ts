@@ -2,8 +2,8 @@ import { rmSync } from "node:fs";
 import { getErrorMessage } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
 import type { Logger } from "../node/log.ts";
-import { statePaths } from "../node/state/identity.ts";
-import { memoryDirectory } from "../node/state/memory-directory.ts";
+import { getStatePaths } from "../node/state/identity.ts";
+import { getMemoryDirectory } from "../node/state/memory-directory.ts";
 import { createDataPlane } from "../overlay-net/io/data-plane.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
@@ -24,8 +24,8 @@ export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: S
     log.warn(message, error === undefined ? {} : { error: getErrorMessage(error) });
   };
   const options = {
-    stateDir: statePaths(stateDir).network,
-    keyDir: memoryDirectory(stateDir, "wireguard"),
+    stateDir: getStatePaths(stateDir).network,
+    keyDir: getMemoryDirectory(stateDir, "wireguard"),
     pluginDir,
     log: warn,
   };
@@ -44,7 +44,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: S
     throw error;
   } finally {
     engine.close();
-    rmSync(memoryDirectory(stateDir, "secrets"), { recursive: true, force: true });
+    rmSync(getMemoryDirectory(stateDir, "secrets"), { recursive: true, force: true });
   }
 }
 

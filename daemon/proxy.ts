@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import type { ProxyOptions } from "../ingress/io/proxy.ts";
 import { proxyPorts } from "../model/http/claims.ts";
 import type { Logger } from "../node/log.ts";
-import { memoryDirectory } from "../node/state/memory-directory.ts";
+import { getMemoryDirectory } from "../node/state/memory-directory.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/host/ipv6-forwarding.ts";
 import type { ProxyLoader } from "../worker/io/proxy/controller.ts";
 
@@ -41,7 +41,7 @@ export function createProxyLoader(socket: string, log: Logger, overrides: Partia
 /** Stops the proxy if it is running. Then deletes the proxy's files and its stored keys. */
 export async function removeProxy(stateDir: string, loader: ProxyLoader | undefined): Promise<void> {
   if (loader?.hasLeftovers() === true) await (await loader.load()).remove();
-  await rm(memoryDirectory(stateDir, "proxy"), { recursive: true, force: true });
+  await rm(getMemoryDirectory(stateDir, "proxy"), { recursive: true, force: true });
 }
 
 async function findUser(): Promise<ProxyOptions["user"]> {

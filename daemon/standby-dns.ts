@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Assignments } from "../model/task/assignment.ts";
 import type { Logger } from "../node/log.ts";
-import { readIdentity, statePaths } from "../node/state/identity.ts";
+import { getStatePaths, readIdentity } from "../node/state/identity.ts";
 import { getPluginSocketPath, startStandbyResolver } from "../overlay-net/io/dns/standby-resolver.ts";
 import { StateStore } from "../worker/io/state/store.ts";
 import type { Settings } from "./flags.ts";
@@ -30,7 +30,7 @@ const pollMs = 250;
  * tasks, using the worker's saved state. It does not modify the state directory.
  */
 export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Logger): Promise<void> {
-  const paths = statePaths(stateDir);
+  const paths = getStatePaths(stateDir);
   const identity = await readIdentity(stateDir);
   const loadAssignments = async (): Promise<Assignments> =>
     identity === undefined ? new Map() : (await new StateStore(paths.worker, identity.nodeId).load()).assignments;

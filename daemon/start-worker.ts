@@ -5,9 +5,9 @@ import type { Clock, Random } from "../base/clock.ts";
 import { version } from "../base/version.ts";
 import { type NodeDescription, versionLabel } from "../model/node/node.ts";
 import type { Logger } from "../node/log.ts";
-import type { KeepContainers, StartWorker } from "../node/member/worker-handle.ts";
-import { type PublicIdentity, statePaths } from "../node/state/identity.ts";
-import { memoryDirectory } from "../node/state/memory-directory.ts";
+import type { StartContainerNetworkKeeper, StartWorker } from "../node/member/worker-handle.ts";
+import { getStatePaths, type PublicIdentity } from "../node/state/identity.ts";
+import { getMemoryDirectory } from "../node/state/memory-directory.ts";
 import { moveWorkerDirectory } from "../node/state/worker-directory.ts";
 import { readSandbox } from "../overlay-net/io/driver/sandbox-state.ts";
 import { connectInContainer } from "../overlay-net/io/host/container-socket.ts";
@@ -51,23 +51,23 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
     const { nodeId, dataPathAddress } = context.identity();
     const worker = await createWorker({
       nodeId,
-      stateDir: statePaths(stateDir).worker,
+      stateDir: getStatePaths(stateDir).worker,
       daemonStateDir: stateDir,
-      imageStoreDirectory: statePaths(stateDir).images,
+      imageStoreDirectory: getStatePaths(stateDir).images,
       engine,
       engineSocket,
       socket,
       dataplane,
       proxy: options.proxy,
-      proxyFileDirectory: memoryDirectory(stateDir, "proxy"),
+      proxyFileDirectory: getMemoryDirectory(stateDir, "proxy"),
       dataPathAddress,
       openPorts: (namespace) =>
         listTcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
       readSandbox,
       connectInContainer: options.connectInContainer ?? connectInContainer,
       directories: {
-        secrets: options.secretsDirectory ?? memoryDirectory(stateDir, "secrets"),
-        configs: join(statePaths(stateDir).worker, "configs"),
+        secrets: options.secretsDirectory ?? getMemoryDirectory(stateDir, "secrets"),
+        configs: join(getStatePaths(stateDir).worker, "configs"),
       },
       clock,
       random,
@@ -113,19 +113,19 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
  */
 export function createContainerKeeper(
   options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "proxy" | "clock" | "log">,
-): KeepContainers {
+): StartContainerNetworkKeeper {
   const { stateDir, engine, dataplane, clock } = options;
   const log: Log = (level, text, details) => options.log.write(level, text, details);
   return async (nodeId) => {
     await moveWorkerDirectory(stateDir, "memory", options.log);
-    const traffic = await restoreDataPlane({ nodeId, stateDir: statePaths(stateDir).worker, dataplane, clock, log });
+    const traffic = await restoreDataPlane({ nodeId, stateDir: getStatePaths(stateDir).worker, dataplane, clock, log });
     return {
       ...traffic,
       leave: async () => {
         await traffic.stop();
         await removeProxy(stateDir, options.proxy);
         await removeContainers(engine, log);
-        await rm(memoryDirectory(stateDir, "secrets"), { recursive: true, force: true });
+        await rm(getMemoryDirectory(stateDir, "secrets"), { recursive: true, force: true });
       },
     };
   };

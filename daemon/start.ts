@@ -12,8 +12,8 @@ import { checkHost } from "../node/host/check.ts";
 import { listListeningPorts } from "../node/host/listening-ports.ts";
 import { listHostNetworks } from "../node/host/networks.ts";
 import type { Logger } from "../node/log.ts";
-import { type PublicIdentity, readIdentity, statePaths } from "../node/state/identity.ts";
-import { memoryDirectory } from "../node/state/memory-directory.ts";
+import { getStatePaths, type PublicIdentity, readIdentity } from "../node/state/identity.ts";
+import { getMemoryDirectory } from "../node/state/memory-directory.ts";
 import { SwarmNode } from "../node/swarm/local-node.ts";
 import { getReadOnlySocketPath, readOnlyCaller } from "../worker/docker-socket.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
@@ -53,8 +53,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   // problems. Waiting would also delay the network driver, which the engine may already need.
   if (!isInSwarm) await hostCheck;
   const dataplane = new ReplaceableDataPlane({
-    stateDir: statePaths(stateDir).network,
-    keyDir: memoryDirectory(stateDir, "wireguard"),
+    stateDir: getStatePaths(stateDir).network,
+    keyDir: getMemoryDirectory(stateDir, "wireguard"),
     pluginDir,
     engineSocket,
     log: warn,

@@ -78,13 +78,13 @@ export function getContainerNetworking(task: TaskItem, assignments: Assignments)
       [defaultRouteOption]: "false",
     }),
   };
-  const asSecondary = (entry: EngineAttachment): EngineAttachment => ({
+  const toSecondaryAttachment = (entry: EngineAttachment): EngineAttachment => ({
     ...entry,
     driverOptions: { ...entry.driverOptions, ...options },
   });
   const { gateway, ...rest } = getOverlayNetworking(task, overlayEntries, self);
-  if (gateway !== undefined) return { attachments, dns: [], gateway: asSecondary(gateway) };
-  const all = [...attachments, ...rest.attachments.map(asSecondary)];
+  if (gateway !== undefined) return { attachments, dns: [], gateway: toSecondaryAttachment(gateway) };
+  const all = [...attachments, ...rest.attachments.map(toSecondaryAttachment)];
   const [first] = overlayEntries;
   if (first === undefined) return { attachments: all, dns: [] };
   return { ...rest, attachments: all, ownAddress: stripPrefixLength(first.attachment.address) };

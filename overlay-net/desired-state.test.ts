@@ -4,7 +4,7 @@ import { asId } from "../base/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../model/task/assignment.ts";
 import { getContainerNetworking } from "./container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane } from "./desired-state.ts";
-import { getForwardingDenial } from "./dns/answer.ts";
+import { getForwardingDeniedResponse } from "./dns/answer.ts";
 import { buildZone, lookUpAddresses, lookUpPointer } from "./dns/zone.ts";
 import { getMeshPeers, planMeshSetup } from "./mesh/links.ts";
 import { buildHostRules } from "./nft/host-rules.ts";
@@ -365,7 +365,7 @@ test("forwards external queries only for tasks that are allowed to use the host'
   };
   const zone = buildZone(buildDesired(toAssignments([...items, named])));
   const codes = ["10.200.1.10", "10.200.1.11", "10.200.1.12"].map(
-    (client) => getForwardingDenial(zone, client, () => false)?.code,
+    (client) => getForwardingDeniedResponse(zone, client, () => false)?.code,
   );
   expect(codes).toEqual([undefined, "unknownName", "refused"]);
   expect(zone.self).toBe("10.200.1.1");

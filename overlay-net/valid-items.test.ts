@@ -8,7 +8,7 @@ import { diffPeerTable } from "./links/peer-table.ts";
 import { getMeshPeers, meshLinks, planMeshSetup } from "./mesh/links.ts";
 import { encodeChange } from "./netlink/change.ts";
 import { buildHostRules } from "./nft/host-rules.ts";
-import { buildEarlyTunnelRules } from "./nft/tunnel-rules.ts";
+import { buildVxlanSenderAllowRules } from "./nft/tunnel-rules.ts";
 import { buildVipRules, getVirtualServices } from "./nft/vip-rules.ts";
 import type { ReportInvalid } from "./valid-items.ts";
 
@@ -172,7 +172,7 @@ function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: ReportIn
   const numbers = { indexOf: () => 1, getDescriptor: () => 1 };
   for (const change of [...mesh, ...overlays]) encodeChange(change, 1, numbers);
   return [
-    ...[buildEarlyTunnelRules({ ...desired, attached: [] }), buildHostRules(desired)],
+    ...[buildVxlanSenderAllowRules({ ...desired, attached: [] }), buildHostRules(desired)],
     buildVipRules(getVirtualServices(desired.networks, [...desired.networks.keys()])),
   ].join("\n");
 }

@@ -21,7 +21,7 @@ export function filterValidItems(assignments: Assignments, reportInvalid: Report
   const self = assignments.get("self");
   const family = getFamily(self?.kind === "self" ? self.dataPathAddress : "");
   return [...assignments.values()].flatMap((item) => {
-    const isValid: IsValid = (part, check) => {
+    const isValid: PartValidator = (part, check) => {
       try {
         check();
         return true;
@@ -39,7 +39,7 @@ export function filterValidItems(assignments: Assignments, reportInvalid: Report
   });
 }
 
-type IsValid = (part: string, check: () => void) => boolean;
+type PartValidator = (part: string, check: () => void) => boolean;
 
 function hasAddress(item: AssignmentItem): boolean {
   if (item.kind === "task") return item.gatewayAddress !== "";
@@ -96,7 +96,7 @@ function checkItem(item: AssignmentItem): void {
   }
 }
 
-function withValidParts(item: AssignmentItem, isValid: IsValid): AssignmentItem {
+function withValidParts(item: AssignmentItem, isValid: PartValidator): AssignmentItem {
   switch (item.kind) {
     case "network": {
       const { [mtuOption]: mtu = "0", ...options } = item.options;

@@ -2,8 +2,8 @@ import * as grpc from "@grpc/grpc-js";
 import { type Details, type ErrorCode, errorDefinitions, getErrorMessage, SkeinError } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 
-const codeKey = "skein-code";
-const leaderKey = "leader-address";
+const errorCodeMetadataKey = "skein-code";
+const leaderAddressMetadataKey = "leader-address";
 /** Older nodes recognize OUTCOME_UNKNOWN only by this exact text, so gRPC responses must keep using it. */
 const outcomeUnknownWireText =
   "outcome unknown: leadership was lost while the change was being agreed; look, then retry";
@@ -17,7 +17,7 @@ export function toStatus(error: unknown): grpc.StatusObject {
   if (!(error instanceof SkeinError))
     return { code: grpc.status.INTERNAL, details: truncateMessage(getErrorMessage(error)), metadata };
   const code: ErrorCode = error.code;
-  metadata.set(codeKey, code);
+  metadata.set(errorCodeMetadataKey, code);
   const details = code === "OUTCOME_UNKNOWN" ? outcomeUnknownWireText : truncateMessage(error.message);
   return { code: toGrpcCode(errorDefinitions[code].grpc), details, metadata };
 }
@@ -43,8 +43,8 @@ export function toServiceError(error: unknown): grpc.ServerErrorResponse {
 /** Returns the status for a not-leader error. The status includes the leader's address if that address is known. */
 function createNotLeaderStatus(leaderAddress: string | undefined): grpc.StatusObject {
   const metadata = new grpc.Metadata();
-  metadata.set(codeKey, "NO_LEADER");
-  if (leaderAddress !== undefined) metadata.set(leaderKey, leaderAddress);
+  metadata.set(errorCodeMetadataKey, "NO_LEADER");
+  if (leaderAddress !== undefined) metadata.set(leaderAddressMetadataKey, leaderAddress);
   return { code: grpc.status.FAILED_PRECONDITION, details: "this manager is not the leader", metadata };
 }
 
@@ -63,14 +63,14 @@ export class NotLeaderError extends Error {
  */
 export function getRedirect(error: unknown): { readonly leaderAddress: string | undefined } | undefined {
   if (!isServiceError(error) || error.code !== grpc.status.FAILED_PRECONDITION) return undefined;
-  if (getMetadataString(error.metadata, codeKey) !== "NO_LEADER") return undefined;
-  return { leaderAddress: getMetadataString(error.metadata, leaderKey) };
+  if (getMetadataString(error.metadata, errorCodeMetadataKey) !== "NO_LEADER") return undefined;
+  return { leaderAddress: getMetadataString(error.metadata, leaderAddressMetadataKey) };
 }
 
 /** Converts a gRPC error back to the error that the server threw. */
 export function fromServiceError(error: unknown): unknown {
   if (!isServiceError(error)) return error;
-  const code = getMetadataString(error.metadata, codeKey);
+  const code = getMetadataString(error.metadata, errorCodeMetadataKey);
   if (code === "OUTCOME_UNKNOWN") return new SkeinError(code, {}, error);
   if (isErrorCode(code)) return rebuildError(code, error.details, error);
   const reason = error.details === "" ? error.message : error.details;

@@ -10,7 +10,7 @@ interface Codec<Loose, Strict> {
   decode(bytes: Uint8Array): Strict;
 }
 
-type Kind = "unary" | "clientStream" | "serverStream" | "duplex";
+type RpcKind = "unary" | "clientStream" | "serverStream" | "duplex";
 
 /**
  * A grpc-js method definition, typed by the generated classes. The `Loose` types describe messages to send, and the
@@ -25,7 +25,7 @@ export type Rpc<RequestLoose, RequestStrict, ResponseLoose, ResponseStrict> = Me
 };
 
 function rpc<RequestLoose, RequestStrict extends RequestLoose, ResponseLoose, ResponseStrict extends ResponseLoose>(
-  kind: Kind,
+  kind: RpcKind,
   path: string,
   request: Codec<RequestLoose, RequestStrict>,
   response: Codec<ResponseLoose, ResponseStrict>,

@@ -1,5 +1,5 @@
 import type { Caller } from "../model/cluster/access.ts";
-import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/labels/container.ts";
+import { isDockerSocket, usesEngineSocket, usesReadOnlySocket } from "../model/labels/container.ts";
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
 
 /**
@@ -8,7 +8,7 @@ import type { Mount, TaskSpec } from "../model/service/spec.ts";
  */
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
-  if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
+  if (Mounts === undefined || usesEngineSocket(Labels)) return spec;
   // Use a read-only bind mount for the read-only API socket. With a writable mount, the container's root user could
   // change the socket's permissions on the host.
   const replacement = usesReadOnlySocket(Labels)

@@ -1,4 +1,4 @@
-import { hasRoutePort } from "../model/http/route-ports.ts";
+import { hasHttpRoutePort } from "../model/http/route-ports.ts";
 import type { ContainerNetworking, EngineAttachment, SandboxState } from "../model/network/container-networking.ts";
 import { localDrivers } from "../model/network/local.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
@@ -95,6 +95,6 @@ export function findPublishedTasksWithoutOverlay(assignments: Assignments): read
     .filter(
       (task) =>
         task.attachments.every(({ networkId }) => engineNetworks.has(networkId)) &&
-        (publishedTaskIds.has(task.id) || hasRoutePort(task)),
+        (publishedTaskIds.has(task.id) || hasHttpRoutePort(task)),
     );
 }

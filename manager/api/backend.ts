@@ -11,7 +11,7 @@ import type { PreparedCa } from "../../model/cluster/root-ca.ts";
 import type { Change, View } from "../../model/cluster/view.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { ChannelRequest } from "../../model/node/channel.ts";
-import type { NodeFit } from "../../model/node/fit.ts";
+import type { NodePlacementResult } from "../../model/node/fit.ts";
 import type { Availability } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import type { Move } from "../../model/service/rebalance.ts";
@@ -271,7 +271,7 @@ export interface ManagerBackend extends ReadBackend {
   /**
    * Reports for each node whether it could run the service's next task. Gives the reason for each node that could not.
    */
-  explain(service: Service, options?: ExplainOptions): readonly NodeFit[];
+  explain(service: Service, options?: ExplainOptions): readonly NodePlacementResult[];
   /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
   /** Runs restic on a node to list the snapshots in a backup repository. Throws UNAVAILABLE. */

@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
-import { withRoutePorts } from "../../model/http/route-ports.ts";
+import { withHttpRoutePorts } from "../../model/http/route-ports.ts";
 import { withoutSecret } from "../../model/network/encryption.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
@@ -73,7 +73,7 @@ export function buildNodeItems(
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
       const item = withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(service, task)));
-      const ports = guard.make(task, () => withRoutePorts(item.ports, service, task)) ?? item.ports;
+      const ports = guard.make(task, () => withHttpRoutePorts(item.ports, service, task)) ?? item.ports;
       return ports === item.ports ? item : { ...item, ports };
     }),
     ...buildHostPortItems(view, activeTasks, guard),

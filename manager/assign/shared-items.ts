@@ -3,7 +3,7 @@ import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getExtraSubnets } from "../../model/network/addressing.ts";
-import { isExclusiveNetwork } from "../../model/network/local.ts";
+import { isHostOrNoneNetwork } from "../../model/network/local.ts";
 import type { Network } from "../../model/network/network.ts";
 import { getPathMtu, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
@@ -190,7 +190,7 @@ export function toBackends(view: View, task: Task, port: number): PortItem["back
   const { id, gatewayAddress, attachments } = task;
   if (
     gatewayAddress === undefined ||
-    attachments.some(({ address, networkId }) => address === "" && isExclusiveNetwork(view.network(networkId)))
+    attachments.some(({ address, networkId }) => address === "" && isHostOrNoneNetwork(view.network(networkId)))
   )
     return [];
   return [{ taskId: id, address: gatewayAddress, port, ...(hasIpv6(view, task) && { hasIpv6: true }) }];

@@ -5,7 +5,7 @@ import {
   type BackupPolicy,
   backupLabel,
   getBackupPolicy,
-  getStaleTime,
+  getBackupOverdueTime,
   parseBackupPolicy,
 } from "../../model/backup/policy.ts";
 import { type BackupSchedule, getScheduleId, type SlotStatus } from "../../model/backup/run.ts";
@@ -89,7 +89,7 @@ function checkAge(id: string, status: SlotStatus, subject: Subject, now: Instant
   // If the last backup has a timestamp in the future, the age of that backup is unknown. Do not trust the timestamp,
   // because it would suppress this alert.
   const hasFutureTimestamp = lastGoodAt !== undefined && isInFuture(lastGoodAt, now);
-  const staleAt = getStaleTime(policy, lastGoodAt ?? since);
+  const staleAt = getBackupOverdueTime(policy, lastGoodAt ?? since);
   if (staleAt === undefined || (now < staleAt && !hasFutureTimestamp)) return [];
   const time = new Date(lastGoodAt ?? since).toISOString().replace(/\.\d+/, "");
   const cause =

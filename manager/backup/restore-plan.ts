@@ -4,7 +4,7 @@ import type { RestoreJob } from "../../model/backup/job.ts";
 import { backupLabel, getBackupPolicy } from "../../model/backup/policy.ts";
 import { type BackupPart, type StoredBackup, toTagValue } from "../../model/backup/stored-backup.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isLive } from "../../model/task/task.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
@@ -120,7 +120,7 @@ export function findLostCopies(view: View, replica: Replica): readonly Volume[] 
   const location = locateReplica(view, replica);
   if (location.kind === "wait" && location.isBrief === true) throw fail(`${location.reason}: retry in a moment`);
   const lastNodeId = location.kind === "node" ? location.nodeId : findLastNode(view, replica);
-  const copies = listOwnCopies(view, replica, lastNodeId).filter(holdsData);
+  const copies = listOwnCopies(view, replica, lastNodeId).filter(mayHoldLocalData);
   const isReachable = (copy: Volume): boolean =>
     !isLost(view, copy.nodeId) && getAvailability(view, copy) !== "missing";
   const nodeId = copies.find(isReachable)?.nodeId ?? (location.kind === "node" ? location.nodeId : undefined);
@@ -161,7 +161,7 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
   const conflictingVolume = listVolumes(view, replica, node.id).find(({ name }) => {
     const copy = view.volume(volumeId(node.id, name));
     if (copy?.reservedBy !== undefined) return true;
-    return copy?.content === "data" && holdsData(copy) && getAvailability(view, copy) === "available";
+    return copy?.content === "data" && mayHoldLocalData(copy) && getAvailability(view, copy) === "available";
   });
   return conflictingVolume && `it already has different data in volume ${conflictingVolume.name}`;
 }

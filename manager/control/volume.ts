@@ -5,9 +5,9 @@ import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import {
   clearAbandonmentFields,
-  holdsData,
   isAnonymousVolumeName,
   maxVolumesPerNode,
+  mayHoldLocalData,
   type ReportedVolume,
   type Volume,
   volumeId,
@@ -45,7 +45,7 @@ export function reportVolumes(
     // A volume that is missing from the report may still have its data. That is possible if the node now uses a
     // different volume store, or if the report is incomplete.
     const mayStillExist = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousVolumeName(copy.name);
-    if (!mayStillExist || (!holdsData(copy) && copy.supersededAt === undefined)) draft.drop("volume", copy.id);
+    if (!mayStillExist || (!mayHoldLocalData(copy) && copy.supersededAt === undefined)) draft.drop("volume", copy.id);
   }
   let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
   for (const volume of volumes) {
@@ -71,7 +71,7 @@ function mergeReportedVolume(
   if (!belongsToOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...locationFields };
   // An empty volume in a new store does not replace the data in the previous store.
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
-  return isEmpty && holdsData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...locationFields };
+  return isEmpty && mayHoldLocalData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...locationFields };
 }
 
 /** Selects the copy of a volume on one node as the copy to use, and abandons the copies on all other nodes. */
@@ -143,7 +143,7 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
   const shouldDeleteRecord = isDetached(draft, copy) || (copy.isChosen === true && copy.content === "empty");
   if (shouldDeleteRecord) draft.drop("volume", copy.id);
   else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true });
-  if (!holdsData(copy) || copy.content === "empty") return [];
+  if (!mayHoldLocalData(copy) || copy.content === "empty") return [];
   return [
     `the data of volume ${name} on ${hostname} has been abandoned and no longer affects task placement; no files were deleted`,
   ];
@@ -162,7 +162,7 @@ export function rejectRemovalWithData(
   if (force || node?.status.state !== "down" || node.spec.Role === "manager") return;
   const findUsers = createUserLookup(draft);
   const neededCopies = listCopies(draft, now).filter(
-    (copy) => copy.nodeId === id && holdsData(copy) && findUsers(copy).some(followsVolumes),
+    (copy) => copy.nodeId === id && mayHoldLocalData(copy) && findUsers(copy).some(followsVolumes),
   );
   if (neededCopies.length === 0) return;
   const names = neededCopies.slice(0, 10).map(({ name }) => name);

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { ImageReports } from "../../model/image/command.ts";
-import { copyCount, getRequiredCopies, isImageStoreAvailable } from "../../model/image/copies.ts";
+import { copyCount, getRequiredImageCopyCount, isImageStoreAvailable } from "../../model/image/copies.ts";
 import { type CopyFailure, isCacheOnlyImage, type StoredImage } from "../../model/image/image.ts";
 import { getExhaustedDirectories, hasNearlyFullDisk } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -41,7 +41,7 @@ class PlacementPlanner {
   constructor(view: View, inputs: PlacementInputs) {
     this.#view = view;
     this.#inputs = inputs;
-    this.#requiredCopies = getRequiredCopies(view);
+    this.#requiredCopies = getRequiredImageCopyCount(view);
   }
 
   place(image: StoredImage): StoredImage {

@@ -1,12 +1,12 @@
 import { getErrorMessage } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { withRoutePorts } from "../../model/http/route-ports.ts";
+import { withHttpRoutePorts } from "../../model/http/route-ports.ts";
 import { needsImageStore } from "../../model/image/lookup.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { getNetworkRequirements } from "../../model/network/requirements.ts";
 import { getHostname } from "../../model/node/description.ts";
-import type { NodeFit } from "../../model/node/fit.ts";
+import type { NodePlacementResult } from "../../model/node/fit.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { findSchemaViolation } from "../../model/node/schema-check.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
@@ -27,12 +27,12 @@ import { getTaskSpec } from "./reconcile/outdated.ts";
  * This function is slow, because it recomputes the load of every node. It runs only on user request and never in a
  * planning cycle.
  */
-export function explainService(view: View, service: Service): readonly NodeFit[] {
+export function explainService(view: View, service: Service): readonly NodePlacementResult[] {
   const quarantineReasons = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
   const quarantine = quarantineReasons.find((reason) => reason !== undefined);
-  let evaluate: ((node: Node) => NodeFit) | undefined;
+  let evaluate: ((node: Node) => NodePlacementResult) | undefined;
   return [...view.nodes()].map((node) => {
-    const reject = (reason: string): NodeFit => {
+    const reject = (reason: string): NodePlacementResult => {
       return { nodeId: node.id, hostname: getHostname(node), tasks: 0, reasons: [reason] };
     };
     const cause = quarantine ?? getQuarantineReason(node.status?.message);
@@ -67,7 +67,11 @@ function getNextTaskRequirements(view: View, service: Service) {
       spec: getTaskSpec(service),
       specVersion: service.specVersion,
       ports: service.endpoint.ports,
-      networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withRoutePorts(service.endpoint.ports, service)),
+      networkNeeds: getNetworkRequirements(
+        getTaskSpec(service),
+        view,
+        withHttpRoutePorts(service.endpoint.ports, service),
+      ),
       needsImageStore: needsImageStore(view, { spec: service.spec.TaskTemplate, serviceLabels: service.spec.Labels }),
       ...(neighbours === undefined ? {} : { neighbours }),
       ...(predecessor === undefined ? {} : { predecessor }),
@@ -77,7 +81,7 @@ function getNextTaskRequirements(view: View, service: Service) {
   return { requirements, clusterIndex, serviceLoad };
 }
 
-function createNodeEvaluator(view: View, service: Service): (node: Node) => NodeFit {
+function createNodeEvaluator(view: View, service: Service): (node: Node) => NodePlacementResult {
   const { requirements, clusterIndex, serviceLoad } = getNextTaskRequirements(view, service);
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";

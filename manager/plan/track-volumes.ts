@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { getAbandonmentFields, holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { getAbandonmentFields, mayHoldLocalData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -159,7 +159,7 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
     if (copy.supersededAt !== undefined && copy.content !== "empty") continue;
     const users = findUsers(copy);
     const isIrrelevantToPlacement = users.length > 0 && !users.some(followsVolumes);
-    if (!holdsData(copy) || isIrrelevantToPlacement) draft.drop("volume", copy.id);
+    if (!mayHoldLocalData(copy) || isIrrelevantToPlacement) draft.drop("volume", copy.id);
   }
 }
 

@@ -2,8 +2,8 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import {
   getVolumeStoreId,
-  holdsData,
   isAnonymousVolumeName,
+  mayHoldLocalData,
   type Volume,
   volumeId,
 } from "../../model/cluster/volume.ts";
@@ -95,7 +95,7 @@ export class VolumeLocator {
   /** Returns the copies that the slot ignores because they belong to another service in the stack. */
   foreignCopies(slot: number): readonly Volume[] {
     const copies = getNodeVolumeSources(this.#spec).flatMap((source) => this.#getCopies(source, slot));
-    return copies.filter((copy) => holdsData(copy) && this.#belongsToOtherService(copy));
+    return copies.filter((copy) => mayHoldLocalData(copy) && this.#belongsToOtherService(copy));
   }
 
   /** Returns undefined if the data is not on the node where the slot last ran. */
@@ -111,7 +111,7 @@ export class VolumeLocator {
       if (copy === undefined) return !this.#mayHoldUnreportedVolume(lastNodeId, slot);
       return (
         copy.content === "empty" &&
-        !holdsData(copy) &&
+        !mayHoldLocalData(copy) &&
         withData.some((other) => this.#satisfiesNodeConstraints(other.nodeId))
       );
     };
@@ -287,7 +287,7 @@ export class VolumeLocator {
   }
 
   #selectCopiesWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
-    const copiesWithData = copies.filter(holdsData);
+    const copiesWithData = copies.filter(mayHoldLocalData);
     // Treat a copy as empty if it is recorded only as "mounted" and its node is reachable. If the copy contained any
     // files, the node would have reported them. For example, a global backup agent creates such an empty copy on every
     // node.

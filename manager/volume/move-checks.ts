@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { holdsData, volumeId } from "../../model/cluster/volume.ts";
+import { mayHoldLocalData, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -8,7 +8,7 @@ import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
-import { findHold } from "../../model/service/hold.ts";
+import { findSlotHold } from "../../model/service/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
@@ -148,7 +148,7 @@ export function findTargetProblem(view: View, service: Service, plan: MovePlan, 
     if (copy.reservedBy !== undefined)
       return `${subject} is reserved by another move, or is being cleaned up: retry later`;
     if (findMountingTasks(view, copy).length > 0) return `${subject} is in use by a task`;
-    const isDisposable = copy.expiresAt !== undefined || (copy.content === "empty" && !holdsData(copy));
+    const isDisposable = copy.expiresAt !== undefined || (copy.content === "empty" && !mayHoldLocalData(copy));
     if (!isDisposable)
       return `${subject} already exists: if its data is not needed, run "docker volume rm ${name}" on that node`;
   }
@@ -167,7 +167,7 @@ export function findMoveProblem(view: View, service: Service, move: ActiveMove):
 
 /** Whether the slot may be stopped now, without interfering with a backup or violating `skein.min-available`. */
 export function mayStopSlot(view: View, service: Service, slot: number): boolean {
-  if (findHold(service, slot) !== undefined) return false;
+  if (findSlotHold(service, slot) !== undefined) return false;
   const available = [...view.tasksOfService(service.id)].filter(isAvailable);
   const others = available.filter((task) => task.slot !== slot);
   return others.length === available.length || others.length >= getServiceSettings(service.spec).minAvailable;

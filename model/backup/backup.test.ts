@@ -4,7 +4,7 @@ import { applyTargetRequest, parseJobReport, parseSnapshotList } from "../parse/
 import type { TargetRequest } from "./api.ts";
 import { completeTag, type Snapshot } from "./job.ts";
 import { parseBackupPolicy } from "./policy.ts";
-import { parseRetention, selectRetained } from "./retention.ts";
+import { parseRetention, selectRetainedBackups } from "./retention.ts";
 import { findBackups, findNewestBackup, formatTags, selectExpiredSnapshots } from "./stored-backup.ts";
 
 describe("labels", () => {
@@ -86,7 +86,8 @@ test("rejects a snapshot ID from a node if restic could mistake the ID for an op
 test("retains the newest backup of each period, and skips periods without a backup", () => {
   const days = ["2025-12-31", "2026-01-15", "2026-01-31", "2026-03-01", "2026-03-02T01:00Z", "2026-03-02T02:00Z"];
   const backups = days.map((day) => ({ day, time: Date.parse(day) }));
-  const retain = (policy: string) => [...selectRetained(backups, parseRetention(policy, ""))].map(({ day }) => day);
+  const retain = (policy: string) =>
+    [...selectRetainedBackups(backups, parseRetention(policy, ""))].map(({ day }) => day);
   expect(retain("2l")).toEqual([days[5], days[4]]);
   expect(retain("3d")).toEqual([days[5], days[3], days[2]]);
   expect(retain("2w")).toEqual([days[5], days[3]]);

@@ -57,7 +57,7 @@ const durationMsMax = 7 * 24 * hourMs;
  * The replica count is limited because each replica has its own backup runs, which take up space in the cluster state.
  */
 const replicasMax = 100;
-const modes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
+const backupModes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
 
 /** Whether the name is safe to use both as a directory name in a repository path and as an unquoted shell argument. */
 export function isSafeRepositoryName(name: string): boolean {
@@ -123,7 +123,7 @@ export function requireBackupPolicy(spec: ServiceSpec): BackupPolicy {
  * Returns the time when the last successful backup (made at `lastGoodAt`) becomes too old. By default, this is one hour
  * after the second scheduled run following that backup. A single slow or failed run is therefore tolerated.
  */
-export function getStaleTime(
+export function getBackupOverdueTime(
   { schedule, maxAgeMs }: Pick<BackupPolicy, "schedule" | "maxAgeMs">,
   lastGoodAt: Instant,
 ): Instant | undefined {
@@ -155,9 +155,9 @@ export function requireSafeStackName({ Labels }: ServiceSpec, subject: string): 
     throw invalid(`${subject}: the stack name may contain only letters, digits, "_", "." and "-"`);
 }
 
-type Commands = Pick<BackupPolicy, "mode" | "command" | "restoreCommand" | "verifyCommand">;
+type BackupCommandSettings = Pick<BackupPolicy, "mode" | "command" | "restoreCommand" | "verifyCommand">;
 
-function parseCommands(labels: Labels): Commands {
+function parseCommands(labels: Labels): BackupCommandSettings {
   const [command, restoreCommand, verifyCommand] = [
     backupLabel.command,
     backupLabel.restoreCommand,
@@ -168,9 +168,9 @@ function parseCommands(labels: Labels): Commands {
     return labels[label];
   });
   const requestedMode = labels[backupLabel.mode] ?? (command === undefined ? "pause" : "command");
-  const mode = modes.find((candidate) => candidate === requestedMode);
+  const mode = backupModes.find((candidate) => candidate === requestedMode);
   if (mode === undefined)
-    throw invalid(`label ${backupLabel.mode}: "${requestedMode}" is not one of ${modes.join(", ")}`);
+    throw invalid(`label ${backupLabel.mode}: "${requestedMode}" is not one of ${backupModes.join(", ")}`);
   if (mode === "command" && command === undefined)
     throw invalid(`label ${backupLabel.mode}: the value "command" requires the label ${backupLabel.command}`);
   if (mode !== "command" && command !== undefined)

@@ -7,7 +7,7 @@ const dayMs = 86_400_000;
  * Maps each retention unit to a function that returns the period (in UTC) of a backup. With the unit `l` (last), each
  * backup is in a separate period.
  */
-const periods = {
+const periodFunctionsByUnit = {
   l: (_time: Instant, position: number) => position,
   h: (time: Instant) => Math.floor(time / 3_600_000),
   d: (time: Instant) => Math.floor(time / dayMs),
@@ -17,15 +17,15 @@ const periods = {
   y: (time: Instant) => new Date(time).getUTCFullYear(),
 } as const;
 
-type Unit = keyof typeof periods;
-export type Retention = readonly { readonly unit: Unit; readonly count: number }[];
+type RetentionUnit = keyof typeof periodFunctionsByUnit;
+export type Retention = readonly { readonly unit: RetentionUnit; readonly count: number }[];
 
 /** Parses a policy such as `7d/4w/6m`. Throws INVALID with a message that starts with `subject`. */
 export function parseRetention(text: string, subject: string): Retention {
   const rules = text.split("/").map((part) => {
     const [, count, unit] = /^([1-9]\d{0,3})([lhdwmy])$/.exec(part.trim()) ?? [];
     // The cast is safe because the regular expression matches only valid units.
-    if (count !== undefined) return { unit: unit as Unit, count: Number(count) };
+    if (count !== undefined) return { unit: unit as RetentionUnit, count: Number(count) };
     const units = "l (last), h (hourly), d (daily), w (weekly), m (monthly) and y (yearly)";
     throw invalid(`${subject}: "${text}" is not a retention policy such as 7d/4w/6m; the units are ${units}`);
   });
@@ -43,14 +43,14 @@ export function formatRetention(retention: Retention): string {
  * last 7 days that have a backup. Periods without a backup are skipped, so that an outage or a clock jump cannot make
  * old backups expire.
  */
-export function selectRetained<Backup extends { readonly time: Instant }>(
+export function selectRetainedBackups<Backup extends { readonly time: Instant }>(
   backups: readonly Backup[],
   retention: Retention,
 ): ReadonlySet<Backup> {
   const newestFirst = backups.toSorted((left, right) => right.time - left.time);
   return new Set(
     retention.flatMap(({ unit, count }) => {
-      const byPeriod = Map.groupBy(newestFirst, ({ time }, position) => periods[unit](time, position));
+      const byPeriod = Map.groupBy(newestFirst, ({ time }, position) => periodFunctionsByUnit[unit](time, position));
       return [...byPeriod.values()].slice(0, count).flatMap((inPeriod) => inPeriod.slice(0, 1));
     }),
   );

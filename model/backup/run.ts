@@ -69,7 +69,7 @@ export function isUnfinished({ state }: BackupRun): boolean {
   return state === "queued" || state === "running";
 }
 
-export function replacesData({ kind }: Pick<BackupRun, "kind">): boolean {
+export function isRestoreOrRecovery({ kind }: Pick<BackupRun, "kind">): boolean {
   return kind === "restore" || kind === "recover";
 }
 
@@ -105,7 +105,10 @@ export function getScheduleId(serviceId: ServiceId | undefined, target: string):
 }
 
 /** Returns the oldest value of `field` across all replicas, or undefined if any replica has no value. */
-export function getOldestTime({ slots }: BackupSchedule, field: "lastGoodAt" | "lastVerifiedAt"): Instant | undefined {
+export function getOldestReplicaTime(
+  { slots }: BackupSchedule,
+  field: "lastGoodAt" | "lastVerifiedAt",
+): Instant | undefined {
   const times = Object.values(slots).map((status) => status[field] ?? Number.NEGATIVE_INFINITY);
   const oldest = Math.min(...times);
   return Number.isFinite(oldest) ? oldest : undefined;

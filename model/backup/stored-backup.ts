@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { BackupMode } from "./api.ts";
 import { completeTag, type Snapshot } from "./job.ts";
-import { type Retention, selectRetained } from "./retention.ts";
+import { type Retention, selectRetainedBackups } from "./retention.ts";
 
 /*
  * Each backup's metadata is stored in snapshot tags, so that backups can be listed from the repository alone. The
@@ -154,7 +154,7 @@ export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: 
   const backups = findBackups(ownSnapshots, service);
   const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
   const expiredBackups = [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
-    const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetained(slotBackups, keep);
+    const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetainedBackups(slotBackups, keep);
     return slotBackups.filter((backup) => !retainedBackups.has(backup));
   });
   const completeIds = new Set(backups.map(({ id }) => id));

@@ -127,7 +127,7 @@ export function isAnonymousVolumeName(name: string): boolean {
 }
 
 /** Returns whether this copy of the volume may contain node-local data and has not been abandoned. */
-export function holdsData({ content, isStale, isChosen }: Volume): boolean {
+export function mayHoldLocalData({ content, isStale, isChosen }: Volume): boolean {
   return isStale !== true && (content === "data" || content === "mounted" || isChosen === true);
 }
 

@@ -2,7 +2,7 @@ import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { RouteReference } from "./claims.ts";
 
 /** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
-const pageBytesMax = 14_000;
+const maxMaintenancePageBytes = 14_000;
 /** Limits the size of a secret, because every ingress node has to store it. */
 const secretBytesMax = 64 * 1024;
 
@@ -27,7 +27,7 @@ export function findContentProblem(use: RouteReference["use"], spec: SecretOrCon
   if (spec.Templating !== undefined || spec.Driver !== undefined)
     return "uses a template or a driver, which routes do not support; create it from a plain file";
   const content = decodeContent(spec);
-  const bytesMax = use === "maintenance" ? pageBytesMax : secretBytesMax;
+  const bytesMax = use === "maintenance" ? maxMaintenancePageBytes : secretBytesMax;
   if (new TextEncoder().encode(content).length > bytesMax)
     return `is larger than ${bytesMax} bytes; use a smaller file`;
   if (use === "maintenance") return undefined;
@@ -35,8 +35,9 @@ export function findContentProblem(use: RouteReference["use"], spec: SecretOrCon
 }
 
 function findPemProblem(content: string): string | undefined {
-  const hasKey = /-----BEGIN (RSA |EC )?PRIVATE KEY-----/.test(content) && !content.includes("Proc-Type: 4,ENCRYPTED");
-  if (hasKey && content.includes("-----BEGIN CERTIFICATE-----")) return undefined;
+  const hasUnencryptedKey =
+    /-----BEGIN (RSA |EC )?PRIVATE KEY-----/.test(content) && !content.includes("Proc-Type: 4,ENCRYPTED");
+  if (hasUnencryptedKey && content.includes("-----BEGIN CERTIFICATE-----")) return undefined;
   return "must contain the certificate chain and its unencrypted private key in PEM format; create it from `cat fullchain.pem privkey.pem`";
 }
 

@@ -9,21 +9,21 @@ export const ingressLabel = "skein.ingress";
 /** Returns the nodes that must run the proxy if the cluster has routes. The list includes nodes that are down. */
 export function listIngressNodes(view: { nodes(): Iterable<Node> }): readonly Node[] {
   const nodes = [...view.nodes()];
-  const hasSelection = nodes.some(isSelectedForIngress);
-  return nodes.filter((node) => isIngressNode(node, hasSelection));
+  const hasLabeledIngressNodes = nodes.some(isSelectedForIngress);
+  return nodes.filter((node) => isIngressNode(node, hasLabeledIngressNodes));
 }
 
-/** `hasSelection` is true if any node of the cluster has the label `skein.ingress=true`. */
-export function isIngressNode(node: Node, hasSelection: boolean): boolean {
+/** `hasLabeledIngressNodes` is true if any node of the cluster has the label `skein.ingress=true`. */
+export function isIngressNode(node: Node, hasLabeledIngressNodes: boolean): boolean {
   if (node.description?.proxy === undefined) return false;
-  return hasSelection ? isSelectedForIngress(node) : getLabel(node) !== "false";
+  return hasLabeledIngressNodes ? isSelectedForIngress(node) : getIngressLabelValue(node) !== "false";
 }
 
 export function isSelectedForIngress(node: Node): boolean {
-  return getLabel(node) === "true";
+  return getIngressLabelValue(node) === "true";
 }
 
 /** Tolerates a missing spec, because even a corrupt node object must be indexed. */
-function getLabel({ spec }: Partial<Node>): string | undefined {
+function getIngressLabelValue({ spec }: Partial<Node>): string | undefined {
   return spec?.Labels?.[ingressLabel];
 }

@@ -24,7 +24,7 @@ export function getTaskPort(service: Service, route: HttpRoute, task: Task): num
  * published port. As a result, the scheduler and the workers (including older versions) connect the task to the routing
  * mesh, and wait until these ports are open.
  */
-export function withRoutePorts(
+export function withHttpRoutePorts(
   ports: readonly PortConfig[],
   service: Service | undefined,
   task?: Task,
@@ -39,9 +39,9 @@ export function withRoutePorts(
 }
 
 /**
- * Whether the list contains a port added by `withRoutePorts`. These are the only ingress ports that have no published
+ * Whether the list contains a port added by `withHttpRoutePorts`. These are the only ingress ports that have no published
  * port.
  */
-export function hasRoutePort({ ports }: { readonly ports: readonly PortConfig[] }): boolean {
+export function hasHttpRoutePort({ ports }: { readonly ports: readonly PortConfig[] }): boolean {
   return ports.some(({ PublishMode, PublishedPort }) => PublishMode === "ingress" && PublishedPort === undefined);
 }

@@ -24,7 +24,7 @@ export function listAvailableImageHolders(view: View, { holders }: StoredImage):
  * Returns the number of nodes that must store an image before a push completes. It is less than `copyCount` only if too
  * few nodes are available.
  */
-export function getRequiredCopies(view: View): number {
+export function getRequiredImageCopyCount(view: View): number {
   let availableNodeCount = 0;
   for (const node of view.nodes()) if (isImageStoreAvailable(node) && ++availableNodeCount === copyCount) break;
   return Math.max(availableNodeCount, 1);

@@ -23,9 +23,10 @@ export function listImageReferences(view: View): ReadonlyMap<string, readonly Im
   const references = new Map<string, Map<string, ImageReference>>();
   const add = (digest: string | undefined, reference: ImageReference): void => {
     if (digest === undefined || view.image(digest) === undefined) return;
-    const known = references.get(digest) ?? new Map<string, ImageReference>();
+    const referencesByService = references.get(digest) ?? new Map<string, ImageReference>();
     const key = `${reference.stack}/${reference.service}`;
-    if (known.get(key)?.isCurrent !== true) references.set(digest, known.set(key, reference));
+    if (referencesByService.get(key)?.isCurrent !== true)
+      references.set(digest, referencesByService.set(key, reference));
   };
   for (const { spec, previousSpec, revisions = [], removedAt } of view.services()) {
     if (removedAt !== undefined) continue;
@@ -44,5 +45,5 @@ export function listImageReferences(view: View): ReadonlyMap<string, readonly Im
       hasTask: true,
     });
   }
-  return new Map([...references].map(([digest, known]) => [digest, [...known.values()]]));
+  return new Map([...references].map(([digest, referencesByService]) => [digest, [...referencesByService.values()]]));
 }

@@ -53,7 +53,7 @@ export function parseShmSize(labels: Labels): number | undefined {
   return parseSize(labels[shmSizeLabel] ?? "");
 }
 
-export function keepsEngineSocket(labels: Labels): boolean {
+export function usesEngineSocket(labels: Labels): boolean {
   return labels[dockerSocketLabel] === "engine";
 }
 

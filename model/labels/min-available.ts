@@ -10,7 +10,7 @@ export const minAvailableLabel = "skein.min-available";
  */
 export function getMinAvailable({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "Mode">): number {
   const mode = getMode(Mode);
-  const requested = parseAmount(Labels[minAvailableLabel] ?? "0");
+  const requested = parseCountOrPercentage(Labels[minAvailableLabel] ?? "0");
   if (mode.kind !== "replicated" || requested === undefined) return 0;
   return Math.min(
     mode.replicas,
@@ -28,16 +28,16 @@ export function requiresAllReplicas(spec: Pick<ServiceSpec, "Labels" | "Mode">):
 }
 
 export function isValidMinAvailable(text: string): boolean {
-  return parseAmount(text) !== undefined;
+  return parseCountOrPercentage(text) !== undefined;
 }
 
-interface Amount {
+interface CountOrPercentage {
   readonly value: number;
   /** Whether `value` is a percentage of the replicas. */
   readonly isPercentage: boolean;
 }
 
-function parseAmount(text: string): Amount | undefined {
+function parseCountOrPercentage(text: string): CountOrPercentage | undefined {
   const [, digits, percent] = /^(\d{1,9})(%?)$/.exec(text) ?? [];
   if (digits === undefined) return undefined;
   const amount = { value: Number(digits), isPercentage: percent === "%" };

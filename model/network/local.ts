@@ -11,7 +11,7 @@ export const localDrivers: readonly string[] = ["bridge", "ipvlan", "macvlan"];
  * Returns true for `host` and `none`. A task on these networks cannot join any other network, including the routing
  * mesh.
  */
-export function isExclusiveNetwork(network: Network | undefined): boolean {
+export function isHostOrNoneNetwork(network: Network | undefined): boolean {
   return network?.kind === "predefined" && network.spec.Name !== "bridge";
 }
 
@@ -24,11 +24,11 @@ export function hasManagedAddresses({ kind, subnet }: Network): boolean {
  * Returns whether the task uses networks that older Skein versions do not support: node-local networks (such as
  * macvlan), or `bridge` combined with another network.
  */
-export function needsLocalNetworks({ Networks = [] }: TaskSpec, view: View): boolean {
+export function needsLocalNetworkSupport({ Networks = [] }: TaskSpec, view: View): boolean {
   const kinds = Networks.map(({ Target }) => view.network(asId(Target))?.kind);
   return kinds.includes("local") || (kinds.includes("predefined") && kinds.length > 1);
 }
 
-export function lacksLocalNetworks({ description }: Pick<Node, "description">): boolean {
+export function lacksLocalNetworkSupport({ description }: Pick<Node, "description">): boolean {
   return description !== undefined && description.hasLocalNetworks !== true;
 }

@@ -6,7 +6,7 @@ import { connectsThroughNat, findFallbackManager, getUnreachableReason } from ".
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
 import { hasMultipleSubnets, minIpv6Mtu } from "./addressing.ts";
 import { getEncryptionProblem, isEncrypted, isMeshEncrypted, needsEncryption } from "./encryption.ts";
-import { lacksLocalNetworks, needsLocalNetworks } from "./local.ts";
+import { lacksLocalNetworkSupport, needsLocalNetworkSupport } from "./local.ts";
 import type { Network } from "./network.ts";
 
 interface Requirement {
@@ -79,9 +79,9 @@ const requirements = {
         : undefined,
   },
   localNetworks: {
-    appliesTo: needsLocalNetworks,
+    appliesTo: needsLocalNetworkSupport,
     check: (node) =>
-      lacksLocalNetworks(node)
+      lacksLocalNetworkSupport(node)
         ? "its Skein version cannot attach tasks to these networks; upgrade the node"
         : undefined,
   },

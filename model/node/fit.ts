@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
 
 /** Explains whether a node could run the next task of a service. */
-export interface NodeFit {
+export interface NodePlacementResult {
   readonly nodeId: NodeId;
   readonly hostname: string;
   /** The number of the service's live tasks on the node. */

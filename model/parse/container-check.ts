@@ -33,7 +33,7 @@ export function validateContainerSpec(spec: ContainerSpec): void {
     throw invalid(`ContainerSpec: Isolation "${spec.Isolation}" needs Windows nodes, which are not supported`);
   }
   validateSeccomp(spec.Privileges?.Seccomp);
-  validateNames(spec);
+  validateHostsAndDnsConfig(spec);
 }
 
 /** Validates a spec after template expansion. Throws INVALID. */
@@ -55,7 +55,7 @@ export function validateExpandedSpec({ Hostname = "", Mounts = [], Secrets = [],
 
 const maxHostnameBytes = 64;
 
-function validateNames({ Hosts = [], DNSConfig }: ContainerSpec): void {
+function validateHostsAndDnsConfig({ Hosts = [], DNSConfig }: ContainerSpec): void {
   for (const line of Hosts) {
     const [address = "", ...names] = line.trim().split(/\s+/);
     if (names.length === 0) throw invalidField("Hosts entry", line, '"IP name …"');
@@ -89,7 +89,7 @@ function validateSecrets(spec: ContainerSpec): void {
     if (reference.SecretID === "" || reference.SecretName === "") throw invalid("malformed secret reference");
     if (reference.File.Name === "") throw invalid("malformed file secret reference, invalid target file name provided");
     validateFile("secret", reference.SecretName, reference.File);
-    claimTarget(owners, "secret", reference.SecretName, reference.File);
+    reserveMountPoint(owners, "secret", reference.SecretName, reference.File);
   }
 }
 
@@ -102,7 +102,7 @@ function validateConfigs(spec: ContainerSpec): void {
     if (reference.File === undefined) throw invalid("malformed config reference, no target provided");
     if (reference.File.Name === "") throw invalid("malformed file config reference, invalid target file name provided");
     validateFile("config", reference.ConfigName, reference.File);
-    claimTarget(owners, "config", reference.ConfigName, reference.File);
+    reserveMountPoint(owners, "config", reference.ConfigName, reference.File);
   }
 }
 
@@ -123,7 +123,12 @@ function validateFile(kind: "secret" | "config", name: string, file: FileTarget)
   if (Mode > maxFileMode) throw invalid(`malformed ${kind} reference '${name}': File.Mode cannot be more than 07777`);
 }
 
-function claimTarget(owners: Map<string, string>, kind: "secret" | "config", name: string, file: FileTarget): void {
+function reserveMountPoint(
+  owners: Map<string, string>,
+  kind: "secret" | "config",
+  name: string,
+  file: FileTarget,
+): void {
   const mountPoint = cleanPath(getContainerPath(kind, file));
   const owner = owners.get(mountPoint);
   if (owner !== undefined)

@@ -19,10 +19,10 @@ export function isImageReference(reference: string): boolean {
   const hasTag = colon > nameWithTag.lastIndexOf("/");
   if (hasTag && !tag.test(nameWithTag.slice(colon + 1))) return false;
   const name = hasTag ? nameWithTag.slice(0, colon) : nameWithTag;
-  return name.length <= maxNameLength && isName(name);
+  return name.length <= maxNameLength && isRepositoryName(name);
 }
 
-function isName(name: string): boolean {
+function isRepositoryName(name: string): boolean {
   const slash = name.indexOf("/");
   const first = slash < 0 ? "" : name.slice(0, slash);
   const hasDomain = /[.:]/.test(first) || first === "localhost" || first !== first.toLowerCase();

@@ -17,7 +17,7 @@ export function validateProcess(spec: ContainerSpec): void {
   if (StopSignal !== undefined && !isSignal(StopSignal)) {
     throw invalidField("StopSignal", StopSignal, "a signal name or number, such as SIGTERM or 15");
   }
-  validateOwner(spec);
+  validateUserAndGroups(spec);
   for (const field of ["CapabilityAdd", "CapabilityDrop"] as const) {
     const unknownCapability = spec[field]?.find((name) => !isCapability(name));
     if (unknownCapability !== undefined)
@@ -26,7 +26,7 @@ export function validateProcess(spec: ContainerSpec): void {
 }
 
 /** Validates only numeric ids, because names are resolved inside the image. */
-function validateOwner({ User = "", Groups = [] }: ContainerSpec): void {
+function validateUserAndGroups({ User = "", Groups = [] }: ContainerSpec): void {
   const isOutOfRange = (id: string): boolean => /^[+-]?\d+$/.test(id) && (Number(id) < 0 || Number(id) > maxNumericId);
   const range = `between 0 and ${maxNumericId} if it is numeric`;
   if (User.split(":").some(isOutOfRange)) throw invalidField("User", User, range);

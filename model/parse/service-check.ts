@@ -31,8 +31,8 @@ export function validateServiceSpec(spec: ServiceSpec): void {
 }
 
 function validateTaskSpec(task: TaskSpec): void {
-  validateAmounts("Limits", task.Resources?.Limits, minLimits);
-  validateAmounts("Reservations", task.Resources?.Reservations, minReservations);
+  validateResourceAmounts("Limits", task.Resources?.Limits, minLimits);
+  validateResourceAmounts("Reservations", task.Resources?.Reservations, minReservations);
   if ((task.Resources?.Limits?.Pids ?? 0) < -1) {
     throw invalid("TaskSpec: Resources.Limits.Pids cannot be negative, except for -1 (unlimited)");
   }
@@ -61,7 +61,7 @@ function validateTemplates(spec: ServiceSpec): void {
   validateExpandedSpec(expandTemplates(task, node).ContainerSpec);
 }
 
-interface Amounts {
+interface ResourceAmounts {
   readonly NanoCPUs?: number;
   readonly MemoryBytes?: number;
 }
@@ -75,7 +75,11 @@ const minLimits = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
  */
 const minReservations = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
 
-function validateAmounts(field: string, specified: Amounts | undefined, minimum: Required<Amounts>): void {
+function validateResourceAmounts(
+  field: string,
+  specified: ResourceAmounts | undefined,
+  minimum: Required<ResourceAmounts>,
+): void {
   const cpus = specified?.NanoCPUs ?? 0;
   if (cpus !== 0 && cpus < minimum.NanoCPUs) {
     throw invalid(

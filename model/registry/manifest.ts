@@ -82,10 +82,10 @@ function toBlob(descriptor: unknown): BlobDescriptor {
   const { digest, size, mediaType, urls } = toObject(descriptor);
   if (Array.isArray(urls) && urls.length > 0)
     throw invalid("the image has foreign layers, which are not stored in its registry");
-  const hasSize = typeof size === "number" && Number.isSafeInteger(size) && size >= 0;
+  const hasValidSize = typeof size === "number" && Number.isSafeInteger(size) && size >= 0;
   // Validate the media type strictly, because it is later sent in an HTTP header.
-  const hasType = typeof mediaType === "string" && /^[\w.+-]{1,32}\/[\w.+-]{1,96}$/.test(mediaType);
-  if (isDigest(digest) && hasSize && hasType) return { digest, size, mediaType };
+  const hasValidMediaType = typeof mediaType === "string" && /^[\w.+-]{1,32}\/[\w.+-]{1,96}$/.test(mediaType);
+  if (isDigest(digest) && hasValidSize && hasValidMediaType) return { digest, size, mediaType };
   throw invalid("a layer or config lacks a SHA-256 digest, a size or a media type");
 }
 
@@ -93,8 +93,8 @@ function listEntries({ manifests }: Readonly<Record<string, unknown>>): readonly
   return (Array.isArray(manifests) ? manifests : []).flatMap((entry: unknown) => {
     const { digest, platform } = toObject(entry);
     const { os, architecture, variant } = toObject(platform);
-    if (!isDigest(digest) || !isWord(os) || !isWord(architecture)) return [];
-    return [{ digest, platform: { os, architecture, ...(isWord(variant) && { variant }) } }];
+    if (!isDigest(digest) || !isPlatformComponent(os) || !isPlatformComponent(architecture)) return [];
+    return [{ digest, platform: { os, architecture, ...(isPlatformComponent(variant) && { variant }) } }];
   });
 }
 
@@ -123,6 +123,6 @@ function toObject(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null ? { ...value } : {};
 }
 
-function isWord(value: unknown): value is string {
+function isPlatformComponent(value: unknown): value is string {
   return typeof value === "string" && /^[\w.-]{1,32}$/.test(value);
 }

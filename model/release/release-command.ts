@@ -27,8 +27,9 @@ const defaultTimeout = "10m";
 export function parseReleaseCommand(labels: Labels): ReleaseCommand | undefined {
   const command = labels[releaseLabels.command];
   if (command === undefined) {
-    const stray = Object.values(releaseLabels).find((label) => labels[label] !== undefined);
-    if (stray !== undefined) throw invalid(`label ${stray} requires the label ${releaseLabels.command}`);
+    const unexpectedLabel = Object.values(releaseLabels).find((label) => labels[label] !== undefined);
+    if (unexpectedLabel !== undefined)
+      throw invalid(`label ${unexpectedLabel} requires the label ${releaseLabels.command}`);
     return undefined;
   }
   const args = parseArguments(releaseLabels.command, command);
@@ -69,7 +70,7 @@ function parseServiceNames(text: string): readonly string[] {
 }
 
 /** Whether both specs have the same release command and entrypoint. */
-export function hasSameCommand(left: ServiceSpec, right: ServiceSpec): boolean {
+export function hasSameReleaseCommand(left: ServiceSpec, right: ServiceSpec): boolean {
   return [releaseLabels.command, releaseLabels.entrypoint].every((label) => left.Labels[label] === right.Labels[label]);
 }
 

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { TaskId } from "../../base/id.ts";
 import { getServiceSettings } from "../labels/settings.ts";
-import { hasSameTasks } from "../service/canonical-spec.ts";
+import { producesSameTasks } from "../service/canonical-spec.ts";
 import { getMode, type Service, type UpdateStatus } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { countCanaries } from "./canary.ts";
@@ -18,7 +18,7 @@ import type { HeldService, HeldStatus } from "./hold.ts";
  */
 export function hasSameContainer(before: ServiceSpec, after: ServiceSpec): boolean {
   const { ContainerSpec } = after.TaskTemplate;
-  return hasSameTasks(before, { ...before, TaskTemplate: { ...before.TaskTemplate, ContainerSpec } });
+  return producesSameTasks(before, { ...before, TaskTemplate: { ...before.TaskTemplate, ContainerSpec } });
 }
 
 /**
@@ -33,7 +33,7 @@ export function countRequiredCanaries({ spec, previousSpec }: Pick<Service, "spe
     ...rest,
     TaskTemplate: { ...TaskTemplate, ForceUpdate: 0, Placement: {} },
   });
-  return hasSameTasks(toComparableSpec(previousSpec), toComparableSpec(spec))
+  return producesSameTasks(toComparableSpec(previousSpec), toComparableSpec(spec))
     ? 0
     : countCanaries(canary, mode.replicas);
 }
@@ -48,14 +48,19 @@ export function startCanaries(startedAt: Instant): HeldStatus {
 
 /** Returns the update status to use once the release command has finished. */
 export function finishRelease(service: HeldService): UpdateStatus | undefined {
-  return countRequiredCanaries(service) > 0 ? startCanaries(service.updateStatus.startedAt) : endHold(service);
+  return countRequiredCanaries(service) > 0
+    ? startCanaries(service.updateStatus.startedAt)
+    : getRollingUpdateStatus(service);
 }
 
 /**
  * Returns the status of the rolling update that follows the release command and canary stages. Returns undefined for a
  * service's first deploy.
  */
-export function endHold({ previousSpec, updateStatus: { startedAt } }: HeldService): UpdateStatus | undefined {
+export function getRollingUpdateStatus({
+  previousSpec,
+  updateStatus: { startedAt },
+}: HeldService): UpdateStatus | undefined {
   return previousSpec === undefined ? undefined : { state: "updating", startedAt, message: "update in progress" };
 }
 

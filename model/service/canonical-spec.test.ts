@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseServiceSpec } from "../parse/service-spec.ts";
-import { hasSameTasks, isSameSpec } from "./canonical-spec.ts";
+import { isSameSpec, producesSameTasks } from "./canonical-spec.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 type Loose = Record<string, unknown>;
@@ -99,7 +99,7 @@ describe("equivalent specs", () => {
 
 describe("different specs", () => {
   test.each(differentCases)("%s", (_, before, after) => {
-    expect([isSameSpec(before, after), hasSameTasks(before, after)]).toEqual([false, false]);
+    expect([isSameSpec(before, after), producesSameTasks(before, after)]).toEqual([false, false]);
   });
 
   test.each([
@@ -109,6 +109,6 @@ describe("different specs", () => {
     ["mode", spec({ Mode: { Global: {} } })],
     ["update settings", spec({ UpdateConfig: { Parallelism: 2 } })],
   ])("detects a spec change that does not replace tasks: %s", (_, after) => {
-    expect([isSameSpec(spec({}), after), hasSameTasks(spec({}), after)]).toEqual([false, true]);
+    expect([isSameSpec(spec({}), after), producesSameTasks(spec({}), after)]).toEqual([false, true]);
   });
 });

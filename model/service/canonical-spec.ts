@@ -6,13 +6,13 @@ import type { ContainerSpec, RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig 
 /** Returns whether two specs are semantically equal. `before` is the stored spec, and `after` comes from a client. */
 export function isSameSpec(before: ServiceSpec, after: ServiceSpec): boolean {
   return (
-    hasSameTasks(before, after) &&
+    producesSameTasks(before, after) &&
     toCanonicalJson(normalizeServiceFields(before)) === toCanonicalJson(normalizeServiceFields(after))
   );
 }
 
 /** Returns whether both specs produce identical tasks. Changes to other fields do not replace running tasks. */
-export function hasSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
+export function producesSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
   return toCanonicalJson(normalizeTaskFields(before, before)) === toCanonicalJson(normalizeTaskFields(after, before));
 }
 
@@ -68,9 +68,9 @@ function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
 function normalizeRestartPolicy({ TaskTemplate, Mode }: ServiceSpec): RestartPolicy {
   const { Condition = "any", ...policy } = TaskTemplate.RestartPolicy ?? {};
   // A job's task is never restarted after it succeeds, so `on-failure` and `any` are equivalent.
-  const isEquivalentToAny = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
+  const behavesLikeAnyCondition = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
   const defaults = { Delay: toNanos(times.restartDelayMs), MaxAttempts: 0, Window: 0 };
-  return { ...defaults, ...policy, Condition: isEquivalentToAny ? "any" : Condition };
+  return { ...defaults, ...policy, Condition: behavesLikeAnyCondition ? "any" : Condition };
 }
 
 /**

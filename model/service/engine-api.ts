@@ -35,7 +35,7 @@ export function checkEngineSupport(container: Container, engineApiVersion: numbe
 }
 
 /** Maps each API minor version to the first Docker Engine release that supports it. */
-const releases: Readonly<Record<number, string>> = {
+const engineReleaseByApiMinor: Readonly<Record<number, string>> = {
   ...{ 42: "23", 43: "24", 44: "25", 45: "26", 46: "27", 47: "27.2" },
   ...{ 48: "28", 49: "28.1", 50: "28.2", 52: "29" },
 };
@@ -45,7 +45,7 @@ export function formatEngineTooOld(
   feature: string,
   { minor, engineApiVersion }: { readonly minor: number; readonly engineApiVersion: number },
 ): string {
-  const release = releases[minor];
+  const release = engineReleaseByApiMinor[minor];
   const engine = release === undefined ? "" : ` (Docker Engine ${release})`;
   return `${feature} needs engine API 1.${minor}${engine}; this node's engine supports 1.${engineApiVersion}`;
 }

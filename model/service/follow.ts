@@ -95,9 +95,9 @@ export function recordTagCheck(
 
 /** Returns the `follow` state of the service after a rollback to the spec `to`. */
 export function recordRollback(service: Service, to: ServiceSpec, now: Instant): Pick<Service, "follow"> {
-  const isFollowing = [service.spec, to].some(({ Labels }) => parseFollowInterval(Labels) !== undefined);
+  const hasFollowLabel = [service.spec, to].some(({ Labels }) => parseFollowInterval(Labels) !== undefined);
   const [digest, restoredDigest] = [getDigest(service.spec), getDigest(to)];
-  if ((!isFollowing && service.follow === undefined) || digest === undefined || digest === restoredDigest) return {};
+  if ((!hasFollowLabel && service.follow === undefined) || digest === undefined || digest === restoredDigest) return {};
   const { skipped: _, ...follow } = service.follow ?? {};
   const otherRolledBackDigests = (follow.rolledBack ?? []).filter(
     (other) => other !== digest && other !== restoredDigest,

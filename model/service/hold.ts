@@ -18,16 +18,16 @@ export interface SlotHold {
   readonly until?: Instant;
 }
 
-export function findHold({ holds }: Service, slot: number): SlotHold | undefined {
+export function findSlotHold({ holds }: Service, slot: number): SlotHold | undefined {
   return holds?.find((hold) => hold.slot === slot);
 }
 
 /**
  * Returns the service with only the `holds` entries that satisfy `keep`. Returns the same object if nothing changes.
  */
-export function filterHolds(service: Service, keep: (hold: SlotHold) => boolean): Service {
+export function filterSlotHolds(service: Service, keep: (hold: SlotHold) => boolean): Service {
   const { holds = [], ...rest } = service;
-  const kept = holds.filter(keep);
-  if (kept.length === holds.length) return service;
-  return kept.length === 0 ? rest : { ...rest, holds: kept };
+  const remainingHolds = holds.filter(keep);
+  if (remainingHolds.length === holds.length) return service;
+  return remainingHolds.length === 0 ? rest : { ...rest, holds: remainingHolds };
 }

@@ -24,7 +24,7 @@ export interface RebalanceStatus {
 }
 
 /** Returns the reason the service cannot be rebalanced now, or undefined if it can. */
-export function getRebalanceBlocker(service: Service): string | undefined {
+export function getRebalanceBlockedReason(service: Service): string | undefined {
   if (getMode(service.spec.Mode).kind !== "replicated") return "is not replicated";
   const settings = getServiceSettings(service.spec);
   if (settings.isStopped) return "is stopped";

@@ -84,14 +84,16 @@ function getSanitizedRegistry(image: string): string {
 
 /** Returns a hint if the registry error is an authentication failure. The wording varies between registries. */
 export function getCredentialsHint(error: string): string | undefined {
-  const isDenied = /credentials|unauthorized|authentication required/i.test(error);
-  return isDenied ? "run docker login, then create or update the service with --with-registry-auth" : undefined;
+  const isAuthenticationFailure = /credentials|unauthorized|authentication required/i.test(error);
+  return isAuthenticationFailure
+    ? "run docker login, then create or update the service with --with-registry-auth"
+    : undefined;
 }
 
 export function getRegistry(image: string): string {
   const [first = "", ...path] = image.split("/");
-  const isHost = path.length > 0 && (/[.:A-Z]/.test(first) || first === "localhost");
-  return isHost ? first.replace("index.docker.io", "docker.io") : "docker.io";
+  const startsWithRegistryHost = path.length > 0 && (/[.:A-Z]/.test(first) || first === "localhost");
+  return startsWithRegistryHost ? first.replace("index.docker.io", "docker.io") : "docker.io";
 }
 
 /** Returns the image name as the engine lists it, without the tag, the digest and the Docker Hub prefixes. */

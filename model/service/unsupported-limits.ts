@@ -40,7 +40,7 @@ const limits = {
 export type LimitName = keyof typeof limits;
 const limitNames = Object.keys(limits) as readonly LimitName[];
 
-function lacksLimit({ description }: Pick<Node, "description">, name: LimitName): boolean {
+function cannotEnforceLimit({ description }: Pick<Node, "description">, name: LimitName): boolean {
   return description?.unsupportedLimits?.includes(name) ?? false;
 }
 
@@ -83,7 +83,7 @@ export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<
   return limitNames.flatMap((name) => {
     const { field, cause, fix, isRequested } = limits[name];
     if (!isRequested(Resources)) return [];
-    const hostnames = [...nodes()].filter((node) => lacksLimit(node, name)).map(getHostname);
+    const hostnames = [...nodes()].filter((node) => cannotEnforceLimit(node, name)).map(getHostname);
     if (hostnames.length === 0) return [];
     const overflowSuffix =
       hostnames.length > maxListedHostnames ? ` and ${hostnames.length - maxListedHostnames} more nodes` : "";
@@ -94,5 +94,5 @@ export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<
 
 /** Returns the memory limit that the node enforces for the task, or 0 if there is none. */
 export function getEnforcedMemoryLimit({ Resources }: TaskSpec, node: Pick<Node, "description"> | undefined): number {
-  return node !== undefined && lacksLimit(node, "memory") ? 0 : (Resources?.Limits?.MemoryBytes ?? 0);
+  return node !== undefined && cannotEnforceLimit(node, "memory") ? 0 : (Resources?.Limits?.MemoryBytes ?? 0);
 }

@@ -75,7 +75,7 @@ export interface TaskItem {
   readonly attachments: readonly NetworkAttachment[];
   readonly gatewayAddress: string;
   /**
-   * The task's ports, including the ports of its HTTP routes (see `withRoutePorts`). The worker publishes only the
+   * The task's ports, including the ports of its HTTP routes (see `withHttpRoutePorts`). The worker publishes only the
    * host-mode ports in this list.
    */
   readonly ports: readonly PortConfig[];

@@ -4,7 +4,7 @@ import type { TokenBudget } from "../../base/template/lex.ts";
 import { parseTemplate } from "../../base/template/parse.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import { builtins, type Functions, isTrue } from "./functions.ts";
-import { formatValue, outputTooLong, type Value } from "./value.ts";
+import { createOutputTooLongError, formatValue, type Value } from "./value.ts";
 
 /**
  * The remaining budget for one or more templates. Without limits, a short template could exhaust CPU time or memory.
@@ -50,7 +50,7 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
     countSteps,
     countOutput: (length) => {
       budget.length -= length;
-      if (budget.length < 0) throw outputTooLong();
+      if (budget.length < 0) throw createOutputTooLongError();
     },
     callMethod: (value, args) => {
       if (args.length > 0) throw new TemplateError("can't give argument to non-function");
@@ -63,7 +63,7 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
       const values = args.map(({ value }) => value);
       for (const value of values) countSteps(getStringCost(value));
       const result = callee(...values);
-      if (typeof result === "string" && result.length > limits.expandedLengthMax) throw outputTooLong();
+      if (typeof result === "string" && result.length > limits.expandedLengthMax) throw createOutputTooLongError();
       countSteps(getStringCost(result));
       return result;
     },

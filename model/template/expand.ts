@@ -113,10 +113,10 @@ function expandEnv({ spec, genericResources = [] }: ExpandableTask, expand: Expa
 
 /** Only the value after "=" is a template. */
 function expandEnvEntry(entry: string, expand: Expander): string {
-  const equals = entry.indexOf("=");
-  if (equals < 0) return entry;
-  const name = entry.slice(0, equals);
-  return `${name}=${expand(`Env ${name}`, entry.slice(equals + 1))}`;
+  const equalsIndex = entry.indexOf("=");
+  if (equalsIndex < 0) return entry;
+  const name = entry.slice(0, equalsIndex);
+  return `${name}=${expand(`Env ${name}`, entry.slice(equalsIndex + 1))}`;
 }
 
 function expandMount(mount: Mount, expand: Expander): Mount {

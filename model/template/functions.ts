@@ -1,7 +1,7 @@
 import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import { sprintf } from "./printf.ts";
-import { formatValue, outputTooLong, type Value } from "./value.ts";
+import { createOutputTooLongError, formatValue, type Value } from "./value.ts";
 
 type TemplateFunction = (...operands: readonly Value[]) => Value;
 export type Functions = Readonly<Record<string, TemplateFunction>>;
@@ -35,7 +35,7 @@ export const builtins: Functions = {
 /** Checks the length first, so that an oversized string is never allocated. */
 function joinStrings(separator: string, strings: readonly string[]): string {
   const length = strings.reduce((sum, text) => sum + text.length + separator.length, 0);
-  if (length - separator.length > limits.expandedLengthMax) throw outputTooLong();
+  if (length - separator.length > limits.expandedLengthMax) throw createOutputTooLongError();
   return strings.join(separator);
 }
 

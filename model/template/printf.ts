@@ -1,6 +1,6 @@
 import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
-import { formatValue, outputTooLong, type Value } from "./value.ts";
+import { createOutputTooLongError, formatValue, type Value } from "./value.ts";
 
 /** Implements Go's fmt.Sprintf for strings, integers and booleans. Throws TemplateError for other types. */
 export function sprintf(format: string, operands: readonly Value[]): string {
@@ -19,7 +19,7 @@ export function sprintf(format: string, operands: readonly Value[]): string {
         hasSign: typeof operand === "number",
       });
       length += text.length;
-      if (length > limits.expandedLengthMax) throw outputTooLong();
+      if (length > limits.expandedLengthMax) throw createOutputTooLongError();
       return text;
     },
   );

@@ -15,6 +15,6 @@ export function formatValue(value: Value): string {
 }
 
 /** Returns the error for template or function output that exceeds the length limit. */
-export function outputTooLong(): TemplateError {
+export function createOutputTooLongError(): TemplateError {
   return new TemplateError(`the result has more than ${limits.expandedLengthMax} characters`);
 }

@@ -14,8 +14,8 @@ const spanNames = ["hour", "day"] as const;
 /** The maximum number of tasks in a node's usage history. Above this limit, the tasks that exited first are removed. */
 export const maxSeries = 3_000;
 
-type Subject = Pick<PackedSeries, "task" | "service">;
-export type Series = Subject & Readonly<Record<Span, UsageTrack>>;
+type SeriesOwner = Pick<PackedSeries, "task" | "service">;
+export type Series = SeriesOwner & Readonly<Record<Span, UsageTrack>>;
 
 /** One day of resource usage for a host and its tasks. The node stores the history, and the leader keeps a copy. */
 export class UsageHistory {
@@ -26,16 +26,16 @@ export class UsageHistory {
   }
 
   /** Records the usage for the last complete minute before `now`. */
-  record(now: Instant, samples: readonly (Subject & { readonly usage: Usage })[]): void {
+  record(now: Instant, samples: readonly (SeriesOwner & { readonly usage: Usage })[]): void {
     this.expire(now);
     const minute = getStepNumber("hour", now - minuteMs);
-    const quarter = getStepNumber("day", now - minuteMs);
+    const quarterHourStep = getStepNumber("day", now - minuteMs);
     for (const entry of samples) {
       const { hour, day } = this.#getOrCreateSeries(entry);
       hour.set(minute, { usage: entry.usage, minutes: 1 });
-      const { usage: mean, minutes } = day.get(quarter) ?? { usage: entry.usage, minutes: 0 };
+      const { usage: mean, minutes } = day.get(quarterHourStep) ?? { usage: entry.usage, minutes: 0 };
       const usage = buildUsage((measure) => (mean[measure] * minutes + entry.usage[measure]) / (minutes + 1));
-      day.set(quarter, { usage, minutes: minutes + 1 });
+      day.set(quarterHourStep, { usage, minutes: minutes + 1 });
     }
     this.#evictOldest();
   }
@@ -43,10 +43,15 @@ export class UsageHistory {
   /** Returns all samples that may have been recorded at or after `since`. */
   pack(since: Instant): readonly PackedSeries[] {
     const minute = getStepNumber("hour", since - minuteMs);
-    const quarter = getStepNumber("day", since - minuteMs);
+    const quarterHourStep = getStepNumber("day", since - minuteMs);
     return [...this.#series.values()]
-      .filter(({ day }) => day.end > quarter)
-      .map(({ task, service, hour, day }) => ({ task, service, hour: hour.pack(minute), day: day.pack(quarter) }));
+      .filter(({ day }) => day.end > quarterHourStep)
+      .map(({ task, service, hour, day }) => ({
+        task,
+        service,
+        hour: hour.pack(minute),
+        day: day.pack(quarterHourStep),
+      }));
   }
 
   merge(now: Instant, packed: readonly PackedSeries[]): void {
@@ -74,7 +79,7 @@ export class UsageHistory {
     for (const { task } of latestFirst.slice(maxSeries)) this.#series.delete(task);
   }
 
-  #getOrCreateSeries({ task, service }: Subject): Series {
+  #getOrCreateSeries({ task, service }: SeriesOwner): Series {
     const series = this.#series.get(task) ?? { task, service, hour: new UsageTrack(), day: new UsageTrack() };
     this.#series.set(task, series);
     return series;

@@ -10,7 +10,7 @@ import type { Caller, Grant } from "../../model/cluster/access.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { rejectBrowserRequests, requireLocalName } from "./browser-guard.ts";
 import { verifyClientCertificate } from "./client-certificate.ts";
-import { type Credential, findGrant, getPeerCertificate, isSameCredential, takeToken } from "./credential.ts";
+import { type Credential, extractBearerToken, findGrant, getPeerCertificate, isSameCredential } from "./credential.ts";
 
 export interface ApiAuthenticatorOptions {
   readonly node: Pick<NodeBackend, "access" | "appliedRows" | "onCommit"> & {
@@ -54,7 +54,7 @@ export class ApiAuthenticator {
    * Caches the result of client certificate verification for each connection. The value is an admin caller if a trusted
    * CA signed the certificate, and undefined otherwise.
    */
-  readonly #admins = new WeakMap<Socket, Caller | undefined>();
+  readonly #adminCallerBySocket = new WeakMap<Socket, Caller | undefined>();
   #checkTimer: NodeJS.Timeout | undefined;
   /**
    * Incrementing this counter forces all grants to be verified again. The counter is incremented whenever there is no
@@ -77,7 +77,7 @@ export class ApiAuthenticator {
    */
   authenticate(request: IncomingMessage): Caller | Promise<Caller> {
     const { socket } = request;
-    const token = takeToken(request);
+    const token = extractBearerToken(request);
     if (token !== undefined) return this.#authenticateByGrant(socket, token);
     rejectBrowserRequests(request);
     const clientCertificate = getPeerCertificate(socket);
@@ -96,11 +96,14 @@ export class ApiAuthenticator {
   #authenticateByCa(socket: Socket, certificate: X509Certificate): Caller | undefined {
     const { authorities, clock } = this.#options;
     if (authorities.length === 0) return undefined;
-    if (!this.#admins.has(socket)) {
+    if (!this.#adminCallerBySocket.has(socket)) {
       const name = verifyClientCertificate(certificate, authorities, clock.now());
-      this.#admins.set(socket, name === undefined ? undefined : { name, role: "admin", ...getClientAddress(socket) });
+      this.#adminCallerBySocket.set(
+        socket,
+        name === undefined ? undefined : { name, role: "admin", ...getClientAddress(socket) },
+      );
     }
-    return this.#admins.get(socket);
+    return this.#adminCallerBySocket.get(socket);
   }
 
   #authenticateByGrant(socket: Socket, credential: Credential): Caller | Promise<Caller> {

@@ -14,7 +14,7 @@ export interface Credential {
  * Extracts the bearer token. Also removes the Authorization header, regardless of its scheme, so that the header is
  * never forwarded.
  */
-export function takeToken(request: IncomingMessage): Credential | undefined {
+export function extractBearerToken(request: IncomingMessage): Credential | undefined {
   const { authorization } = request.headers;
   if (authorization === undefined) return undefined;
   delete request.headers.authorization;

@@ -45,8 +45,8 @@ export function parseHost(request: HostRequest): Host {
 
 function parseTcp(text: string, request: HostRequest): TcpHost | undefined {
   const [, inBrackets, name = "", digits = ""] = /^(?:\[(.*)\]|([\w.-]*))(?::(\d*))?$/.exec(text) ?? ["", "?"];
-  const isAddress = inBrackets === undefined ? isIPv4(name) || !/^[\d.]+$/.test(name) : isIPv6(inBrackets);
-  if (!isAddress) return undefined;
+  const isValidHost = inBrackets === undefined ? isIPv4(name) || !/^[\d.]+$/.test(name) : isIPv6(inBrackets);
+  if (!isValidHost) return undefined;
   const port = digits === "" ? (request.hasTls ? tlsPort : plainPort) : Number(digits);
   if (port < 1 || port > 65_535) throw invalidHost(request, "must have a port between 1 and 65535");
   const hostPart = inBrackets ?? name.toLowerCase();

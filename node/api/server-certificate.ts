@@ -36,7 +36,7 @@ export interface ApiCertificateOptions {
 }
 
 /** A certificate signed by the swarm's CA, or the reason why none is available. */
-type Lookup = { readonly subject: ServerNames } & (
+type CertificateLookupResult = { readonly subject: ServerNames } & (
   | { readonly certificate: ServerCertificate }
   | { readonly certificate?: undefined; readonly reason: string }
 );
@@ -57,8 +57,8 @@ export class ApiCertificate {
   readonly #options: ApiCertificateOptions;
   #issuedCertificate: IssuedServerCertificate | undefined;
   #noticeCertificate: { readonly purpose: string; readonly certificate: ServerCertificate } | undefined;
-  #lastLookup: { readonly lookup: Lookup; readonly until: number } | undefined;
-  #pendingLookup: Promise<Lookup> | undefined;
+  #lastLookup: { readonly lookup: CertificateLookupResult; readonly until: number } | undefined;
+  #pendingLookup: Promise<CertificateLookupResult> | undefined;
   #retry = { failures: 0, at: 0 };
   #lastWarning: { readonly reason: string; readonly until: number } | undefined;
 
@@ -101,7 +101,7 @@ export class ApiCertificate {
     return relay ?? (await this.#getNoticeCertificate(lookup.reason, lookup.subject));
   }
 
-  #refresh(): Promise<Lookup> {
+  #refresh(): Promise<CertificateLookupResult> {
     this.#pendingLookup ??= this.#lookUpCertificate().then((lookup) => {
       this.#pendingLookup = undefined;
       this.#lastLookup = { lookup, until: this.#options.clock.monotonic() + lookupCacheMs };
@@ -111,7 +111,7 @@ export class ApiCertificate {
   }
 
   /** Never rejects. */
-  async #lookUpCertificate(): Promise<Lookup> {
+  async #lookUpCertificate(): Promise<CertificateLookupResult> {
     const { node, names } = this.#options;
     await node.waitUntilSettled();
     const { credentials } = node;

@@ -1,6 +1,6 @@
 import { createManagerCredentials } from "../../manager/io/rpc/trust.ts";
 import type { Logger } from "../log.ts";
-import type { ContainerNetworkKeeper, KeepContainers, StartWorker } from "../member/worker-handle.ts";
+import type { ContainerNetworkKeeper, StartContainerNetworkKeeper, StartWorker } from "../member/worker-handle.ts";
 import type { LockedIdentity } from "../state/identity.ts";
 import { moveWorkerDirectory } from "../state/worker-directory.ts";
 import type { MemoryCredentials } from "./memory-credentials.ts";
@@ -9,7 +9,7 @@ export interface LockedWorkerOptions {
   readonly stateDir: string;
   readonly memory: MemoryCredentials;
   readonly startWorker: StartWorker;
-  readonly keepContainers: KeepContainers;
+  readonly keepContainers: StartContainerNetworkKeeper;
   readonly log: Logger;
 }
 

@@ -10,7 +10,7 @@ export interface IssuedServerCertificate extends SignedServerCertificate {
   readonly purpose: string;
 }
 
-interface Entries {
+interface StoredCredentials {
   /** The certificate that the node's worker uses to open its session while the manager is locked. */
   readonly session: Credentials;
   /** The server certificate for the API's TCP listener. */
@@ -29,10 +29,10 @@ export class MemoryCredentials {
   }
 
   /** Reads a stored entry. Returns undefined after a reboot, which clears the tmpfs. */
-  read<Name extends keyof Entries>(name: Name): Entries[Name] | undefined {
+  read<Name extends keyof StoredCredentials>(name: Name): StoredCredentials[Name] | undefined {
     try {
       // The cast is safe because only write() creates this file.
-      return JSON.parse(readFileSync(this.#getPath(name), "utf8")) as Entries[Name];
+      return JSON.parse(readFileSync(this.#getPath(name), "utf8")) as StoredCredentials[Name];
     } catch (error) {
       if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
       throw error;
@@ -40,7 +40,7 @@ export class MemoryCredentials {
   }
 
   /** Returns false, and stores nothing, if the directory is not in a tmpfs. */
-  write<Name extends keyof Entries>(name: Name, entry: Entries[Name]): boolean {
+  write<Name extends keyof StoredCredentials>(name: Name, entry: StoredCredentials[Name]): boolean {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
     if (!isInMemory(this.#directory)) return false;
     const path = this.#getPath(name);
@@ -53,7 +53,7 @@ export class MemoryCredentials {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  #getPath(name: keyof Entries): string {
+  #getPath(name: keyof StoredCredentials): string {
     return join(this.#directory, `${name}.json`);
   }
 }

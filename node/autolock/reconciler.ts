@@ -10,7 +10,7 @@ import type { Logger } from "../log.ts";
 import type { DiskLock, Identity } from "../state/identity.ts";
 
 /** The manager whose state on disk is encrypted by autolock. */
-export interface LockedMember {
+export interface AutolockTarget {
   readonly identity: Identity;
   /**
    * Encrypts this manager's state with the given keys, and stores the other managers' addresses (`managers`). While
@@ -26,14 +26,14 @@ const pollMs = 50;
 
 /** Encrypts or decrypts a manager's on-disk state to match the cluster's autolock settings. */
 export class Autolock {
-  readonly #member: LockedMember;
+  readonly #member: AutolockTarget;
   readonly #log: Logger;
   readonly #stopSignal: AbortSignal;
   readonly #job = new CoalescedJob(() => this.#reconcile());
   #store: Rows | undefined;
   #unsubscribe: () => void = () => undefined;
 
-  constructor(member: LockedMember, log: Logger, stopSignal: AbortSignal) {
+  constructor(member: AutolockTarget, log: Logger, stopSignal: AbortSignal) {
     this.#member = member;
     this.#log = log;
     this.#stopSignal = stopSignal;
@@ -44,7 +44,7 @@ export class Autolock {
     this.#unsubscribe();
     this.#store = store;
     this.#unsubscribe = store.onCommit((changes) => {
-      if (changes.length === 0 || changes.some(affectsLock)) this.#scheduleReconcile();
+      if (changes.length === 0 || changes.some(affectsAutolock)) this.#scheduleReconcile();
     });
     this.#scheduleReconcile();
   }
@@ -96,13 +96,13 @@ export class Autolock {
     const { version } = cluster.meta;
     if (version < lock.version) return;
     const addresses = getManagerAddresses(state).map(({ address }) => address);
-    const isLocked = isSame(lock.unlockKeys, unlockKeys);
-    if (isLocked && (unlockKeys.length === 0 || isSame(managers.toSorted(), addresses.toSorted()))) return;
-    await this.#member.lockWith(isLocked ? lock : { unlockKeys, version }, addresses);
+    const usesCurrentKeys = isSame(lock.unlockKeys, unlockKeys);
+    if (usesCurrentKeys && (unlockKeys.length === 0 || isSame(managers.toSorted(), addresses.toSorted()))) return;
+    await this.#member.lockWith(usesCurrentKeys ? lock : { unlockKeys, version }, addresses);
   }
 }
 
-function affectsLock({ change, before }: CommittedChange): boolean {
+function affectsAutolock({ change, before }: CommittedChange): boolean {
   if (change.table === "cluster") return true;
   if (change.table !== "node") return false;
   // The casts are safe because both objects are from the node table.

@@ -29,8 +29,8 @@ const minRenewalIntervalMs = 1_000;
  * The maximum retry delay while the node has no valid certificate. The delay is limited because the node cannot operate
  * until the renewal succeeds.
  */
-const maxLockedOutRetryMs = 60_000;
-const freshCertificateMs = 60_000;
+const maxRetryWithoutCertificateMs = 60_000;
+const newCertificateMaxAgeMs = 60_000;
 
 /**
  * Renews this node's certificate in three cases: the renewal is due, a manager rejects the certificate, or the root CA
@@ -70,8 +70,8 @@ export class RenewalScheduler {
   onCertificateRejected(): void {
     // Do not renew a newly issued certificate. A manager rejects a new certificate only if the manager's clock is
     // wrong, so it would reject the next certificate too.
-    const isNew = this.#options.clock.monotonic() - this.#renewedAt < freshCertificateMs;
-    if (this.#isRejected || isNew) return;
+    const isNewlyIssued = this.#options.clock.monotonic() - this.#renewedAt < newCertificateMaxAgeMs;
+    if (this.#isRejected || isNewlyIssued) return;
     this.#isRejected = true;
     this.#wakeUp.abort();
   }
@@ -87,7 +87,7 @@ export class RenewalScheduler {
         await this.#sleepFor(Math.min(ms, hourMs));
         continue;
       }
-      const isLockedOut = this.#isRejected || !this.#isCurrent(certificate);
+      const lacksValidCertificate = this.#isRejected || !this.#isCurrent(certificate);
       this.#wakeUp = new AbortController();
       const desiredRoots = this.#desiredRoots;
       try {
@@ -108,7 +108,9 @@ export class RenewalScheduler {
           error: getErrorMessage(error),
           ...(clockSkew && { clocks: clockSkew }),
         });
-        await this.#sleepFor(Math.min(renewalRetryMs(failures - 1), isLockedOut ? maxLockedOutRetryMs : hourMs));
+        await this.#sleepFor(
+          Math.min(renewalRetryMs(failures - 1), lacksValidCertificate ? maxRetryWithoutCertificateMs : hourMs),
+        );
       }
     }
   }

@@ -120,14 +120,14 @@ export function parseProbeOutput(output: string): readonly UnmetRequirement[] {
   const lines = output.split("\n").map((line) => line.split(tab, 2));
   const results = new Map(lines.map(([name = "", text = ""]) => [name, text]));
   // A syntax error means that nft is too old, regardless of what the kernel supports.
-  const isNftOld = Object.keys(rules).some((name) => results.get(name)?.includes("syntax error") === true);
-  const missing = new Set([...results.keys(), ...(isNftOld ? ["nft"] : [])]);
+  const isNftOutdated = Object.keys(rules).some((name) => results.get(name)?.includes("syntax error") === true);
+  const unmetRequirementNames = new Set([...results.keys(), ...(isNftOutdated ? ["nft"] : [])]);
   const untestedRequirements = new Set([
-    ...(missing.has("ip") ? Object.keys(links) : []),
-    ...(missing.has("nft") ? Object.keys(rules) : []),
+    ...(unmetRequirementNames.has("ip") ? Object.keys(links) : []),
+    ...(unmetRequirementNames.has("nft") ? Object.keys(rules) : []),
   ]);
   return Object.entries(requirements)
-    .filter(([name]) => missing.has(name) && !untestedRequirements.has(name))
+    .filter(([name]) => unmetRequirementNames.has(name) && !untestedRequirements.has(name))
     .map(([name, { description, hint, isFatal }]) => {
       const found = name in commands ? results.get(`${name}-version`) || "none" : results.get("kernel");
       return { text: `this host is missing ${description}; found: ${found}; fix: ${hint}`, isFatal };

@@ -15,7 +15,7 @@ import type { IssuedIdentity } from "../certificates/enroll.ts";
 import { CertificateManager } from "../certificates/manager.ts";
 import { clampControlPlaneMss } from "../host/mss-clamp.ts";
 import type { Logger } from "../log.ts";
-import { type DiskLock, hasRaftLog, type Identity, statePaths } from "../state/identity.ts";
+import { type DiskLock, getStatePaths, hasRaftLog, type Identity } from "../state/identity.ts";
 import { IdentityStore } from "../state/identity-store.ts";
 import { newRaftIdentity, withNewRaftKey } from "../state/raft-identity.ts";
 import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directory.ts";
@@ -178,8 +178,8 @@ export class Member {
       listenAddress,
       onListening: (server) => clampControlPlaneMss(server, advertiseAddress),
       address: advertiseAddress,
-      directory: statePaths(stateDir).raft,
-      quorumAlertPath: statePaths(stateDir).quorumAlert,
+      directory: getStatePaths(stateDir).raft,
+      quorumAlertPath: getStatePaths(stateDir).quorumAlert,
       bootstrap,
       trust: this.trust,
       clock,
@@ -310,7 +310,7 @@ export class Member {
   }
 
   async #removeRaftLog(): Promise<void> {
-    await rm(statePaths(this.#options.stateDir).raft, { recursive: true, force: true });
+    await rm(getStatePaths(this.#options.stateDir).raft, { recursive: true, force: true });
   }
 
   /**

@@ -56,4 +56,4 @@ export interface ContainerNetworkKeeper {
   leave(): Promise<void>;
 }
 
-export type KeepContainers = (nodeId: NodeId) => Promise<ContainerNetworkKeeper>;
+export type StartContainerNetworkKeeper = (nodeId: NodeId) => Promise<ContainerNetworkKeeper>;

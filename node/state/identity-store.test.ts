@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { workerIdentity } from "../test/worker-identity.ts";
-import { type Identity, readIdentity, statePaths } from "./identity.ts";
+import { getStatePaths, type Identity, readIdentity } from "./identity.ts";
 import { IdentityStore } from "./identity-store.ts";
 
 let stateDir: string;
@@ -28,7 +28,7 @@ test("exposes an identity update only after it has been written to disk", async 
 });
 
 test("discards an update that cannot be written, and accepts later updates", async () => {
-  const path = statePaths(stateDir).identity;
+  const path = getStatePaths(stateDir).identity;
   mkdirSync(path);
   await expect(addManager("m1")).rejects.toThrow("failed to save");
   expect(store.current.managers).toEqual([]);

@@ -7,7 +7,7 @@ import { createDurableDirectory, syncDirectory } from "../../base/io/durable-dir
 import { getTemporaryPath, replaceFile } from "../../base/io/replace-file.ts";
 import { fingerprintUnlockKey, seal, unseal } from "../../manager/ca/io/seal.ts";
 import type { Role } from "../../model/node/node.ts";
-import { memoryDirectory } from "./memory-directory.ts";
+import { getMemoryDirectory } from "./memory-directory.ts";
 
 export interface RaftIdentity {
   readonly id: number;
@@ -100,7 +100,7 @@ function toStoredIdentity(identity: Identity): Identity | LockedIdentity {
 }
 
 /** Returns the paths inside a state directory. */
-export function statePaths(stateDir: string): {
+export function getStatePaths(stateDir: string): {
   readonly identity: string;
   readonly raft: string;
   readonly worker: string;
@@ -124,7 +124,7 @@ export function statePaths(stateDir: string): {
 
 /** Reads the identity from disk. Returns undefined if the node is not in a swarm. Throws if the file is invalid. */
 export async function readIdentity(stateDir: string): Promise<Identity | LockedIdentity | undefined> {
-  const path = statePaths(stateDir).identity;
+  const path = getStatePaths(stateDir).identity;
   try {
     // The cast matches the format that `writeIdentity` writes. The required fields are checked below.
     const identity = JSON.parse(await readFile(path, "utf8")) as Identity | LockedIdentity;
@@ -150,7 +150,7 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
  * the secret fields are also encrypted with the unlock key. Calls must not overlap.
  */
 export async function writeIdentity(stateDir: string, identity: Identity): Promise<void> {
-  const path = statePaths(stateDir).identity;
+  const path = getStatePaths(stateDir).identity;
   try {
     await createDurableDirectory(stateDir);
     await replaceFile(path, `${JSON.stringify(toStoredIdentity(identity), undefined, 2)}\n`);
@@ -161,7 +161,7 @@ export async function writeIdentity(stateDir: string, identity: Identity): Promi
 
 /** Whether the directory contains the log of a Raft member. */
 export async function hasRaftLog(stateDir: string): Promise<boolean> {
-  const names = await readdir(statePaths(stateDir).raft).catch((error: unknown) => {
+  const names = await readdir(getStatePaths(stateDir).raft).catch((error: unknown) => {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return [];
     throw error;
   });
@@ -173,14 +173,14 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
  * interrupted `swarm leave` can be repeated.
  */
 export async function removeState(stateDir: string): Promise<void> {
-  const { identity, raft, worker, formerWorker, images, quorumAlert } = statePaths(stateDir);
+  const { identity, raft, worker, formerWorker, images, quorumAlert } = getStatePaths(stateDir);
   const workerPaths = [
     join(images, "blobs"),
     join(images, "tmp"),
     worker,
     formerWorker,
-    memoryDirectory(stateDir, "worker"),
-    memoryDirectory(stateDir, "credentials"),
+    getMemoryDirectory(stateDir, "worker"),
+    getMemoryDirectory(stateDir, "credentials"),
   ];
   // Rename the Raft log directory before deleting it. Otherwise a crash could leave a partly deleted log, which would
   // prevent the manager from starting.

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
  * Returns a directory for data that must not be written to disk. The directory is under /run, which is usually a tmpfs.
  * Its name includes a hash of the state directory, so that several nodes can run on one host (for example in tests).
  */
-export function memoryDirectory(
+export function getMemoryDirectory(
   stateDir: string,
   name: "credentials" | "secrets" | "worker" | "wireguard" | "proxy",
 ): string {

@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createLogger } from "../log.ts";
-import { memoryDirectory } from "./memory-directory.ts";
+import { getMemoryDirectory } from "./memory-directory.ts";
 import { moveWorkerDirectory, type WorkerStorage } from "./worker-directory.ts";
 
 let stateDir: string;
@@ -24,7 +24,7 @@ let memory: string;
 beforeEach(() => {
   stateDir = mkdtempSync(join(tmpdir(), "skein-place-"));
   worker = join(stateDir, "worker");
-  memory = memoryDirectory(stateDir, "worker");
+  memory = getMemoryDirectory(stateDir, "worker");
   mkdirSync(join(worker, "configs", "tasks"), { recursive: true });
   writeFileSync(join(worker, "configs", "tasks", "motd"), "hello", { mode: 0o440 });
 });

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
 import { isInMemory } from "../../base/io/is-in-memory.ts";
 import type { Logger } from "../log.ts";
-import { statePaths } from "./identity.ts";
-import { memoryDirectory } from "./memory-directory.ts";
+import { getStatePaths } from "./identity.ts";
+import { getMemoryDirectory } from "./memory-directory.ts";
 
 export type WorkerStorage = "disk" | "memory";
 
@@ -19,7 +19,7 @@ export type WorkerStorage = "disk" | "memory";
 export async function moveWorkerDirectory(stateDir: string, storage: WorkerStorage, log: Logger): Promise<void> {
   try {
     await move(stateDir, storage);
-    if (storage === "disk" || isInMemory(memoryDirectory(stateDir, "worker"))) return;
+    if (storage === "disk" || isInMemory(getMemoryDirectory(stateDir, "worker"))) return;
     log.warn(
       "/run is not a tmpfs: task specs and configs stay unencrypted on this manager's disk, although autolock is enabled",
     );
@@ -31,8 +31,8 @@ export async function moveWorkerDirectory(stateDir: string, storage: WorkerStora
 
 /** Moves the directory. It is safe to call this again after an interrupted move. */
 async function move(stateDir: string, storage: WorkerStorage): Promise<void> {
-  const { worker, formerWorker: previous } = statePaths(stateDir);
-  const memory = memoryDirectory(stateDir, "worker");
+  const { worker, formerWorker: previous } = getStatePaths(stateDir);
+  const memory = getMemoryDirectory(stateDir, "worker");
   const next = `${previous}.next`;
   // The previous move was interrupted before the new directory was in place.
   if ((await detectStorage(worker)) === undefined && (await detectStorage(previous)) !== undefined)

@@ -23,8 +23,8 @@ export async function createSwarm(request: InitRequest, addresses: Addresses, op
   const spec = { ...request.spec, CAConfig: config };
   const subject = { nodeId: newId<"node">(random), clusterId: newId<"cluster">(random), role: "manager" } as const;
   const raft = newRaftIdentity();
-  const isLocked = request.spec.EncryptionConfig.AutoLockManagers;
-  const unlockKey = isLocked ? formatUnlockKey(random.bytes(unlockKeyBytes)) : undefined;
+  const isAutolockEnabled = request.spec.EncryptionConfig.AutoLockManagers;
+  const unlockKey = isAutolockEnabled ? formatUnlockKey(random.bytes(unlockKeyBytes)) : undefined;
   const identity: Identity = {
     ...subject,
     ...(await signOwnCertificate(subject, { rootCa: root, spec }, options)),
@@ -60,7 +60,7 @@ async function buildSeedCommand(
     defaultAddressPool,
     subnetSize,
     dataPathPort,
-    node: await describeFirstManager(identity, availability, options),
+    node: await buildFirstManagerJoinCommand(identity, availability, options),
   };
 }
 
@@ -68,7 +68,7 @@ async function buildSeedCommand(
  * Builds the join command for the first manager of a new or restored swarm. That manager has signed its own
  * certificate.
  */
-export async function describeFirstManager(
+export async function buildFirstManagerJoinCommand(
   identity: Identity,
   availability: InitRequest["availability"],
   { clock, describe }: NodeOptions,

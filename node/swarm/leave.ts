@@ -2,15 +2,16 @@ import { SkeinError } from "../../base/error.ts";
 import type { Manager } from "../../manager/io/manager.ts";
 
 /** Returns Docker's error for a manager that leaves without `--force`. */
-export function managerLeaveError(manager: Manager | undefined): SkeinError {
+export function createManagerLeaveError(manager: Manager | undefined): SkeinError {
   const intro = "You are attempting to leave the swarm on a node that is participating as a manager. ";
   const outro =
     "The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. " +
     "Use `--force` to suppress this message.";
   if (manager === undefined) return unavailable(`${intro}Doing so may lose the consensus of your cluster. ${outro}`);
   if (!manager.hasLeader) {
-    const noLeader = "The swarm does not have a leader, and leaving erases this manager's copy of the swarm state. ";
-    return unavailable(`${intro}${noLeader}${outro}`);
+    const noLeaderMessage =
+      "The swarm does not have a leader, and leaving erases this manager's copy of the swarm state. ";
+    return unavailable(`${intro}${noLeaderMessage}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
   // Check the node objects for full disks, because Raft does not show a follower that another manager's disk is full.
@@ -25,7 +26,7 @@ export function managerLeaveError(manager: Manager | undefined): SkeinError {
 }
 
 /** Returns Docker's error for a locked manager that leaves without `--force`. */
-export function lockedLeaveError(): SkeinError {
+export function createLockedLeaveError(): SkeinError {
   return unavailable("Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.");
 }
 

@@ -32,12 +32,12 @@ import { enroll } from "../certificates/enroll.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort } from "../host/address.ts";
 import { explainPortConflict } from "../host/port-conflict.ts";
 import { Member } from "../member/member.ts";
-import type { ContainerNetworkKeeper, KeepContainers } from "../member/worker-handle.ts";
+import type { ContainerNetworkKeeper, StartContainerNetworkKeeper } from "../member/worker-handle.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "../state/identity.ts";
-import { memoryDirectory } from "../state/memory-directory.ts";
+import { getMemoryDirectory } from "../state/memory-directory.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { chooseManagerAddress } from "./choose-remote.ts";
-import { lockedLeaveError, managerLeaveError } from "./leave.ts";
+import { createLockedLeaveError, createManagerLeaveError } from "./leave.ts";
 import { reconnect } from "./reconnect.ts";
 import { type NodeOptions, startMember, toAddressFields } from "./start-member.ts";
 
@@ -45,7 +45,7 @@ export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
   /** The tmpfs directory for the keys that a manager needs while it is locked. The default is under /run/skein. */
   readonly credentialsDir?: string;
   /** Keeps networking and DNS working for this node's containers while the manager is waiting for its unlock key. */
-  readonly keepContainers: KeepContainers;
+  readonly keepContainers: StartContainerNetworkKeeper;
 }
 
 type Membership =
@@ -78,7 +78,7 @@ export class SwarmNode implements NodeBackend {
     const onCommit: CommitListener = (changes) => {
       for (const listener of this.#commitListeners) listener(changes);
     };
-    this.memory = new MemoryCredentials(options.credentialsDir ?? memoryDirectory(options.stateDir, "credentials"));
+    this.memory = new MemoryCredentials(options.credentialsDir ?? getMemoryDirectory(options.stateDir, "credentials"));
     this.#options = { ...options, onCommit, memory: this.memory };
     this.#settled = this.#waitForFirstLeader();
   }
@@ -224,11 +224,11 @@ export class SwarmNode implements NodeBackend {
   async restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult> {
     await this.#resumed.promise;
     this.#requireNotInSwarm();
-    const { prepareRestore, startRestored } = await import("./restore.ts");
+    const { prepareRestore, startRestoredManager } = await import("./restore.ts");
     const preparedRestore = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
     // Check again that the node is not in a swarm, because uploading the backup may have taken a long time.
     this.#requireNotInSwarm();
-    await this.#changeMembership(signal, () => startRestored(preparedRestore, this.#options));
+    await this.#changeMembership(signal, () => startRestoredManager(preparedRestore, this.#options));
     await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
     return preparedRestore.result;
   }
@@ -265,9 +265,9 @@ export class SwarmNode implements NodeBackend {
   }
 
   #requireSafeToLeave(membership: Membership & { kind: "locked" | "member" }): void {
-    if (membership.kind === "locked") throw lockedLeaveError();
+    if (membership.kind === "locked") throw createLockedLeaveError();
     const { identity, manager } = membership.member;
-    if (identity.role === "manager") throw managerLeaveError(manager);
+    if (identity.role === "manager") throw createManagerLeaveError(manager);
   }
 
   /**

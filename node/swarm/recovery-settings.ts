@@ -71,8 +71,8 @@ export async function applySettings(
     }
     const node = assertPresent(leader.view().node(manager.self), "the recovered node");
     if (availability === undefined || availability === node.spec.Availability) return;
-    const changed = { ...node.spec, Availability: availability };
-    await leader.submit({ kind: "updateNode", id: node.id, version: node.meta.version, spec: changed }, signal);
+    const updatedNodeSpec = { ...node.spec, Availability: availability };
+    await leader.submit({ kind: "updateNode", id: node.id, version: node.meta.version, spec: updatedNodeSpec }, signal);
   } catch (error) {
     const fix = "set them with `swarm update` and `node update`";
     const reason = `recovered the swarm, but failed to apply the other flags: ${getErrorMessage(error)}; ${fix}`;

@@ -21,9 +21,9 @@ import { importSnapshot } from "../../raft/io/import-snapshot.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import type { Addresses } from "../host/address.ts";
 import { Member } from "../member/member.ts";
-import { type Identity, statePaths } from "../state/identity.ts";
+import { getStatePaths, type Identity } from "../state/identity.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
-import { describeFirstManager } from "./create.ts";
+import { buildFirstManagerJoinCommand } from "./create.ts";
 import { type NodeOptions, newId, startMember, toAddressFields } from "./start-member.ts";
 
 /**
@@ -31,7 +31,7 @@ import { type NodeOptions, newId, startMember, toAddressFields } from "./start-m
  * clients and nodes may still hold versions that were issued after the backup was taken. The gap ensures that those
  * versions are lower than all new versions.
  */
-const indexGap = 1_000_000_000;
+const restoreRaftIndexGap = 1_000_000_000;
 
 export interface PreparedRestore {
   readonly identity: Identity;
@@ -63,7 +63,7 @@ export async function prepareRestore(
     raft,
     ...(unlockKeys.length > 0 && { lock: { unlockKeys, version: cluster.meta.version } }),
   };
-  const { manager, ...node } = await describeFirstManager(identity, request.availability, options);
+  const { manager, ...node } = await buildFirstManagerJoinCommand(identity, request.availability, options);
   const result = buildResult(state, { request, node, address: manager.address });
   const draft = createDraft(state);
   const context = {
@@ -73,7 +73,7 @@ export async function prepareRestore(
   };
   const command = { kind: "restoreBackup", node, manager, backupCreatedAt: request.header.createdAt } as const;
   execute(draft, { ...command, by: "an admin of that node" }, context);
-  apply(state, { index: state.index + indexGap, nowMs: context.now, changes: draft.changes() });
+  apply(state, { index: state.index + restoreRaftIndexGap, nowMs: context.now, changes: draft.changes() });
   return { identity, store, result };
 }
 
@@ -81,12 +81,15 @@ export async function prepareRestore(
  * Writes the identity last. If the process crashes before the identity is written, the next start removes the Raft
  * directory.
  */
-export async function startRestored({ identity, store }: PreparedRestore, options: NodeOptions): Promise<Member> {
+export async function startRestoredManager(
+  { identity, store }: PreparedRestore,
+  options: NodeOptions,
+): Promise<Member> {
   const { id, key } = assertPresent(identity.raft, "a manager's Raft ID");
   await importSnapshot({
     id,
     address: identity.advertiseAddress,
-    directory: statePaths(options.stateDir).raft,
+    directory: getStatePaths(options.stateDir).raft,
     encryptionKey: Buffer.from(key, "base64"),
     index: store.state.index,
     stateMachine: store,

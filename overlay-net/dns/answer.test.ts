@@ -2,7 +2,7 @@ import { type DecodedPacket, decode, encode, type OptAnswer } from "dns-packet";
 import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
-import { encodeResponse, getForwardingDenial, type ResponseOptions, resolveClusterName } from "./answer.ts";
+import { encodeResponse, getForwardingDeniedResponse, type ResponseOptions, resolveClusterName } from "./answer.ts";
 import { parseQuery } from "./message.ts";
 import type { Zone } from "./zone.ts";
 
@@ -95,11 +95,11 @@ describe("external names", () => {
     ["refuses a client on the host's network", "192.0.2.1", "refused"],
   ])("%s", (_, client, code) => {
     expect(resolveClusterName(zone, client, { name: "example.org", type: 1 })).toBeUndefined();
-    expect(getForwardingDenial(zone, client, () => false)?.code).toBe(code);
+    expect(getForwardingDeniedResponse(zone, client, () => false)?.code).toBe(code);
   });
 
   test("forwards queries from a container that is on both an internal network and the default bridge", () => {
-    expect(getForwardingDenial(zone, "10.200.1.11", (client) => client === "10.200.1.11")).toBeUndefined();
+    expect(getForwardingDeniedResponse(zone, "10.200.1.11", (client) => client === "10.200.1.11")).toBeUndefined();
   });
 
   test("resolves cluster names but no external names on internal networks", () => {

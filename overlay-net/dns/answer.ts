@@ -51,7 +51,7 @@ export function resolveClusterName(
  * If the client's external queries must not be forwarded, returns the response to send instead. Otherwise returns
  * undefined. The callback reports whether a container is also on a non-Skein network.
  */
-export function getForwardingDenial(
+export function getForwardingDeniedResponse(
   zone: Zone,
   client: string,
   hasOtherEgress: (client: string) => boolean,

@@ -33,7 +33,7 @@ const thresholds = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
 const penaltyMs = 60_000;
 
 interface Penalty {
-  readonly recordOvertaken: number;
+  readonly overtakenCount: number;
   readonly isSilent: boolean;
   readonly until: number;
 }
@@ -47,7 +47,7 @@ export class NameserverHealth {
 
   isSlow(server: string, now: number): boolean {
     const penalty = this.#getPenalty(server, now);
-    return penalty !== undefined && (penalty.isSilent || penalty.recordOvertaken >= thresholds.overtakenMax);
+    return penalty !== undefined && (penalty.isSilent || penalty.overtakenCount >= thresholds.overtakenMax);
   }
 
   isSilent(server: string, now: number): boolean {
@@ -63,7 +63,7 @@ export class NameserverHealth {
   recordOvertaken(server: string, waitedMs: number, now: number): void {
     const before = this.#getPenalty(server, now);
     this.#penalties.set(server, {
-      recordOvertaken: (before?.recordOvertaken ?? 0) + 1,
+      overtakenCount: (before?.overtakenCount ?? 0) + 1,
       isSilent: before?.isSilent === true || waitedMs >= thresholds.silentMs,
       until: now + penaltyMs,
     });
@@ -163,8 +163,11 @@ export class QueryScheduler {
   #mayOverrideNxdomain({ server }: Attempt, now: number): boolean {
     if (this.#denial === undefined) return true;
     if (this.#health.isSilent(server, now)) return false;
-    const isEarlier = this.#attempts.findIndex((candidate) => candidate.server === server) < this.#denial.index;
-    return isEarlier || (now - this.#denial.at < nxdomainGraceMs && !this.#health.isSlow(server, now));
+    const isListedBeforeDenyingServer =
+      this.#attempts.findIndex((candidate) => candidate.server === server) < this.#denial.index;
+    return (
+      isListedBeforeDenyingServer || (now - this.#denial.at < nxdomainGraceMs && !this.#health.isSlow(server, now))
+    );
   }
 
   #wakeInMs(now: number): number | undefined {

@@ -22,7 +22,7 @@ const optionLimits = { attempts: 5, timeoutS: 30 } as const;
 const systemdStub = "127.0.0.53";
 
 /** The nameservers that Docker gives to containers if the host has no nameservers. */
-export const dockerFallback = ["8.8.8.8", "8.8.4.4"] as const;
+export const dockerDefaultNameservers = ["8.8.8.8", "8.8.4.4"] as const;
 
 /** Accepts any syntax that the C library or Docker accepts, including trailing comments and arbitrary whitespace. */
 export function parseResolvConf(text: string): ResolvConf {

@@ -20,8 +20,8 @@ export interface SelfRecord {
 /** Returns undefined if the task is stopping, must pass a health check first, or represents a standalone container. */
 export function getSelfRecord({ serviceId, spec, desiredState, attachments }: TaskItem): SelfRecord | undefined {
   const [test = "NONE"] = spec.ContainerSpec.Healthcheck?.Test ?? [];
-  const isStarting = desiredState === "running" || desiredState === "complete";
-  if (!isStarting || test !== "NONE" || spec.Runtime === "attachment") return undefined;
+  const isDesiredRunning = desiredState === "running" || desiredState === "complete";
+  if (!isDesiredRunning || test !== "NONE" || spec.Runtime === "attachment") return undefined;
   const addresses = attachments.map(({ networkId, address }) => [networkId, stripPrefixLength(address)] as const);
   return { serviceId, addresses: Object.fromEntries(addresses) };
 }

@@ -16,8 +16,8 @@ export function classifyResponse(reply: Uint8Array, protocol: "udp" | "tcp"): Dn
   // Over UDP, the client receives the truncated response and retries over TCP. Over TCP, the response must be complete.
   if ((flags & flag.truncated) !== 0) return protocol === "udp" ? "answer" : "failure";
   // An empty response is treated as a failure if the server is neither recursive nor authoritative.
-  const isAnswer = answers > 0 || (flags & (flag.authoritative | flag.recursionAvailable)) !== 0;
-  return isAnswer ? "answer" : "failure";
+  const isUsableAnswer = answers > 0 || (flags & (flag.authoritative | flag.recursionAvailable)) !== 0;
+  return isUsableAnswer ? "answer" : "failure";
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import { driverName, getContainerNetworking } from "../container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane, getVxlanInnerMtu } from "../desired-state.ts";
 import { NameserverHealth } from "../dns/nameserver-order.ts";
-import { dockerFallback } from "../dns/resolv-conf.ts";
+import { dockerDefaultNameservers } from "../dns/resolv-conf.ts";
 import { buildZone, type Zone } from "../dns/zone.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
 import { raiseMeshMtuForIpv6 } from "../mesh/ipv6.ts";
@@ -24,7 +24,7 @@ import { Endpoints } from "./driver/endpoints.ts";
 import { removeEngineNetworks } from "./driver/engine-networks.ts";
 import { createIpamDriver } from "./driver/ipam-driver.ts";
 import { createNetworkDriver } from "./driver/network-driver.ts";
-import { withOtherRoutes } from "./driver/other-routes.ts";
+import { markTasksWithOtherRoutes } from "./driver/other-routes.ts";
 import { listenAsPlugin } from "./driver/plugin-server.ts";
 import { recoverEndpoints } from "./driver/recover-endpoints.ts";
 import { removeEndpointLinks, removeStaleEndpoints } from "./driver/stale-endpoints.ts";
@@ -100,7 +100,7 @@ export interface DataPlane {
   teardown(): Promise<void>;
 }
 
-const parallelMax = 4;
+const maxConcurrency = 4;
 
 export function createDataPlane(options: DataPlaneOptions): DataPlane {
   return new KernelDataPlane(options);
@@ -210,7 +210,7 @@ class KernelDataPlane implements DataPlane {
     });
     this.#resolver = new Resolver({
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
-      fallback: dockerFallback,
+      fallback: dockerDefaultNameservers,
       health: new NameserverHealth(),
       isSkeinResolver: (address) => this.#isMesh(address),
       zone: () => this.#zone,
@@ -329,7 +329,7 @@ class KernelDataPlane implements DataPlane {
     const assigned = this.#computeDesired(mtu);
     if (assigned === undefined) return;
     this.#drift.markApplying();
-    const reachable = this.#prober.filterUnresponsive(withOtherRoutes(assigned, this.#store));
+    const reachable = this.#prober.filterUnresponsive(markTasksWithOtherRoutes(assigned, this.#store));
     const { self } = reachable;
     // Update DNS first. It needs no kernel changes, and after a restart the tasks are already sending queries.
     this.#zone = Promise.resolve(buildZone(reachable));
@@ -374,16 +374,17 @@ class KernelDataPlane implements DataPlane {
   }
 
   async #applyOverlays(desired: DesiredDataPlane): Promise<void> {
-    await runInParallel([...desired.networks.values()], parallelMax, async (network) => {
+    await runInParallel([...desired.networks.values()], maxConcurrency, async (network) => {
       const overlay = this.#overlays.get(network.id);
       await overlay.ensure(network, desired.self);
       await overlay.setRemotes(network.remotes);
     });
     // Includes networks that are no longer assigned but still have containers attached.
-    const used = new Map(
+    const networksInUse = new Map(
       [...this.#store.endpoints.values()].map(({ network }) => [network, this.#store.network(network)]),
     );
-    for (const network of used.values()) if (network?.kind === "overlay") await this.#endpoints.setMappings(network);
+    for (const network of networksInUse.values())
+      if (network?.kind === "overlay") await this.#endpoints.setMappings(network);
   }
 
   async #removeUnusedOverlays(): Promise<void> {

@@ -12,9 +12,9 @@ const pollMs = 1_000;
 /** Idle nodes poll less often, because wakeups account for most of their CPU time. */
 const idle = { afterMs: 30_000, pollMs: 2_000 } as const;
 /** The interval between full checks while no changes are detected. */
-const fullCheckMs = 60_000;
+const fullCheckIntervalMs = 60_000;
 /** How long repairs may keep failing before the node reports loss of connectivity. */
-const connectivityLossMs = 20_000;
+const connectivityLossTimeoutMs = 20_000;
 
 /** The data plane operations that the monitor schedules. */
 export interface DriftTarget {
@@ -105,10 +105,11 @@ export class DriftMonitor {
     const changes = await this.#target.poll();
     if (changes === undefined) return;
     const now = performance.now();
-    const isStale = this.#lastFullCheckAt === undefined || now - this.#lastFullCheckAt >= fullCheckMs;
-    const isDue = changes.network || changes.rules || isStale;
-    if (isDue || changes.sysctls) this.#target.repairSysctls();
-    if (!isDue) return;
+    const isLastFullCheckTooOld =
+      this.#lastFullCheckAt === undefined || now - this.#lastFullCheckAt >= fullCheckIntervalMs;
+    const isFullCheckDue = changes.network || changes.rules || isLastFullCheckTooOld;
+    if (isFullCheckDue || changes.sysctls) this.#target.repairSysctls();
+    if (!isFullCheckDue) return;
     this.#lastFullCheckAt = undefined;
     await this.#target.runFullCheck(changes);
     this.#lastFullCheckAt = now;
@@ -121,7 +122,7 @@ export class DriftMonitor {
     // apply() instead.
     if (this.#target.assignments() !== this.#lastApplied) return;
     this.#failingSince ??= performance.now();
-    if (performance.now() - this.#failingSince >= connectivityLossMs)
+    if (performance.now() - this.#failingSince >= connectivityLossTimeoutMs)
       this.#onConnectivityChange(getErrorMessage(error));
   }
 }

@@ -19,6 +19,6 @@ export async function runInParallel<Item>(
 /** Waits until all promises have settled, then rejects with the first failure, if any. */
 export async function awaitAll(promises: readonly Promise<unknown>[]): Promise<void> {
   const results = await Promise.allSettled(promises);
-  const failed = results.find((result) => result.status === "rejected");
-  if (failed !== undefined) throw failed.reason;
+  const firstRejection = results.find((result) => result.status === "rejected");
+  if (firstRejection !== undefined) throw firstRejection.reason;
 }

@@ -12,7 +12,7 @@ import { computeDesiredState, type DesiredDataPlane } from "../desired-state.ts"
 import { needsIpv6Routing, raiseMeshMtuForIpv6 } from "../mesh/ipv6.ts";
 import { getRelayedPorts } from "../mesh/relayed-ports.ts";
 import { buildHostRules6 } from "../nft/host-rules6.ts";
-import { createIpv6Mapper, mapToIpv4, toMesh6 } from "./dual-stack.ts";
+import { createIpv6Mapper, mapToIpv4, toIpv6MeshAddress } from "./dual-stack.ts";
 
 const self: SelfItem = {
   kind: "self",
@@ -109,7 +109,7 @@ test.each<[Partial<PortItem>, string, readonly string[]]>([
         { ...self, dataPathAddress },
         { ...port, ...overrides },
       ]),
-      () => [...all, toMesh6("10.200.1.1")],
+      () => [...all, toIpv6MeshAddress("10.200.1.1")],
     );
     expect(relayed.map(({ address }) => address)).toEqual(addresses);
   },

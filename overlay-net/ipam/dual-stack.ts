@@ -62,14 +62,14 @@ export const meshSubnet6 = "fd73:6b65:696e::/96";
 const meshBase = parseAddress6(stripPrefixLength(meshSubnet6));
 
 /** Returns the IPv6 counterpart of a mesh address or subnet. */
-export function toMesh6(block: string): string {
+export function toIpv6MeshAddress(block: string): string {
   const [address = "", prefix] = block.split("/");
   const ipv6Address = formatAddress6(meshBase + BigInt(parseAddress(address)));
   return prefix === undefined ? ipv6Address : `${ipv6Address}/${96 + Number(prefix)}`;
 }
 
 /** Returns whether an IPv6 address or subnet (in canonical form) belongs to the mesh. */
-export function isOnMesh6(block: string): boolean {
+export function isIpv6MeshAddress(block: string): boolean {
   return block.startsWith(stripPrefixLength(meshSubnet6));
 }
 

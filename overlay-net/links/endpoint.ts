@@ -1,6 +1,6 @@
 import { deriveMac } from "../../base/ip/ipv4.ts";
 import type { KernelChange } from "../netlink/change.ts";
-import { gatewayGroup, getGatewayMac, linkNames } from "./names.ts";
+import { gatewayInterfaceGroup, getGatewayMac, linkNames } from "./names.ts";
 
 export interface Endpoint {
   readonly endpointId: string;
@@ -51,7 +51,7 @@ export function planGatewayEndpoint(
       link,
       mac: getGatewayMac(nodeIndex),
       mtu,
-      group: gatewayGroup,
+      group: gatewayInterfaceGroup,
       peer: { link: linkNames.container(endpointId), mac, mtu },
     },
     ...planGatewayRoute({ endpointId, address }),

@@ -22,7 +22,7 @@ export const linkNames = {
 } as const;
 
 /** The interface group of all gateway endpoints. A rule can use this group to match every local task at once. */
-export const gatewayGroup = 77;
+export const gatewayInterfaceGroup = 77;
 
 /**
  * Returns the locally administered MAC address of an overlay's bridge on a node. Without an explicit address, the

@@ -65,14 +65,14 @@ test("ignores entries that the kernel created", () => {
   const [bridge, vxlan, port] = ["br0", "vx0", "skp0123456789ab"].map((name, index) => ({
     ...{ name, index: index + 1, mac: `9a:00:00:00:00:0${index}`, mtu: 1_450, isUp: true, kind: "" },
   }));
-  const row = { address: undefined, isPermanent: false, isStatic: true, isOfMaster: true };
+  const row = { address: undefined, isPermanent: false, isStatic: true, belongsToBridge: true };
   const forwarding = [
     { ...row, link: 2, mac: "9a:00:00:00:00:01", isPermanent: true, isStatic: false },
-    { ...row, link: 2, mac: one.mac, address: one.tunnel, isOfMaster: false },
+    { ...row, link: 2, mac: one.mac, address: one.tunnel, belongsToBridge: false },
     { ...row, link: 2, mac: one.mac },
     { ...row, link: 3, mac: "02:42:0a:00:01:09" },
   ];
-  const neighbour = { ...row, link: 1, isStatic: false, isOfMaster: false };
+  const neighbour = { ...row, link: 1, isStatic: false, belongsToBridge: false };
   const neighbours = [
     { ...neighbour, address: one.address, mac: one.mac, isPermanent: true },
     { ...neighbour, address: "10.0.1.9", mac: "02:42:0a:00:01:09" }, // The entry of a local task. The kernel learned it through ARP.

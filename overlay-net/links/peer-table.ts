@@ -82,7 +82,7 @@ export function observePeerTable(
   const tunnels = vxlanEntries.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
   // Select only static entries, because Skein added those. This excludes the permanent entry that the bridge itself
   // adds for the VXLAN's MAC address.
-  const bridgeEntries = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
+  const bridgeEntries = vxlanEntries.filter(({ belongsToBridge, isStatic }) => belongsToBridge && isStatic);
   const permanentNeighbours = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
   return {
     neighbours: new Map(

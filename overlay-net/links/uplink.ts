@@ -1,12 +1,12 @@
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
 import type { SelfItem } from "../../model/task/assignment.ts";
-import { getNextHop6, toMesh6 } from "../ipam/dual-stack.ts";
+import { getNextHop6, toIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import type { Link } from "../netlink/observed.ts";
 import { formatElements, replaceTable } from "../nft/builders.ts";
 import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "../nft/script.ts";
-import { gatewayGroup, getGatewayMac, getUplinkMac, linkNames } from "./names.ts";
+import { gatewayInterfaceGroup, getGatewayMac, getUplinkMac, linkNames } from "./names.ts";
 import { planMtuChange } from "./vxlan.ts";
 
 /*
@@ -38,7 +38,7 @@ export function withIpv6Mappings(mappings: readonly AddressMapping[]): readonly 
   return [
     ...mappings,
     ...mappings.flatMap(({ mesh, ipv6Address: address }) =>
-      address === undefined ? [] : [{ mesh: toMesh6(mesh), address }],
+      address === undefined ? [] : [{ mesh: toIpv6MeshAddress(mesh), address }],
     ),
   ];
 }
@@ -70,7 +70,7 @@ export function planUplinkSetup(
   return {
     host: [
       ...(current === undefined ? [] : [{ do: "deleteLink", link } as const]),
-      { do: "addVeth", link, mac, mtu, group: gatewayGroup, peer },
+      { do: "addVeth", link, mac, mtu, group: gatewayInterfaceGroup, peer },
       { do: "up", link },
     ],
     namespace: [

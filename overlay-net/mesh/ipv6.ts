@@ -2,7 +2,7 @@ import { getFamily } from "../../base/ip/address.ts";
 import { minIpv6Mtu } from "../../model/network/addressing.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
-import { getNextHop6, isOnMesh6, meshSubnet6, toMesh6 } from "../ipam/dual-stack.ts";
+import { getNextHop6, isIpv6MeshAddress, meshSubnet6, toIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
 import { getMeshMac, linkNames } from "../links/names.ts";
 import type { KernelChange } from "../netlink/change.ts";
@@ -31,7 +31,7 @@ export function getDirectIpv6Ports(ports: readonly PortItem[]): readonly PortIte
   return ports.flatMap((port) => {
     if (port.ipv6 !== "direct") return [];
     const backends = port.backends.flatMap((backend) =>
-      backend.hasIpv6 ? [{ ...backend, address: toMesh6(backend.address) }] : [],
+      backend.hasIpv6 ? [{ ...backend, address: toIpv6MeshAddress(backend.address) }] : [],
     );
     return backends.length === 0 ? [] : [{ ...port, backends }];
   });
@@ -39,7 +39,7 @@ export function getDirectIpv6Ports(ports: readonly PortItem[]): readonly PortIte
 
 /** The node's own IPv6 address on the mesh. */
 export function getNodeAddress6({ meshPool, slice }: Pick<DesiredDataPlane["self"], "meshPool" | "slice">): string {
-  return toMesh6(getNodeGateway(meshPool, slice));
+  return toIpv6MeshAddress(getNodeGateway(meshPool, slice));
 }
 
 const link = linkNames.mesh;
@@ -55,13 +55,17 @@ export interface ObservedMesh6 extends ObservedMesh {
  */
 export function planMeshSetup6({ self, peers }: DesiredDataPlane, observed: ObservedMesh6): readonly KernelChange[] {
   const macs = new Map(peers.map(({ slice }) => [getNextHop6(slice), getMeshMac(slice)]));
-  const hops = new Map(peers.map(({ slice }) => [toMesh6(getNodeSubnet(self.meshPool, slice)), getNextHop6(slice)]));
+  const hops = new Map(
+    peers.map(({ slice }) => [toIpv6MeshAddress(getNodeSubnet(self.meshPool, slice)), getNextHop6(slice)]),
+  );
   const neighbours = new Set(
     observed.neighbours.flatMap(({ address = "", mac, isPermanent, link: index }) =>
       isPermanent && index === observed.link?.index && getFamily(address) === 6 && mac !== legacyMac ? [address] : [],
     ),
   );
-  const routes = new Set(observed.routes.flatMap(({ to, via }) => (via !== undefined && isOnMesh6(to) ? [to] : [])));
+  const routes = new Set(
+    observed.routes.flatMap(({ to, via }) => (via !== undefined && isIpv6MeshAddress(to) ? [to] : [])),
+  );
   const changes: KernelChange[] = [];
   if (!observed.hasAddress) changes.push({ do: "addAddress", link, address: `${getNodeAddress6(self)}/128` });
   for (const to of routes) if (!hops.has(to)) changes.push({ do: "deleteRoute", to, link });

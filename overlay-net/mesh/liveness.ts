@@ -5,19 +5,19 @@ import { getNodeGateway } from "../ipam/node-index.ts";
 import { getTunnelAddress } from "../wireguard/tunnel.ts";
 
 /** Liveness probe intervals. */
-const times = {
+const probeIntervals = {
   /** The probe interval for a responsive node. The interval grows with the cluster size to keep the probe rate low. */
-  healthyMs: 10_000,
-  healthyMsPerNode: 50,
+  responsiveIntervalMs: 10_000,
+  responsiveExtraMsPerNode: 50,
   /** The interval for an unresponsive node. */
-  silentMs: 500,
+  unresponsiveIntervalMs: 500,
 } as const;
 /**
  * A node is considered unresponsive after this many consecutive missed probes. With 10% packet loss in each direction,
  * one in five probes fails, so the chance of eight failures in a row is about two in a million.
  */
 const maxMissedProbes = 8;
-const inFlightProbesMax = 32;
+const maxInFlightProbes = 32;
 
 interface ProbeState {
   dueAt: MonotonicTime;
@@ -48,38 +48,47 @@ export class LivenessTracker {
    * flight.
    */
   get wakeAt(): MonotonicTime | undefined {
-    const idle = [...this.#nodes.values()].filter(({ isInFlight }) => !isInFlight);
-    const isFull = this.#nodes.size - idle.length >= inFlightProbesMax;
-    return isFull || idle.length === 0 ? undefined : Math.min(...idle.map(({ dueAt }) => dueAt));
+    const nodesWithoutPendingProbe = [...this.#nodes.values()].filter(({ isInFlight }) => !isInFlight);
+    const isInFlightLimitReached = this.#nodes.size - nodesWithoutPendingProbe.length >= maxInFlightProbes;
+    return isInFlightLimitReached || nodesWithoutPendingProbe.length === 0
+      ? undefined
+      : Math.min(...nodesWithoutPendingProbe.map(({ dueAt }) => dueAt));
   }
 
   /** Returns the nodes to probe now. The caller must report each result with `answered`, `missed` or `failed`. */
   takeDueProbes(now: MonotonicTime): readonly number[] {
-    const open = [...this.#nodes.values()].filter(({ isInFlight }) => isInFlight).length;
+    const inFlightProbeCount = [...this.#nodes.values()].filter(({ isInFlight }) => isInFlight).length;
     // Also include nodes whose probe is due soon, so that the process wakes up only once for all of them.
-    const due = [...this.#nodes].filter(([, node]) => !node.isInFlight && node.dueAt <= now + times.silentMs / 2);
-    const next = due.sort(([, left], [, right]) => left.dueAt - right.dueAt).slice(0, inFlightProbesMax - open);
+    const dueNodes = [...this.#nodes].filter(
+      ([, node]) => !node.isInFlight && node.dueAt <= now + probeIntervals.unresponsiveIntervalMs / 2,
+    );
+    const next = dueNodes
+      .sort(([, left], [, right]) => left.dueAt - right.dueAt)
+      .slice(0, maxInFlightProbes - inFlightProbeCount);
     for (const [, node] of next) node.isInFlight = true;
     return next.map(([nodeIndex]) => nodeIndex);
   }
 
   answered(nodeIndex: number, now: MonotonicTime): void {
-    this.#recordResult(nodeIndex, { misses: 0, dueAt: now + this.#healthyMs });
+    this.#recordResult(nodeIndex, { misses: 0, dueAt: now + this.#responsiveIntervalMs });
   }
 
   /** Records a probe timeout. The node is probed again immediately, or after a delay if it is already unresponsive. */
   missed(nodeIndex: number, now: MonotonicTime): void {
     const misses = Math.min((this.#nodes.get(nodeIndex)?.misses ?? 0) + 1, maxMissedProbes);
-    this.#recordResult(nodeIndex, { misses, dueAt: misses < maxMissedProbes ? now : now + times.silentMs });
+    this.#recordResult(nodeIndex, {
+      misses,
+      dueAt: misses < maxMissedProbes ? now : now + probeIntervals.unresponsiveIntervalMs,
+    });
   }
 
   /** Records that a probe could not be sent. Such a failure does not affect the node's health status. */
   failed(nodeIndex: number, now: MonotonicTime): void {
-    this.#recordResult(nodeIndex, { dueAt: now + times.silentMs });
+    this.#recordResult(nodeIndex, { dueAt: now + probeIntervals.unresponsiveIntervalMs });
   }
 
-  get #healthyMs(): number {
-    return Math.max(times.healthyMs, this.#nodes.size * times.healthyMsPerNode);
+  get #responsiveIntervalMs(): number {
+    return Math.max(probeIntervals.responsiveIntervalMs, this.#nodes.size * probeIntervals.responsiveExtraMsPerNode);
   }
 
   #recordResult(nodeIndex: number, change: Partial<ProbeState>): void {

@@ -2,7 +2,7 @@ import { getFamily } from "../../base/ip/address.ts";
 import { contains6, parseAddress6, parseInterface6 } from "../../base/ip/ipv6.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
-import { isOnMesh6 } from "../ipam/dual-stack.ts";
+import { isIpv6MeshAddress } from "../ipam/dual-stack.ts";
 
 /**
  * A published port on one of this node's IPv6 addresses. skeind accepts clients on this port and proxies them to a task
@@ -27,7 +27,7 @@ export function getRelayedPorts(
     return isIpv6Configured && protocol !== "sctp";
   });
   if (candidates.length === 0) return [];
-  const addresses = [...new Set(listAddresses())].filter((address) => !isOnMesh6(address));
+  const addresses = [...new Set(listAddresses())].filter((address) => !isIpv6MeshAddress(address));
   return candidates.flatMap((port) => {
     if (port.backends.length === 0) return [];
     return addresses

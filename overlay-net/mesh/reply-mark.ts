@@ -10,7 +10,7 @@ const tag = 0x40000000;
  * The top five bits of a mark's node index field have this value for the first 256 nodes. In most clusters, marks
  * therefore start with 0x5c.
  */
-const firstBlock = 0x1c;
+const firstNodeBlockMarkBits = 0x1c;
 
 const mask = 0xe0000000;
 
@@ -24,7 +24,7 @@ export const replyMarkBits = { tag, tagMask: mask, nodeMask: 0xffff0000 } as con
 
 /** Returns the mark for connections that entered through the node with this index. */
 export function getNodeMark(nodeIndex: number): number {
-  const block = (firstBlock + (nodeIndex >>> 8)) & 31;
+  const block = (firstNodeBlockMarkBits + (nodeIndex >>> 8)) & 31;
   return tag + block * 0x1000000 + (nodeIndex & 255) * 0x10000;
 }
 

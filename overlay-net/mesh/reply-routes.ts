@@ -22,7 +22,7 @@ const priorities = { skip: 5_078, reversePath: 5_079, peer: 5_080, end: 5_081 } 
 const [mainTable, firstTable] = [254, 50_770_000];
 
 const { tag, tagMask, nodeMask } = replyMarkBits;
-const endRule: MarkRule = { priority: priorities.end, mark: tag, mask: tagMask, isBlackhole: true };
+const finalBlackholeRule: MarkRule = { priority: priorities.end, mark: tag, mask: tagMask, isBlackhole: true };
 const reversePathRule: MarkRule = {
   priority: priorities.reversePath,
   mark: tag,
@@ -64,7 +64,7 @@ export function planReplyRouting(
     if (routes.get(table) !== via) changes.push({ do: "replaceRoute", to: "default", via, link, table });
     if (!tablesWithRule.has(table)) changes.push({ do: "addRule", ...buildPeerRule(table), family });
   }
-  for (const rule of [endRule, reversePathRule, skipRule])
+  for (const rule of [finalBlackholeRule, reversePathRule, skipRule])
     if (!hasRule(observed.rules, rule)) changes.push({ do: "addRule", ...rule, family });
   return changes;
 }
@@ -74,7 +74,7 @@ export function planReplyRouting(
  * is deleted or IPv6 is disabled on it.
  */
 export function planReplyRulesRemoval(rules: readonly RuleEntry[], family: IpFamily): readonly KernelChange[] {
-  const fixedRules = [skipRule, reversePathRule, endRule].filter((rule) => hasRule(rules, rule));
+  const fixedRules = [skipRule, reversePathRule, finalBlackholeRule].filter((rule) => hasRule(rules, rule));
   return [...fixedRules, ...findPeerTables(rules).map(buildPeerRule)].map((rule) => ({
     do: "deleteRule",
     ...rule,

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { getClusterMtu, searchMtu, selectProbePeers } from "./discovery.ts";
+import { getClusterMtu, searchPathMtu, selectProbePeers } from "./discovery.ts";
 
 function runSearch(arrives: (size: number) => boolean, maxMtu: number, before?: number) {
-  const search = searchMtu(maxMtu, before);
+  const search = searchPathMtu(maxMtu, before);
   let [burst, packets] = [search.next(), 0];
   for (; burst.done !== true; burst = search.next(burst.value.filter(arrives))) packets += burst.value.length;
   return { mtu: burst.value, packets };

@@ -52,22 +52,28 @@ export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
  * that should always arrive. If only that packet is acknowledged, the peer is reachable but the MTU is low. Returns
  * undefined if the peer does not respond.
  */
-export function* searchMtu(
+export function* searchPathMtu(
   maxMtu: number,
   before = maxMtu,
 ): Generator<readonly number[], number | undefined, readonly number[]> {
   const expected = Math.min(before, maxMtu);
-  let best = Math.max(0, ...(yield [...new Set([maxMtu, Math.min(expected + 1, maxMtu), expected])]));
-  if (best === expected) return best;
-  for (let [confirmed, emptyBursts] = [0, 0]; best < maxMtu && confirmed < requiredConfirmations; ) {
-    const acknowledgedSizes = yield buildBurst(best === 0 ? Math.min(minPathMtu, maxMtu) : best, maxMtu);
+  let largestAcknowledgedSize = Math.max(
+    0,
+    ...(yield [...new Set([maxMtu, Math.min(expected + 1, maxMtu), expected])]),
+  );
+  if (largestAcknowledgedSize === expected) return largestAcknowledgedSize;
+  for (let [confirmed, emptyBursts] = [0, 0]; largestAcknowledgedSize < maxMtu && confirmed < requiredConfirmations; ) {
+    const acknowledgedSizes = yield buildBurst(
+      largestAcknowledgedSize === 0 ? Math.min(minPathMtu, maxMtu) : largestAcknowledgedSize,
+      maxMtu,
+    );
     emptyBursts = acknowledgedSizes.length === 0 ? emptyBursts + 1 : 0;
-    if (emptyBursts >= (best === 0 ? maxEmptyBursts : requiredConfirmations)) return undefined;
+    if (emptyBursts >= (largestAcknowledgedSize === 0 ? maxEmptyBursts : requiredConfirmations)) return undefined;
     const largestSize = Math.max(0, ...acknowledgedSizes);
-    if (largestSize > best) [best, confirmed] = [largestSize, 0];
-    else if (acknowledgedSizes.includes(best)) confirmed += 1;
+    if (largestSize > largestAcknowledgedSize) [largestAcknowledgedSize, confirmed] = [largestSize, 0];
+    else if (acknowledgedSizes.includes(largestAcknowledgedSize)) confirmed += 1;
   }
-  return best;
+  return largestAcknowledgedSize;
 }
 
 function buildBurst(size: number, maxMtu: number): readonly number[] {

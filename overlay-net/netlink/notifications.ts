@@ -1,4 +1,4 @@
-import { gatewayGroup, linkNames } from "../links/names.ts";
+import { gatewayInterfaceGroup, linkNames } from "../links/names.ts";
 import { kernelFamily } from "./address.ts";
 import type { Link } from "./observed.ts";
 import { decodeString, decodeUint32, type Message, parseAttributes, toDataView } from "./wire.ts";
@@ -103,6 +103,6 @@ function isSkeinLink(link: Uint8Array): boolean {
   const attributes = parseAttributes(link, 16);
   return (
     decodeString(attributes.get(linkAttribute.name)) === linkNames.mesh ||
-    decodeUint32(attributes.get(linkAttribute.group)) === gatewayGroup
+    decodeUint32(attributes.get(linkAttribute.group)) === gatewayInterfaceGroup
   );
 }

@@ -50,7 +50,7 @@ export interface NeighbourEntry {
    */
   readonly isStatic: boolean;
   /** True if the entry belongs to the interface's bridge instead of the interface itself. */
-  readonly isOfMaster: boolean;
+  readonly belongsToBridge: boolean;
 }
 
 const dumpFlags = 0x301;
@@ -132,7 +132,7 @@ export function parseNeighbour(body: Uint8Array): NeighbourEntry {
     address: decodeAddress(attributes.get(1)),
     isPermanent: (state & 0x80) !== 0,
     isStatic: (state & 0x40) !== 0,
-    isOfMaster: attributes.has(9),
+    belongsToBridge: attributes.has(9),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { IpFamily } from "../../base/ip/address.ts";
-import { gatewayGroup, linkNames } from "../links/names.ts";
+import { gatewayInterfaceGroup, linkNames } from "../links/names.ts";
 
 /*
  * Rules for the iptables FORWARD chain. Docker sets this chain's policy to DROP. An accept rule in another table cannot
@@ -9,7 +9,7 @@ import { gatewayGroup, linkNames } from "../links/names.ts";
 
 const chain = "SKEIN-FORWARD";
 const userChain = "DOCKER-USER";
-const group = `0x${gatewayGroup.toString(16)}`;
+const group = `0x${gatewayInterfaceGroup.toString(16)}`;
 const acceptRules: readonly string[] = [
   `-i ${linkNames.mesh} -j ACCEPT`,
   `-o ${linkNames.mesh} -j ACCEPT`,
@@ -53,15 +53,15 @@ export function planForwardRules(rules: readonly string[], family: IpFamily = 4)
   );
   const current = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
   const hasExpectedRules = acceptsEverything || current.join("\n") === content.join("\n");
-  const legacy = findLegacyRules(rules);
-  if (isJumpInPlace && hasExpectedRules && legacy.length === 0) return undefined;
+  const legacyRules = findLegacyRules(rules);
+  if (isJumpInPlace && hasExpectedRules && legacyRules.length === 0) return undefined;
   return toRestoreInput([
     `:${chain} - [0:0]`, // Creates or flushes the chain.
     ...content,
     ...forwardRules.filter((rule) => rule === jump).map(toDeleteRule),
     ...(isUserJumpMissing ? [`-I FORWARD 1 -j ${userChain}`] : []),
     `-I FORWARD ${at + 1} -j ${chain}`,
-    ...legacy.map(toDeleteRule),
+    ...legacyRules.map(toDeleteRule),
   ]);
 }
 

@@ -4,7 +4,7 @@ import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { PeerItem, PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getBlocksInUse, getMeshBlock, getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
-import { gatewayGroup, getMeshMac, linkNames } from "../links/names.ts";
+import { gatewayInterfaceGroup, getMeshMac, linkNames } from "../links/names.ts";
 import { getLegacyHop } from "../mesh/legacy-reply-path.ts";
 import { formatReplyMark, replyMarkMask, replyMarkTag, unusedMarkBitsMask } from "../mesh/reply-mark.ts";
 import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
@@ -14,7 +14,7 @@ import { familyKeywords, joinScripts, type Script, script, toAddressToken, token
 import { buildTunnelRules, buildTunnelTable6, isOverIpv6, type Tunnels } from "./tunnel-rules.ts";
 
 const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
-const group = token.number(gatewayGroup);
+const group = token.number(gatewayInterfaceGroup);
 
 /**
  * Builds the nft script for the host's tables. The tables cover allowed VXLAN senders, published ports, reply routing
@@ -28,7 +28,7 @@ export function buildHostRules(desired: DesiredDataPlane, attached: Tunnels["att
  * Builds the host rules that cannot be updated incrementally. These are all rules that `diffPortRules` and
  * `diffTaskSets` do not cover.
  */
-export function buildFixedHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"]): Script {
+export function buildNonIncrementalHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"]): Script {
   const emptySets = buildTaskSets(desired).map((set) => ({ ...set, members: [] }));
   return buildHostTables({ ...desired, ports: [] }, attached, emptySets);
 }
@@ -45,7 +45,7 @@ function buildHostTables(
     ...buildSets(desired),
     ...localTaskSets.map(({ name, type, members }) => script`set ${name} { type ${type}; ${formatElements(members)} }`),
     ...buildFilterChains(desired),
-    ...(isMeshEncrypted(desired.self) ? buildMeshOnlyRules(desired) : []),
+    ...(isMeshEncrypted(desired.self) ? buildMeshLeakPreventionRules(desired) : []),
     ...buildResolverRules(desired),
     ...mssClamp,
     ...ports.flatMap((port) => buildPortChains(port, 4)),
@@ -95,7 +95,7 @@ function getChainNames(port: PortItem): readonly Script[] {
 }
 
 /**
- * Builds an incremental update of the nftables sets that list local tasks. Valid only if `buildFixedHostRules` returns
+ * Builds an incremental update of the nftables sets that list local tasks. Valid only if `buildNonIncrementalHostRules` returns
  * the same script for `before` and `next`.
  */
 export function diffTaskSets(before: DesiredDataPlane, next: DesiredDataPlane): Script {
@@ -257,14 +257,14 @@ export function buildNodeMacMap({ peers }: DesiredDataPlane): Script {
   return script`map node_by_mac { type ether_addr : mark; ${formatElements(marks)} }`;
 }
 
-function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
+function buildMeshLeakPreventionRules(desired: DesiredDataPlane): readonly Script[] {
   const peerSubnets = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
   return [
     script`set others { type ipv4_addr; flags interval; ${formatElements(peerSubnets)} }`,
     // The first rule matches all traffic to other nodes' subnets. This includes relay traffic, which is not NATed. The
     // second rule covers the whole mesh pool, but matches only DNATed traffic, because unrelated hosts may use the pool
     // addresses that are not assigned to a node.
-    ...buildMeshOnlyChain([
+    ...buildMeshLeakPreventionChain([
       script`ip daddr @others`,
       script`ip daddr ${formatMeshSubnets(desired)} ct direction original ct status dnat`,
     ]),
@@ -275,13 +275,13 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
  * Builds the chain that drops mesh requests and replies while mesh0 or its routes are missing. Otherwise these packets
  * would leave unencrypted over the default route.
  */
-export function buildMeshOnlyChain(requests: readonly Script[]): readonly Script[] {
-  const leavesMeshMatch = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
+export function buildMeshLeakPreventionChain(requests: readonly Script[]): readonly Script[] {
+  const nonMeshOutputInterfaceMatch = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
   return [
     script`chain mesh_only {`,
     script`  type filter hook postrouting priority 0;`,
-    ...requests.map((request) => script`  ${leavesMeshMatch} ${request} drop`),
-    script`  ct direction reply ct mark and ${replyMarkMask} == ${replyMarkTag} ${leavesMeshMatch} drop`,
+    ...requests.map((request) => script`  ${nonMeshOutputInterfaceMatch} ${request} drop`),
+    script`  ct direction reply ct mark and ${replyMarkMask} == ${replyMarkTag} ${nonMeshOutputInterfaceMatch} drop`,
     script`}`,
   ];
 }

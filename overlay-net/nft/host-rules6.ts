@@ -1,14 +1,14 @@
 import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
-import { meshSubnet6, toMesh6 } from "../ipam/dual-stack.ts";
+import { meshSubnet6, toIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getNodeSubnet } from "../ipam/node-index.ts";
-import { gatewayGroup, linkNames } from "../links/names.ts";
+import { gatewayInterfaceGroup, linkNames } from "../links/names.ts";
 import { getDirectIpv6Ports, getNodeAddress6 } from "../mesh/ipv6.ts";
 import { formatReplyMark, replyMarkMask, replyMarkTag } from "../mesh/reply-mark.ts";
 import { formatElements, replaceTable } from "./builders.ts";
 import {
   buildConnectionChains,
-  buildMeshOnlyChain,
+  buildMeshLeakPreventionChain,
   buildNodeMacMap,
   buildPortChains,
   buildPublishedElement,
@@ -17,7 +17,7 @@ import { mssClamp } from "./mss-clamp.ts";
 import { joinScripts, type Script, script, token } from "./script.ts";
 
 export const hostTable6 = script`ip6 skein-mesh`;
-const group = token.number(gatewayGroup);
+const group = token.number(gatewayInterfaceGroup);
 const mesh = script`"${linkNames.mesh}"`;
 
 /** Present if Skein is the only reason why IPv6 forwarding is enabled on the host. */
@@ -33,11 +33,11 @@ export interface ForwardingGuard {
 export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGuard): Script {
   const { self, tasks } = desired;
   const ports = getDirectIpv6Ports(desired.ports);
-  const slice = token.subnet6(toMesh6(getNodeSubnet(self.meshPool, self.slice)));
+  const slice = token.subnet6(toIpv6MeshAddress(getNodeSubnet(self.meshPool, self.slice)));
   const gateway = token.address6(getNodeAddress6(self));
   const isDualStack = ({ networks }: DesiredDataPlane["tasks"][number]): boolean =>
     networks.some((id) => desired.networks.get(id)?.ipv6);
-  const addresses = tasks.filter(isDualStack).map((task) => token.address6(toMesh6(task.gatewayAddress)));
+  const addresses = tasks.filter(isDualStack).map((task) => token.address6(toIpv6MeshAddress(task.gatewayAddress)));
   const peerAddresses = desired.peers.map(
     (peer) =>
       script`${formatReplyMark(peer.slice)} : ${token.address6(getNodeAddress6({ ...self, slice: peer.slice }))}`,
@@ -64,7 +64,7 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     script`  ip6 daddr ${token.subnet6(meshSubnet6)} iifname != ${mesh} ct state new ct status and dnat == 0 goto refuse`,
     script`}`,
     ...(guard === undefined ? [] : buildGuardChain(guard)),
-    ...(isMeshEncrypted(self) ? buildMeshOnlyChain([script`ip6 daddr ${token.subnet6(meshSubnet6)}`]) : []),
+    ...(isMeshEncrypted(self) ? buildMeshLeakPreventionChain([script`ip6 daddr ${token.subnet6(meshSubnet6)}`]) : []),
     ...mssClamp,
     ...ports.flatMap((port) => buildPortChains(port, 6)),
     script`chain translate_in { type nat hook prerouting priority -100; ${publishedPortRule}; }`,

@@ -1,4 +1,4 @@
-import { gatewayGroup, linkNames } from "../links/names.ts";
+import { gatewayInterfaceGroup, linkNames } from "../links/names.ts";
 import { type Script, script, token } from "./script.ts";
 
 const clamp = script`tcp option maxseg size set rt mtu`;
@@ -14,7 +14,7 @@ export const mssClamp: readonly Script[] = [
   script`  tcp flags & syn == 0 accept`,
   ...[script`iif`, script`oif`].flatMap((side) => [
     script`  ${side}name "${linkNames.mesh}" tcp flags syn ${clamp}`,
-    script`  ${side}group ${token.number(gatewayGroup)} tcp flags syn ${clamp}`,
+    script`  ${side}group ${token.number(gatewayInterfaceGroup)} tcp flags syn ${clamp}`,
   ]),
   script`}`,
 ];

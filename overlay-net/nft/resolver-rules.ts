@@ -1,6 +1,6 @@
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
-import { gatewayGroup } from "../links/names.ts";
+import { gatewayInterfaceGroup } from "../links/names.ts";
 import { joinScripts, type Script, script, token } from "./script.ts";
 
 /*
@@ -20,21 +20,23 @@ export const resolverPorts = [61_053, 61_153, 61_253, 61_353, 61_453] as const;
 /** The chains of the host's table that redirect tasks' DNS queries to the resolver. */
 export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: DesiredDataPlane): readonly Script[] {
   const gateway = token.address(getNodeGateway(self.meshPool, self.slice));
-  const [group, port] = [token.number(gatewayGroup), token.port(resolverPort)];
+  const [group, port] = [token.number(gatewayInterfaceGroup), token.port(resolverPort)];
   const protocols = [script`udp`, script`tcp`];
-  const toResolver = script`iifgroup ${group} ip daddr ${gateway}`;
+  const resolverTrafficMatch = script`iifgroup ${group} ip daddr ${gateway}`;
   return [
     // A container that publishes port 53 on all addresses would capture the DNS queries. This no-op DNAT rule prevents
     // that, because only the first NAT rule that matches a connection takes effect.
     script`chain dns_keep {`,
     script`  type nat hook prerouting priority -110;`,
-    script`  ${toResolver} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}:53`,
+    script`  ${resolverTrafficMatch} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}:53`,
     script`}`,
     script`chain dns_in {`,
     script`  type filter hook input priority 1000000;`,
     // Only tasks of this node may use its resolver.
     script`  ip daddr ${gateway} meta l4proto { tcp, udp } th dport ${port} drop`,
-    ...protocols.map((protocol) => script`  ${toResolver} ${protocol} dport 53 ${protocol} dport set ${port}`),
+    ...protocols.map(
+      (protocol) => script`  ${resolverTrafficMatch} ${protocol} dport 53 ${protocol} dport set ${port}`,
+    ),
     script`}`,
     script`chain dns_out {`,
     script`  type filter hook output priority -1000000;`,
@@ -66,7 +68,7 @@ export function getStandbyTable(port: number): Script {
 export function buildStandbyRules(address: string, listenPort: number, clients: readonly string[]): readonly Script[] {
   const [gateway, port] = [token.address(address), token.port(listenPort)];
   const sources = joinScripts([...new Set(clients)].map(token.address), ", ");
-  const toResolver = script`iifgroup ${token.number(gatewayGroup)} ip saddr { ${sources} } ip daddr ${gateway}`;
+  const resolverTrafficMatch = script`iifgroup ${token.number(gatewayInterfaceGroup)} ip saddr { ${sources} } ip daddr ${gateway}`;
   return [
     script`chain deny_direct_access {`,
     script`  type filter hook input priority 999998;`,
@@ -74,7 +76,7 @@ export function buildStandbyRules(address: string, listenPort: number, clients: 
     script`}`,
     script`chain redirect_queries {`,
     script`  type filter hook input priority 999999;`,
-    script`  ${toResolver} udp dport 53 udp dport set ${port}`,
+    script`  ${resolverTrafficMatch} udp dport 53 udp dport set ${port}`,
     script`}`,
     script`chain restore_port {`,
     script`  type filter hook output priority -1000000;`,

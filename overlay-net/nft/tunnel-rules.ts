@@ -55,7 +55,7 @@ function getNftFamily(tunnels: Pick<Tunnels, "self">): Script {
  * VXLAN is created or a node is added, so that packets from the new node are accepted immediately. The script only adds
  * nodes. A full table update follows, and removes the nodes that have left or changed their address.
  */
-export function buildEarlyTunnelRules(tunnels: Tunnels): Script {
+export function buildVxlanSenderAllowRules(tunnels: Tunnels): Script {
   const table = script`${getNftFamily(tunnels)} skein`;
   const lines = [
     ...defineTable(table, [buildNodeSet(tunnels), script`chain strangers { ${hook} }`]),

@@ -1,6 +1,6 @@
 import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
-import { isOnMesh6 } from "../ipam/dual-stack.ts";
+import { isIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getMeshSubnets } from "./host-rules.ts";
 import type { VirtualService } from "./vip-rules.ts";
 
@@ -37,7 +37,7 @@ export function createStaleHostFlowFilter6(
   ports: DesiredDataPlane["ports"],
   hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
-  return createStalePredicate(ports, hostAddresses, isOnMesh6);
+  return createStalePredicate(ports, hostAddresses, isIpv6MeshAddress);
 }
 
 function createStalePredicate(

@@ -7,7 +7,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { isProxyItem } from "../../model/http/proxy-items.ts";
-import { hasRoutePort } from "../../model/http/route-ports.ts";
+import { hasHttpRoutePort } from "../../model/http/route-ports.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
@@ -540,7 +540,7 @@ class WorkerImpl implements Worker {
    * route does not have a mesh address yet.
    */
   #isRoutedAndRunning(item: AssignmentItem | undefined): boolean {
-    if (item?.kind !== "task" || item.desiredState !== "running" || !hasRoutePort(item)) return false;
+    if (item?.kind !== "task" || item.desiredState !== "running" || !hasHttpRoutePort(item)) return false;
     return this.#executor.records.get(item.id)?.context.container?.state === "running";
   }
 

@@ -2,7 +2,7 @@ import { parseAutoscale } from "../../../model/labels/autoscale.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
-import { hasSameTasks, isSameSpec, isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
+import { isSameSpec, isUnpinnedFormOf, producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import { getMode } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges } from "../../../model/service/spec-change.ts";
@@ -59,10 +59,12 @@ function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   if (isStopped(after)) return false;
   // Any change to a job runs the job again, unless the job has a schedule.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
-  if (hasSameTasks(before, after)) return false;
+  if (producesSameTasks(before, after)) return false;
   // Tasks restart if a container setting changes, or if the image is no longer pinned to a digest. A deploy keeps the
   // stored digest only if the rest of the task spec is unchanged.
-  return losesPinnedDigest(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
+  return (
+    losesPinnedDigest(before, after) || !producesSameTasks(toContainerSettings(before), toContainerSettings(after))
+  );
 }
 
 function losesPinnedDigest(before: ServiceSpec, after: ServiceSpec): boolean {
@@ -80,7 +82,7 @@ function toContainerSettings(spec: ServiceSpec): ServiceSpec {
  * image label, so that an image change is not reported twice.
  */
 function normalizeForDiff(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
-  const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;
+  const { TaskTemplate, EndpointSpec } = producesSameTasks(spec, other) ? other : spec;
   const Labels = { ...spec.Labels, [imageLabel]: "" };
   return { ...spec, Labels, TaskTemplate, EndpointSpec: { Mode: "vip", ...EndpointSpec } };
 }

@@ -7,7 +7,7 @@ import { formatRetention } from "../../../model/backup/retention.ts";
 import {
   type BackupRun,
   type BackupSchedule,
-  getOldestTime,
+  getOldestReplicaTime,
   getScheduleId,
   type RunStep,
 } from "../../../model/backup/run.ts";
@@ -82,8 +82,8 @@ const conditions: readonly (readonly [string, BackupCondition])[] = [
 function describeSchedule(view: View, schedule: BackupSchedule | undefined, problems: readonly Problem[]) {
   return {
     NextRunAt: formatTime(schedule?.due.backup?.at),
-    LastGoodAt: formatTime(schedule && getOldestTime(schedule, "lastGoodAt")),
-    LastVerifiedAt: formatTime(schedule && getOldestTime(schedule, "lastVerifiedAt")),
+    LastGoodAt: formatTime(schedule && getOldestReplicaTime(schedule, "lastGoodAt")),
+    LastVerifiedAt: formatTime(schedule && getOldestReplicaTime(schedule, "lastVerifiedAt")),
     Suspended: view.cluster()?.schedulesSuspendedAt !== undefined,
     Condition: conditions.find(([prefix]) => problems.some(({ id }) => id.startsWith(prefix)))?.[1],
     Problems: problems.map(({ title, cause }) => `${title}: ${cause}`),

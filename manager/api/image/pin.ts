@@ -11,7 +11,7 @@ import {
   resolveStoredImage,
   resolveStoredTag,
 } from "../../../model/image/lookup.ts";
-import { hasSameTasks, isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
+import { isUnpinnedFormOf, producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listNetworkPrivileges, listServicePrivileges } from "../../authz/rbac/privileges.ts";
@@ -70,7 +70,7 @@ function findRequestedImage(view: View, spec: ServiceSpec, service: Service | un
   if (getReferenceDigest(reference) !== undefined) return runningImage;
   const isRunning = [...view.tasksOfService(service.id)].some(({ status }) => status.state === "running");
   const taggedImage = resolveStoredTag(view, stack, reference);
-  return taggedImage !== undefined && isRunning && hasSameTasks(service.spec, spec) ? undefined : taggedImage;
+  return taggedImage !== undefined && isRunning && producesSameTasks(service.spec, spec) ? undefined : taggedImage;
 }
 
 /**

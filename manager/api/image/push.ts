@@ -3,7 +3,11 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { PushImageResponse } from "../../../model/image/api.ts";
-import { getRequiredCopies, isImageStoreAvailable, listAvailableImageHolders } from "../../../model/image/copies.ts";
+import {
+  getRequiredImageCopyCount,
+  isImageStoreAvailable,
+  listAvailableImageHolders,
+} from "../../../model/image/copies.ts";
 import { type ImageContent, listConfigDigests, type StoredImage } from "../../../model/image/image.ts";
 import { getImageOwner } from "../../../model/image/lookup.ts";
 import type { ManagerBackend } from "../backend.ts";
@@ -149,7 +153,7 @@ async function waitForCopies(
       if (image === undefined || getImageOwner(image, stack) === undefined)
         throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
       const holders = listAvailableImageHolders(view, image);
-      if (holders.length >= getRequiredCopies(view)) return { holders };
+      if (holders.length >= getRequiredImageCopyCount(view)) return { holders };
       // After a leader change, ignore download errors until the nodes that have the uploaded layers (`seeds`) have
       // reconnected or are marked down.
       const isReconnecting = seeds.some((id) => view.node(id)?.status.state === "unknown");

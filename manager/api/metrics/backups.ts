@@ -1,4 +1,4 @@
-import { type BackupSchedule, getOldestTime, getScheduleId } from "../../../model/backup/run.ts";
+import { type BackupSchedule, getOldestReplicaTime, getScheduleId } from "../../../model/backup/run.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listVisibleServices } from "../rows.ts";
 import { formatLabel, type MetricFamily, renderFamilies } from "./text-format.ts";
@@ -10,13 +10,13 @@ const families: readonly MetricFamily<BackupSchedule>[] = [
   [
     "last_success_timestamp_seconds",
     "Unix time of the last good backup, or 0 if there is none",
-    (schedule) => (getOldestTime(schedule, "lastGoodAt") ?? 0) / 1_000,
+    (schedule) => (getOldestReplicaTime(schedule, "lastGoodAt") ?? 0) / 1_000,
   ],
   ["failed", "Whether the most recent backup failed", (schedule) => hasFailed(schedule, "backup")],
   [
     "last_verified_timestamp_seconds",
     "Unix time of the last successful verification, or 0 if there is none",
-    (schedule) => (getOldestTime(schedule, "lastVerifiedAt") ?? 0) / 1_000,
+    (schedule) => (getOldestReplicaTime(schedule, "lastVerifiedAt") ?? 0) / 1_000,
   ],
   ["verify_failed", "Whether the most recent verification failed", (schedule) => hasFailed(schedule, "verify")],
 ];

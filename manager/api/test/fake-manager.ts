@@ -7,7 +7,7 @@ import type { PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import { ingressId } from "../../../model/http/ingress.ts";
 import type { Network, NetworkSpec } from "../../../model/network/network.ts";
-import type { NodeFit } from "../../../model/node/fit.ts";
+import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { ServiceOutage } from "../../../model/node/outage.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
@@ -149,7 +149,7 @@ export class FakeManager implements ManagerBackend {
     return [...tasks].map((task) => ({ task, from: task.nodeId ?? asId("from"), to: asId("to") }));
   }
 
-  explain(service: Service): readonly NodeFit[] {
+  explain(service: Service): readonly NodePlacementResult[] {
     const tasks = [...this.view().tasksOfService(service.id)].length;
     const createResult = (id: string, hostname: string, reasons: readonly string[]) => ({
       nodeId: asId<"node">(id),

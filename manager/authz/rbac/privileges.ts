@@ -3,10 +3,10 @@ import {
   ipcLabel,
   isDockerSocket,
   isPrivileged,
-  keepsEngineSocket,
   parseDevices,
   parseGpuCount,
   pidLabel,
+  usesEngineSocket,
   usesReadOnlySocket,
 } from "../../../model/labels/container.ts";
 import { takePortsLabel } from "../../../model/labels/service.ts";
@@ -93,7 +93,7 @@ function listLabelPrivileges({ Labels = {} }: ContainerSpec): readonly string[] 
     ...(parseGpuCount(Labels) === undefined ? [] : ["skein.gpus"]),
     ...(Labels[pidLabel] === "host" ? [pidLabel] : []),
     ...(Labels[ipcLabel] === "host" ? [ipcLabel] : []),
-    ...(keepsEngineSocket(Labels) ? ["skein.docker-socket"] : []),
+    ...(usesEngineSocket(Labels) ? ["skein.docker-socket"] : []),
   ];
 }
 

@@ -2,7 +2,7 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import { backupLabel, defaultRunTimeoutMs, getBackupPolicy } from "../../../model/backup/policy.ts";
-import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
+import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { hasStopped, isLost } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -100,7 +100,7 @@ function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant 
 
 function findFatalError(draft: Draft, run: BackupRun): string | undefined {
   if (isObsolete(draft, run)) return cancelledError;
-  if (replacesData(run) && findReplica(draft, run) === undefined) return "the service was removed";
+  if (isRestoreOrRecovery(run) && findReplica(draft, run) === undefined) return "the service was removed";
   return draft.backupTarget(run.target) === undefined ? `backup target ${run.target} does not exist` : undefined;
 }
 

@@ -3,8 +3,8 @@ import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../model/backup/policy.ts";
-import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
-import { findHold } from "../../../model/service/hold.ts";
+import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.ts";
+import { findSlotHold } from "../../../model/service/hold.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Obstacle } from "../../backup/backup-job.ts";
 import { findUsers, isLost, listTasks, type Replica } from "../../backup/replica.ts";
@@ -25,7 +25,7 @@ export function holdReplica(
 }
 
 export function isStoppedByRun({ service, slot }: Replica, run: BackupRun): boolean {
-  return findHold(service, slot)?.owner === run.id;
+  return findSlotHold(service, slot)?.owner === run.id;
 }
 
 /**
@@ -33,7 +33,7 @@ export function isStoppedByRun({ service, slot }: Replica, run: BackupRun): bool
  * stopped.
  */
 export function findConflictingHold({ service, slot }: Replica): Obstacle | undefined {
-  const hold = findHold(service, slot);
+  const hold = findSlotHold(service, slot);
   return hold && { obstacle: `the task is stopped for ${hold.reason}`, isBrief: true };
 }
 
@@ -88,7 +88,7 @@ export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Ins
  */
 export function getDowntimeLimit({ service }: Replica, run: BackupRun): number {
   const limitMs = getBackupPolicy(service.spec)?.maxDowntimeMs ?? defaultMaxDowntimeMs;
-  return replacesData(run) ? Math.max(limitMs, defaultMaxDowntimeMs) : limitMs;
+  return isRestoreOrRecovery(run) ? Math.max(limitMs, defaultMaxDowntimeMs) : limitMs;
 }
 
 export function getDowntimeError(replica: Replica, run: BackupRun): string {

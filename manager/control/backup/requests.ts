@@ -1,7 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { requireBackupPolicy } from "../../../model/backup/policy.ts";
-import { type BackupRun, getSubject, isUnfinished, replacesData } from "../../../model/backup/run.ts";
+import { type BackupRun, getSubject, isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { findDataNode, planBackupJob } from "../../backup/backup-job.ts";
@@ -72,7 +72,7 @@ export function restoreService(
   requireTarget(draft, target);
   selectRestoreSlot(draft, service, slot);
   for (const other of listUnfinished(draft)) {
-    if (other.service?.id !== id || other.slot !== slot || !replacesData(other)) continue;
+    if (other.service?.id !== id || other.slot !== slot || !isRestoreOrRecovery(other)) continue;
     if (kind !== "recover" || other.nodeId === undefined || !isLost(draft, other.nodeId)) throw conflictError(other);
     finishRun(draft, other, { ...context, error: `node ${other.hostname} went down` });
   }

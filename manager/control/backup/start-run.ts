@@ -1,7 +1,7 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { getBackupPolicy } from "../../../model/backup/policy.ts";
-import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
+import { type BackupRun, isRestoreOrRecovery } from "../../../model/backup/run.ts";
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
@@ -39,7 +39,7 @@ export function findReplica(view: View, { service: subject, slot }: BackupRun): 
 
 /** Whether the run is obsolete because the service no longer has that replica or that backup target. */
 export function isObsolete(view: View, run: BackupRun): boolean {
-  if (run.service === undefined || replacesData(run)) return false;
+  if (run.service === undefined || isRestoreOrRecovery(run)) return false;
   const service = findReplica(view, run)?.service;
   const policy = service && getBackupPolicy(service.spec);
   if (service === undefined || policy === undefined) return true;
@@ -53,7 +53,10 @@ export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undef
     if (other.id === run.id) return false;
     // A queued restore takes priority over other runs, because the service is usually unavailable until the restore
     // ends.
-    return (other.state === "running" || (replacesData(other) && !replacesData(run))) && areConflicting(run, other);
+    return (
+      (other.state === "running" || (isRestoreOrRecovery(other) && !isRestoreOrRecovery(run))) &&
+      areConflicting(run, other)
+    );
   });
 }
 

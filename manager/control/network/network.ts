@@ -3,7 +3,7 @@ import type { NetworkId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { getVni, requestsEncryption } from "../../../model/network/encryption.ts";
-import { lacksLocalNetworks, localDrivers } from "../../../model/network/local.ts";
+import { lacksLocalNetworkSupport, localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -142,7 +142,7 @@ function usesNetwork(task: Task): boolean {
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
   const olderManager = [...draft.nodes()].find(
-    (node) => (node.manager || node.spec.Role === "manager") && lacksLocalNetworks(node),
+    (node) => (node.manager || node.spec.Role === "manager") && lacksLocalNetworkSupport(node),
   );
   if (olderManager !== undefined)
     throw precondition(
@@ -185,7 +185,7 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
  * it would treat a node-local network as an overlay network.
  */
 export function requireLocalNetworkSupport(draft: Draft, node: Pick<Node, "description">): void {
-  if (!lacksLocalNetworks(node)) return;
+  if (!lacksLocalNetworkSupport(node)) return;
   const network = [...draft.networks()].find(({ kind }) => kind === "local");
   if (network === undefined) return;
   const { Driver, Name } = network.spec;

@@ -11,19 +11,19 @@ import {
   isCanaryPhase,
   isHeld,
 } from "../../../model/release/hold.ts";
-import { hasSameCommand, releaseLabels } from "../../../model/release/release-command.ts";
+import { hasSameReleaseCommand, releaseLabels } from "../../../model/release/release-command.ts";
 import {
   countRequiredCanaries,
-  endHold,
   failCanaries,
   finishRelease,
   formatRetryHint,
+  getRollingUpdateStatus,
   hasSameContainer,
   startCanaries,
   startRelease,
   withUpdateStatus,
 } from "../../../model/release/transitions.ts";
-import { hasSameTasks } from "../../../model/service/canonical-spec.ts";
+import { producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -107,7 +107,7 @@ function continueHold(
     if (!hasNewTasks) return getRetryStatus(before, options) ?? updateStatus;
     return countRequiredCanaries(next) > 0 ? startCanaries(now) : undefined;
   }
-  if (release === undefined || !hasSameCommand(before.spec, next.spec)) return startHold(next, now);
+  if (release === undefined || !hasSameReleaseCommand(before.spec, next.spec)) return startHold(next, now);
   const { releaseTaskId, phase } = updateStatus.hold;
   // Replace a release command task that is still waiting to start, because the update may have changed the task's
   // timeout or placement.
@@ -135,7 +135,7 @@ export function getRetryStatus(
  */
 function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
   const { ForceUpdate } = spec.TaskTemplate;
-  if (!hasSameTasks(spec, { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate } })) return;
+  if (!producesSameTasks(spec, { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate } })) return;
   throw precondition(
     `service ${spec.Name} cannot be restarted while its update is waiting for a release command or canary: finish the update or roll it back first. ` +
       `For details, run: skein service explain ${spec.Name}`,
@@ -200,7 +200,10 @@ export function promoteService(draft: Draft, command: Command & { kind: "promote
     const effect = isCanaryPhase(hold) ? "update the service anyway" : "skip the release command";
     throw precondition(`service ${Name} is not ready for promotion: ${message}. To ${effect}, use --force`);
   }
-  draft.put("service", withUpdateStatus(service, isCanaryPhase(hold) ? endHold(service) : finishRelease(service)));
+  draft.put(
+    "service",
+    withUpdateStatus(service, isCanaryPhase(hold) ? getRollingUpdateStatus(service) : finishRelease(service)),
+  );
   return done;
 }
 

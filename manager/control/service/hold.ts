@@ -1,5 +1,5 @@
 import type { ServiceId } from "../../../base/id.ts";
-import { filterHolds, findHold, type SlotHold } from "../../../model/service/hold.ts";
+import { filterSlotHolds, findSlotHold, type SlotHold } from "../../../model/service/hold.ts";
 import { getMode } from "../../../model/service/service.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -15,7 +15,7 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   const { Name, Mode } = service.spec;
   if (getMode(Mode).kind !== "replicated")
     throw precondition(`service ${Name} cannot be stopped for ${hold.reason}, because it is not a replicated service`);
-  const current = findHold(service, hold.slot);
+  const current = findSlotHold(service, hold.slot);
   if (current !== undefined && current.owner !== hold.owner)
     throw precondition(`${Name}.${hold.slot} is stopped for ${current.reason}: retry when that has finished`);
   // Check for a running release command first. Such a command uses the slot's volumes, and holding the slot would not
@@ -44,6 +44,6 @@ export function releaseSlots(draft: Draft, id: ServiceId, owner: string): void {
   if (service !== undefined)
     draft.put(
       "service",
-      filterHolds(service, (hold) => hold.owner !== owner),
+      filterSlotHolds(service, (hold) => hold.owner !== owner),
     );
 }

@@ -1,5 +1,5 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
-import { getRebalanceBlocker } from "../../../model/service/rebalance.ts";
+import { getRebalanceBlockedReason } from "../../../model/service/rebalance.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -14,7 +14,7 @@ export function rebalanceService(
   { now }: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", id);
-  const reason = getRebalanceBlocker(service);
+  const reason = getRebalanceBlockedReason(service);
   if (reason !== undefined)
     throw precondition(`service ${service.spec.Name} ${reason}: its tasks cannot be rebalanced`);
   if (service.rebalance?.state === "running") return done;

@@ -3,7 +3,7 @@ import { listNewReferences, proxyPorts } from "../../../model/http/claims.ts";
 import { decodeContent } from "../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../model/http/ingress-node.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { isExclusiveNetwork } from "../../../model/network/local.ts";
+import { isHostOrNoneNetwork } from "../../../model/network/local.ts";
 import { getHostname, isListening } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -44,7 +44,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck):
 function rejectExclusiveNetwork(draft: Draft, spec: ServiceSpec): void {
   const network = getNetworks({ spec })
     .map(({ Target }) => draft.get("network", Target))
-    .find(isExclusiveNetwork);
+    .find(isHostOrNoneNetwork);
   if (network === undefined) return;
   throw invalid(
     `HTTP routes (skein.http.* labels) cannot reach tasks on network ${network.spec.Name}: use an overlay network, or no network`,

@@ -7,10 +7,10 @@ import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labe
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
-import { isExclusiveNetwork, lacksLocalNetworks } from "../../../model/network/local.ts";
+import { isHostOrNoneNetwork, lacksLocalNetworkSupport } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
-import { hasSameTasks, isSameSpec } from "../../../model/service/canonical-spec.ts";
+import { isSameSpec, producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import {
   bindAuthToRegistry,
   isSameRegistry,
@@ -147,7 +147,7 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
     if (updateStatus !== undefined) draft.put("service", { ...service, updateStatus });
     return applyNoOpUpdate(draft, updateStatus === undefined ? service : { ...service, updateStatus }, registryAuth);
   }
-  const keepsTasks = compareSafely(hasSameTasks, service.spec, requested);
+  const keepsTasks = compareSafely(producesSameTasks, service.spec, requested);
   // Changes to labels, scale and update settings do not restart tasks.
   const spec = keepsTasks ? withTaskFieldsFrom(service.spec, requested) : requested;
   const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
@@ -249,7 +249,7 @@ export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service:
  */
 function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void {
   const networks = getNetworks({ spec }).map(({ Target }) => draft.get("network", Target));
-  const name = networks.find(isExclusiveNetwork)?.spec.Name;
+  const name = networks.find(isHostOrNoneNetwork)?.spec.Name;
   if (name === undefined) return;
   if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with other networks`);
   // A task on the host's network can listen on the host's ports itself.
@@ -265,7 +265,7 @@ function rejectBridgePortsOnOlderNodes(draft: Draft, spec: ServiceSpec): void {
   const isOnBridge = getNetworks({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
   const isPublished = (spec.EndpointSpec?.Ports ?? []).length > 0;
   if (!isOnBridge || !(isPublished || getServiceSettings(spec).routes.length > 0)) return;
-  const previous = [...draft.nodes()].find(lacksLocalNetworks);
+  const previous = [...draft.nodes()].find(lacksLocalNetworkSupport);
   if (previous !== undefined)
     throw precondition(
       isPublished

@@ -4,7 +4,7 @@ import type { SkeinError } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { clearAbandonmentFields, volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { findHold } from "../../../model/service/hold.ts";
+import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { type ActiveMove, isMoveActive, type MoveCommand, type VolumeMove } from "../../../model/volume/move.ts";
 import { getOldCopyRetentionMs } from "../../../model/volume/move-labels.ts";
@@ -109,7 +109,7 @@ function commitMove(
   { fingerprints, now }: { readonly fingerprints: readonly string[]; readonly now: Instant },
 ): void {
   const { slot, volumes: names, from, to } = move;
-  if (findHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, slot))
+  if (findSlotHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, slot))
     throw precondition("the task has not stopped");
   switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
   const expiresAt = now + getOldCopyRetentionMs(service.spec);

@@ -12,7 +12,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { accessLogTopic, proxyStatusTopic } from "../../../model/http/node-status.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import type { ChannelRequest } from "../../../model/node/channel.ts";
-import type { NodeFit } from "../../../model/node/fit.ts";
+import type { NodePlacementResult } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../../model/node/outage.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
@@ -303,7 +303,7 @@ export class Leader implements ManagerBackend {
     return service === undefined ? [] : previewMoves(this.view(), service, this.#options.clock.now());
   }
 
-  explain(service: Service, { ignoresVolumes = false }: ExplainOptions = {}): readonly NodeFit[] {
+  explain(service: Service, { ignoresVolumes = false }: ExplainOptions = {}): readonly NodePlacementResult[] {
     if (!ignoresVolumes) return explainService(this.view(), service);
     const Labels = { ...service.spec.Labels, [volumeAffinityLabel]: "off" };
     return explainService(this.view(), { ...service, spec: { ...service.spec, Labels } });

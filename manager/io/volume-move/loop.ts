@@ -2,7 +2,7 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { Change } from "../../../model/cluster/view.ts";
-import { holdsData, type Volume } from "../../../model/cluster/volume.ts";
+import { mayHoldLocalData, type Volume } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isMoveActive } from "../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
@@ -130,7 +130,7 @@ export class MoveLoop {
     if (getAvailability(view, copy) !== "available") return never;
     // Keep an expired copy while the current copy is unavailable, because outdated data is better than no data.
     const hasAvailableCopy = [...view.volumesNamed(name)].some(
-      (other) => holdsData(other) && getAvailability(view, other) === "available",
+      (other) => mayHoldLocalData(other) && getAvailability(view, other) === "available",
     );
     if (moveId === undefined && !hasAvailableCopy) return never;
     if (!acceptsMoves(this.#port, nodeId)) return now + recheckMs;

@@ -1,7 +1,7 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
-import { withRoutePorts } from "../../../model/http/route-ports.ts";
+import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
 import { needsImageStore } from "../../../model/image/lookup.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
@@ -319,7 +319,7 @@ class GroupPlacer {
   /** Builds the placement requirements that all tasks in the group share. */
   #buildGroup(task: Task): Group {
     const ports =
-      task.release === undefined ? withRoutePorts(task.ports, this.#draft.service(task.serviceId)) : task.ports;
+      task.release === undefined ? withHttpRoutePorts(task.ports, this.#draft.service(task.serviceId)) : task.ports;
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, ports, () =>
       this.#cycle.clusterIndex.fleet.nodes(),
     );

@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
-import { filterHolds, findHold } from "../../../model/service/hold.ts";
+import { filterSlotHolds, findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Slot } from "../index/slot.ts";
@@ -14,7 +14,7 @@ import { isStopping } from "./stopping.ts";
  */
 export function expireHolds(draft: Draft, service: Service, now: Instant): Service {
   if (service.holds === undefined) return service;
-  const next = filterHolds(service, ({ until = never }) => until > now);
+  const next = filterSlotHolds(service, ({ until = never }) => until > now);
   draft.put("service", next);
   return next;
 }
@@ -38,7 +38,7 @@ export function isSuspended(slot: Slot): boolean {
  */
 export function reconcileHold(slot: Slot, service: Service): ReconcileResult | undefined {
   const newest = slot.tasks.at(-1);
-  if (findHold(service, slot.number) !== undefined) {
+  if (findSlotHold(service, slot.number) !== undefined) {
     if (newest === undefined || slot.wanted.length === 0) return noActions;
     return { actions: [{ kind: "held", task: newest }, ...setDesiredStates(slot.wanted, "shutdown")], wakeAt: never };
   }

@@ -3,12 +3,12 @@ import { getMinimum } from "../../../base/collections.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { withRoutePorts } from "../../../model/http/route-ports.ts";
+import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
 import { needsImageStore } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { isReplica } from "../../../model/release/hold.ts";
-import { getRebalanceBlocker, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
+import { getRebalanceBlockedReason, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import { findRejectingFilter } from "../../../scheduler/filter.ts";
@@ -35,7 +35,7 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   const { rebalance: status, spec } = service;
   if (service.removedAt !== undefined) return noActions;
   if (status?.state === "running") return continueRebalance(service, status, context);
-  if (!getServiceSettings(spec).isAutoRebalanced || getRebalanceBlocker(service) !== undefined) return noActions;
+  if (!getServiceSettings(spec).isAutoRebalanced || getRebalanceBlockedReason(service) !== undefined) return noActions;
   if (!isUnbalanced(service, context)) return noActions;
   const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceCooldownMs;
   if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };
@@ -57,14 +57,14 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
 
 /** Returns the moves that a rebalance of the service would make now. */
 export function previewMoves(view: View, service: Service, now: Instant): readonly Move[] {
-  if (getRebalanceBlocker(service) !== undefined) return [];
+  if (getRebalanceBlockedReason(service) !== undefined) return [];
   const tasks = getPlacedTasks(view, service.id);
   return computeMoves(service, getStayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
 
 function continueRebalance(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
   const { view, now } = context;
-  const reason = getRebalanceBlocker(service);
+  const reason = getRebalanceBlockedReason(service);
   const stopped = (cause: string, actions?: readonly Action[]): ReconcileResult =>
     finishRebalance({ ...status, state: "stopped", endedAt: now, message: `stopped: ${cause}` }, actions);
   if (reason !== undefined) return stopped(`the service ${reason}`);
@@ -179,7 +179,7 @@ function buildGroup(service: Service, { view, clusterIndex }: RebalanceContext):
     spec: getTaskSpec(service),
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
-    networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withRoutePorts(service.endpoint.ports, service)),
+    networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withHttpRoutePorts(service.endpoint.ports, service)),
     needsImageStore: needsImageStore(view, { spec: service.spec.TaskTemplate, serviceLabels: service.spec.Labels }),
   };
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));

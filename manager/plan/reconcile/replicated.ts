@@ -1,7 +1,7 @@
 import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
-import { findHold } from "../../../model/service/hold.ts";
+import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
@@ -56,7 +56,7 @@ export function reconcileReplicated(
     ...surplus.flatMap((slot) => setDesiredStates(slot.tasks, "remove")),
     ...repairs.flatMap((result) => result.actions),
     ...vacantSlots
-      .filter((slot) => findHold(service, slot) === undefined)
+      .filter((slot) => findSlotHold(service, slot) === undefined)
       .map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
   return mergeResults([

@@ -3,7 +3,7 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Canary } from "../../../model/release/canary.ts";
 import { type HeldService, isHeld } from "../../../model/release/hold.ts";
-import { countRequiredCanaries, endHold, failCanaries } from "../../../model/release/transitions.ts";
+import { countRequiredCanaries, failCanaries, getRollingUpdateStatus } from "../../../model/release/transitions.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { slotsByNumber } from "../index/slot.ts";
@@ -45,7 +45,7 @@ export function advanceCanaries(
   const { service } = context;
   const { updateStatus } = service;
   const { canary, isStopped } = getServiceSettings(service.spec);
-  if (canary === undefined) return setStatus(service, endHold(service));
+  if (canary === undefined) return setStatus(service, getRollingUpdateStatus(service));
   if (updateStatus.hold.phase === "canary_failed") return noActions;
   const count = countRequiredCanaries(service);
   if (isStopped || count === 0) {

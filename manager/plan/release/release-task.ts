@@ -7,7 +7,7 @@ import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import type { HeldService } from "../../../model/release/hold.ts";
 import type { ReleaseCommand } from "../../../model/release/release-command.ts";
 import { finishRelease, formatRetryHint } from "../../../model/release/transitions.ts";
-import { findHold } from "../../../model/service/hold.ts";
+import { findSlotHold } from "../../../model/service/hold.ts";
 import { exitedOnItsOwn, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import { mayBeRunning } from "../reconcile/down-node.ts";
@@ -52,7 +52,7 @@ function getStopTime(task: Task, context: ReconcileContext): Instant {
   if (task.desiredState === "ready") {
     const [evaluation] = evaluateSlot({ number: task.slot, tasks: [task], wanted: [task] }, context);
     const isCurrent =
-      task.id === service.updateStatus?.hold?.releaseTaskId && findHold(service, task.slot) === undefined;
+      task.id === service.updateStatus?.hold?.releaseTaskId && findSlotHold(service, task.slot) === undefined;
     return isCurrent && evaluation?.loss === undefined ? never : 0;
   }
   const node = getNode(task, view);
@@ -90,7 +90,7 @@ function prepareTask(
   });
   if (getServiceSettings(service.spec).isStopped) return wait("for the service to be started");
   const slot = service.spec.Mode.Global === undefined ? 1 : 0;
-  const slotHold = findHold(service, slot);
+  const slotHold = findSlotHold(service, slot);
   if (slotHold !== undefined) return wait(`while the service is stopped for ${slotHold.reason}`);
   // Do not wait for an earlier release command whose node is down. By deploying again, the user has chosen not to wait
   // for that node.

@@ -7,7 +7,7 @@ import {
   type DnsAnswer,
   encodeFormatError,
   encodeResponse,
-  getForwardingDenial,
+  getForwardingDeniedResponse,
   resolveClusterName,
 } from "../../dns/answer.ts";
 import { FairLimiter } from "../../dns/fair-limiter.ts";
@@ -176,7 +176,7 @@ export class Resolver {
       if (hasRecords(clusterAnswer)) await this.#waitForRules(client, signal);
       return clusterAnswer;
     }
-    const denial = getForwardingDenial(zone, client, this.#options.hasOtherEgress);
+    const denial = getForwardingDeniedResponse(zone, client, this.#options.hasOtherEgress);
     return denial ?? (await queryUpstream(request, this.#options, signal)) ?? { code: "serverFailure" };
   }
 

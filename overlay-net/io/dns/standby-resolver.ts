@@ -3,7 +3,7 @@ import type { Assignments } from "../../../model/task/assignment.ts";
 import { driverName } from "../../container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../../desired-state.ts";
 import { NameserverHealth } from "../../dns/nameserver-order.ts";
-import { dockerFallback } from "../../dns/resolv-conf.ts";
+import { dockerDefaultNameservers } from "../../dns/resolv-conf.ts";
 import { buildZone } from "../../dns/zone.ts";
 import { isMeshAddress } from "../../nft/host-rules.ts";
 import { buildStandbyRules, getStandbyTable, standbyPorts } from "../../nft/resolver-rules.ts";
@@ -42,7 +42,7 @@ export async function startStandbyResolver(
   const store = new AttachmentStore(stateDir);
   const resolver = new Resolver({
     resolvConf: "/etc/resolv.conf",
-    fallback: dockerFallback,
+    fallback: dockerDefaultNameservers,
     health: new NameserverHealth(),
     isSkeinResolver: (address) => isMeshAddress(address, desired),
     zone: () => Promise.resolve(zone),

@@ -80,16 +80,16 @@ export async function probeMesh(
 }
 
 async function probePacketSize(endpoint: Destination, mtu: number): Promise<void> {
-  const canSendSize = (bytes: number, withinMs: number): Promise<boolean> =>
+  const canSendPacketOfSize = (bytes: number, withinMs: number): Promise<boolean> =>
     exchangeDatagram(Buffer.alloc(bytes - headerBytes), { ...endpoint, withinMs }).then(
       () => true,
       () => false,
     );
-  if (await canSendSize(mtu, 2_000)) return;
+  if (await canSendPacketOfSize(mtu, 2_000)) return;
   let [passed, lost] = [headerBytes + 1, mtu + 1];
   while (lost - passed > 1) {
     const bytes = (passed + lost) >>> 1;
-    if (await canSendSize(bytes, 700)) passed = bytes;
+    if (await canSendPacketOfSize(bytes, 700)) passed = bytes;
     else lost = bytes;
   }
   // A full-size packet may get through only on a retry, after the kernel has learned the path MTU from the first

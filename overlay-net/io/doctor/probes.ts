@@ -66,7 +66,7 @@ export function openUdpSocket(namespace: string, port: number): Datagrams {
   return createSocket("udp4").bind({ fd });
 }
 
-interface Exchange extends Destination {
+interface DatagramRequest extends Destination {
   readonly namespace?: string | undefined;
   readonly withinMs?: number;
 }
@@ -74,7 +74,7 @@ interface Exchange extends Destination {
 /** Resends the datagram until a response arrives or the probe times out. */
 export async function exchangeDatagram(
   message: Uint8Array,
-  { host, port, namespace, withinMs = probeTimeoutMs }: Exchange,
+  { host, port, namespace, withinMs = probeTimeoutMs }: DatagramRequest,
 ): Promise<Buffer> {
   const socket =
     namespace === undefined ? createSocket(host.includes(":") ? "udp6" : "udp4") : openUdpSocket(namespace, 0);

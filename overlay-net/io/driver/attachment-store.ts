@@ -51,7 +51,7 @@ export interface EndpointRecord {
 
 type Table<Value> = Readonly<Record<string, Value>>;
 
-interface Content {
+interface StateFileContent {
   readonly self?: SelfItem;
   readonly networks?: Table<NetworkRecord>;
   readonly endpoints?: Table<EndpointRecord>;
@@ -80,12 +80,16 @@ export class AttachmentStore {
   constructor(directory: string) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.#directory = directory;
-    const synced = readStateFile(`${directory}/networks.json`) ?? {};
-    const { self = synced.self, networks, endpoints = {} } = readStateFile(`${directory}/attachments.json`) ?? {};
+    const syncedContent = readStateFile(`${directory}/networks.json`) ?? {};
+    const {
+      self = syncedContent.self,
+      networks,
+      endpoints = {},
+    } = readStateFile(`${directory}/attachments.json`) ?? {};
     this.#self = self;
     // Merging the two files may bring back a network that the engine has removed. That is harmless, because the engine
     // never refers to that network again.
-    this.#networks = { ...synced.networks, ...networks };
+    this.#networks = { ...syncedContent.networks, ...networks };
     this.#endpoints = new Map(Object.entries(endpoints));
   }
 
@@ -219,9 +223,9 @@ function withEntry<Value>(table: Table<Value>, key: string, value: Value | undef
 }
 
 /** Returns undefined if the file does not exist, or if a power loss left it empty. */
-function readStateFile(path: string): Content | undefined {
+function readStateFile(path: string): StateFileContent | undefined {
   try {
-    return JSON.parse(readFileSync(path, "utf8")) as Content; // The cast is safe because only this class writes these files.
+    return JSON.parse(readFileSync(path, "utf8")) as StateFileContent; // The cast is safe because only this class writes these files.
   } catch {
     return undefined;
   }

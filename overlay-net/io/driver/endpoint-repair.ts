@@ -10,7 +10,7 @@ import type { AttachmentStore, EndpointRecord } from "./attachment-store.ts";
  * Changes inside overlay namespaces produce no netlink notifications on the host, so those namespaces are polled at
  * this interval.
  */
-const overlayCheckMs = 5_000;
+const overlayCheckIntervalMs = 5_000;
 
 type Endpoint = readonly [id: string, record: EndpointRecord];
 
@@ -39,7 +39,7 @@ export class EndpointRepair {
       await this.#repairGatewayLinks();
       this.#isHostVerified = true;
     }
-    if (now - this.#overlaysCheckedAt < overlayCheckMs) return;
+    if (now - this.#overlaysCheckedAt < overlayCheckIntervalMs) return;
     this.#overlaysCheckedAt = now;
     const byOverlay = Map.groupBy(this.#getJoinedEndpoints(), ([, { network }]) => this.#store.getOverlayId(network));
     for (const [overlay, endpoints] of byOverlay) {

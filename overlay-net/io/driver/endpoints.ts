@@ -65,7 +65,7 @@ export class Endpoints implements EndpointHandler {
     sandboxes.expect(sandbox, isConnected || isReconnected);
     if (isConnected) {
       await resolvers.expect(sandbox, sandboxes.ready(sandbox));
-      await reconcile(); // This call is needed so that `withOtherRoutes` takes the new endpoint into account.
+      await reconcile(); // Reconcile so that `markTasksWithOtherRoutes` includes the new endpoint.
     }
     if (network.kind === "overlay") await this.setMappings(network);
   }

@@ -190,7 +190,7 @@ async function join(store: AttachmentStore, handler: EndpointHandler, call: Plug
 const [overNextHop, connected] = [0, 1];
 
 /** Without this flag, the engine would attach its own gateway bridge to the container for outbound traffic. */
-const noGateway = { DisableGatewayService: true };
+const disableGatewayServiceFields = { DisableGatewayService: true };
 
 function routesVia(NextHop: string, ...subnets: readonly string[]): readonly object[] {
   return subnets.map((Destination) => ({ Destination, RouteType: overNextHop, NextHop }));
@@ -207,9 +207,12 @@ function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, ha
     .map((cidr) => ({ Destination: formatSubnet(parseInterface(cidr)), RouteType: connected }));
   const staticRoutes = subnetRoutes.length > 0 && { StaticRoutes: subnetRoutes };
   const Gateway = stripPrefixLength(ownGateway);
-  if (endpoint.mesh === undefined || Gateway === "") return { ...noGateway, ...staticRoutes };
+  if (endpoint.mesh === undefined || Gateway === "") return { ...disableGatewayServiceFields, ...staticRoutes };
   if (endpoint.isAside)
-    return { ...noGateway, StaticRoutes: [...subnetRoutes, ...routesVia(Gateway, `${handler.resolver()}/32`)] };
+    return {
+      ...disableGatewayServiceFields,
+      StaticRoutes: [...subnetRoutes, ...routesVia(Gateway, `${handler.resolver()}/32`)],
+    };
   return {
     Gateway,
     ...staticRoutes,
@@ -222,10 +225,13 @@ function buildRoutes(endpoint: EndpointRecord, network: NetworkRecord, handler: 
   if (network.kind === "overlay") return buildOverlayRoutes(endpoint, network, handler);
   const { gateway } = network;
   const routeToGateway = { Destination: `${gateway}/32`, RouteType: connected };
-  if (endpoint.isAside) return { ...noGateway, StaticRoutes: [routeToGateway] };
+  if (endpoint.isAside) return { ...disableGatewayServiceFields, StaticRoutes: [routeToGateway] };
   if (!endpoint.isOverride) return { StaticRoutes: [routeToGateway], Gateway: gateway };
   // Add two /1 routes, which take precedence over the container's existing default route.
-  return { ...noGateway, StaticRoutes: [routeToGateway, ...routesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")] };
+  return {
+    ...disableGatewayServiceFields,
+    StaticRoutes: [routeToGateway, ...routesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")],
+  };
 }
 
 /**

@@ -5,7 +5,7 @@ import type { AttachmentStore } from "./attachment-store.ts";
  * Sets `hasOtherRoutes` on a task if a user has connected its container directly to a local Docker network. The
  * assignments do not include these connections.
  */
-export function withOtherRoutes(desired: DesiredDataPlane, { endpoints }: AttachmentStore): DesiredDataPlane {
+export function markTasksWithOtherRoutes(desired: DesiredDataPlane, { endpoints }: AttachmentStore): DesiredDataPlane {
   const secondaryAddresses = new Set(
     [...endpoints.values()].flatMap(({ isAside, address, mesh = address }) => (isAside ? [mesh] : [])),
   );

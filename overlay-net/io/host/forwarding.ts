@@ -30,8 +30,8 @@ export function createHostForwarding(log: (message: string, error: unknown) => v
 export class Forwarding {
   readonly #backend: ForwardingBackend;
   /** True once the rules are verified. Reset when another process may have changed them. */
-  #isAllowed = false;
-  #hasOwnChanges = false;
+  #areForwardRulesVerified = false;
+  #hasSkeinChangedRules = false;
 
   constructor(backend: ForwardingBackend) {
     this.#backend = backend;
@@ -39,16 +39,16 @@ export class Forwarding {
 
   /** Call this with every detected change. */
   recordChanges({ rules, anyRules }: Pick<HostChanges, "rules" | "anyRules">): void {
-    if (rules) this.#isAllowed = false;
-    this.#hasOwnChanges ||= anyRules;
+    if (rules) this.#areForwardRulesVerified = false;
+    this.#hasSkeinChangedRules ||= anyRules;
   }
 
   /** Enables forwarding unless it is already known to be enabled. */
   async ensure(): Promise<void> {
-    if (this.#isAllowed) return;
+    if (this.#areForwardRulesVerified) return;
     this.#backend.enable();
     await this.#backend.allow();
-    this.#isAllowed = true;
+    this.#areForwardRulesVerified = true;
   }
 
   /**
@@ -57,8 +57,8 @@ export class Forwarding {
    */
   async check(): Promise<void> {
     this.#backend.enable();
-    if (this.#hasOwnChanges) this.#isAllowed = false;
-    this.#hasOwnChanges = false;
+    if (this.#hasSkeinChangedRules) this.#areForwardRulesVerified = false;
+    this.#hasSkeinChangedRules = false;
     await this.ensure();
   }
 }

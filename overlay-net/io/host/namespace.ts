@@ -2,12 +2,12 @@ import { closeSync, existsSync, mkdirSync, openSync, readdirSync, rmSync, statfs
 import { createNamespace, unmount } from "../kernel/ffi.ts";
 import { setSysctls } from "./sysctl.ts";
 
-const nsfs = 0x6e736673;
+const nsfsMagicNumber = 0x6e736673;
 
 /** Whether a network namespace is mounted at the path. */
 export function isNamespace(path: string): boolean {
   try {
-    return statfsSync(path).type === nsfs;
+    return statfsSync(path).type === nsfsMagicNumber;
   } catch {
     return false; // The path does not exist.
   }

@@ -349,17 +349,17 @@ export function closeAsync(socket: number): Promise<void> {
  * frees that table. Freeing two contexts in a row therefore corrupts the heap. The workaround creates a placeholder
  * context each time a context is freed. The placeholder is freed just before the next real context is created.
  */
-const placeholders: NftContext[] = [];
+const placeholderContexts: NftContext[] = [];
 /** libnftables 0.9.8 to 1.0.0 opens no socket if a context is created with any non-zero flag. */
 const noSocketFlag = 1;
 
 /** Creates a libnftables context in the current namespace. No other libnftables call may be running. */
 export function createNft(): NftContext {
   const { create, free, keepErrors, keepOutput } = nftables();
-  const placeholder = placeholders.pop();
+  const placeholder = placeholderContexts.pop();
   if (placeholder !== undefined) free(placeholder);
   const context = create(0);
-  preventInheritance();
+  setCloseOnExecOnAllDescriptors();
   keepErrors(context);
   keepOutput(context);
   return context;
@@ -373,7 +373,7 @@ const ioctlCloseOnExec = 0x5451;
  * socket, and does not expose the socket. Without the flag, a child process that outlives skeind (such as HAProxy)
  * would inherit the socket. The socket's network namespace and nftables tables would then stay alive.
  */
-function preventInheritance(): void {
+function setCloseOnExecOnAllDescriptors(): void {
   const { syscall, ioctl } = libc();
   if (syscall(closeRange.syscall, 3, closeRange.lastDescriptor, closeRange.setCloseOnExec) === 0) return;
   // Fall back to one ioctl per descriptor, because close_range(2) supports CLOSE_RANGE_CLOEXEC only since Linux 5.11.
@@ -399,5 +399,5 @@ export function runNft(context: NftContext, commands: string): Promise<string> {
 export async function freeNft(context: NftContext): Promise<void> {
   const { create, free, hasSharedState } = nftables();
   await new Promise((resolve) => free.async(context, resolve));
-  if (hasSharedState) placeholders.push(create(noSocketFlag));
+  if (hasSharedState) placeholderContexts.push(create(noSocketFlag));
 }

@@ -62,9 +62,9 @@ class KernelError extends Error {
  * Serializes all interface changes in this process. The kernel uses a single lock for these changes, so each concurrent
  * change would block a worker thread while it waits for that lock.
  */
-const routeQueue = new SerialQueue();
+const linkChangeQueue = new SerialQueue();
 /** Serializes nftables calls, because libnftables is not documented as thread-safe. */
-const ruleQueue = new SerialQueue();
+const nftablesQueue = new SerialQueue();
 /** The error codes that indicate a missing object. */
 const notFoundCodes: ReadonlySet<string> = new Set(["ENODEV", "ENOENT", "ESRCH"]);
 const maxPacketBytes = 1 << 17;
@@ -90,7 +90,7 @@ export class NetworkStack {
   #nft: NftContext | undefined;
   readonly #sequences = new SequenceNumbers();
   #port: number | undefined;
-  #ownRuleChanges = 0;
+  #skeinRuleChangeCount = 0;
   /** Cached interface indexes by name. */
   readonly #linkIndices = new Map<string, number>();
 
@@ -102,7 +102,7 @@ export class NetworkStack {
   /** Applies the changes in order and throws the first failure. */
   async change(changes: readonly KernelChange[]): Promise<void> {
     if (changes.length === 0) return;
-    await routeQueue.run(async () => {
+    await linkChangeQueue.run(async () => {
       for (const group of batchChanges(changes)) {
         const [failure] = await this.#applyBatch(group);
         if (failure !== undefined) throw failure;
@@ -112,7 +112,7 @@ export class NetworkStack {
 
   /** Applies the changes and ignores errors about objects that no longer exist. */
   async applyIgnoringMissing(changes: readonly KernelChange[]): Promise<void> {
-    await routeQueue.run(async () => {
+    await linkChangeQueue.run(async () => {
       for (const group of batchByLink(changes)) {
         const failures = await this.#applyBatch(group).catch((error: unknown) => [error]);
         const failure = failures.find((error) => !(error instanceof KernelError && notFoundCodes.has(error.code)));
@@ -164,16 +164,16 @@ export class NetworkStack {
    */
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
     const socket = this.#rulesSocket();
-    return ruleQueue.run(async () => {
+    return nftablesQueue.run(async () => {
       const [body = new Uint8Array()] = requestSync(socket, buildGenerationRequest(this.#sequences.take()));
       const all = parseGeneration(body);
-      return { all, foreign: all - this.#ownRuleChanges };
+      return { all, foreign: all - this.#skeinRuleChangeCount };
     });
   }
 
   async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
     const socket = this.#rulesSocket();
-    return ruleQueue.run(async () => {
+    return nftablesQueue.run(async () => {
       // Check the number of conntrack entries first, to avoid an unnecessary dump. A dump scans the connections of all
       // namespaces, although most of Skein's namespaces have no connections.
       const [count = new Uint8Array()] = await this.#request(socket, buildFlowCountRequest);
@@ -186,7 +186,9 @@ export class NetworkStack {
   /** Deletes the flow's conntrack entry. Does nothing if the entry is already gone. */
   async deleteFlow(flow: TrackedFlow): Promise<void> {
     const socket = this.#rulesSocket();
-    const deletion = ruleQueue.run(() => this.#request(socket, (sequence) => buildDeleteFlowRequest(flow, sequence)));
+    const deletion = nftablesQueue.run(() =>
+      this.#request(socket, (sequence) => buildDeleteFlowRequest(flow, sequence)),
+    );
     await deletion.catch((error: unknown) => {
       if (!(error instanceof KernelError && error.code === "ENOENT")) throw error;
     });
@@ -194,18 +196,18 @@ export class NetworkStack {
 
   /** Runs an nft script as one transaction. */
   async nft(script: Script): Promise<void> {
-    await ruleQueue.run(async () => {
+    await nftablesQueue.run(async () => {
       this.#nft ??= runInNamespace(this.#namespace, createNft);
       const errors = await runNft(this.#nft, script);
       if (errors !== "") throw new KernelError("nft", "refused", errors.trim().slice(0, 2_000));
-      this.#ownRuleChanges += 1;
+      this.#skeinRuleChangeCount += 1;
     });
   }
 
   /** Returns whether all of the given nftables tables exist. Each name includes the family, such as "ip skein". */
   async hasTables(names: readonly string[]): Promise<boolean> {
     const socket = this.#rulesSocket();
-    const rows = await ruleQueue.run(() => this.#request(socket, buildTablesRequest, { isList: true }));
+    const rows = await nftablesQueue.run(() => this.#request(socket, buildTablesRequest, { isList: true }));
     const found = new Set(rows.map(parseTableName));
     return names.every((name) => found.has(name));
   }
@@ -216,7 +218,7 @@ export class NetworkStack {
     this.#nft = undefined;
     this.#route = undefined;
     this.#rules = undefined;
-    await ruleQueue.run(async () => {
+    await nftablesQueue.run(async () => {
       if (nft !== undefined) await freeNft(nft);
       for (const socket of sockets) if (socket !== undefined) await closeAsync(socket);
     });
@@ -289,7 +291,7 @@ export class NetworkStack {
   }
 
   #list(request: (sequence: number) => Uint8Array): Promise<readonly Uint8Array[]> {
-    return routeQueue.run(() => this.#request(this.#routeSocket(), request, { isList: true }));
+    return linkChangeQueue.run(() => this.#request(this.#routeSocket(), request, { isList: true }));
   }
 
   /** Sends the request and returns the bodies of all response messages. */

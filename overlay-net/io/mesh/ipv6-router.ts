@@ -32,7 +32,7 @@ export class Ipv6Router {
    * this state needs to be cleaned up.
    */
   readonly #marker: string;
-  #isUsed: boolean;
+  #mayHaveKernelState: boolean;
   #bridges: readonly number[] = [];
   /**
    * The last applied state of the interfaces, the nftables rules and the UDP ports. If a field is set to undefined, the
@@ -47,14 +47,14 @@ export class Ipv6Router {
     this.#host = host;
     this.#forwarding = new Ipv6Forwarding(`${stateDir}/ipv6-forwarding`);
     this.#marker = `${stateDir}/ipv6-routing`;
-    this.#isUsed = existsSync(this.#marker);
+    this.#mayHaveKernelState = existsSync(this.#marker);
   }
 
   /** The mesh0 interface must already exist. */
   async apply(desired: DesiredDataPlane): Promise<void> {
     if (!needsIpv6Routing(desired)) return this.remove();
-    if (!this.#isUsed) writeFileSync(this.#marker, "");
-    this.#isUsed = true;
+    if (!this.#mayHaveKernelState) writeFileSync(this.#marker, "");
+    this.#mayHaveKernelState = true;
     await this.#applyLinks(desired);
     const rules = buildHostRules6(
       desired,
@@ -75,13 +75,13 @@ export class Ipv6Router {
   async invalidate(rules: boolean): Promise<void> {
     this.#links = undefined;
     if (rules) this.#isAllowed = false;
-    if (!this.#isUsed || (await this.#host.hasTables([hostTable6]))) return;
+    if (!this.#mayHaveKernelState || (await this.#host.hasTables([hostTable6]))) return;
     this.#rules = undefined;
     this.#udpPorts = undefined;
   }
 
   async remove(): Promise<void> {
-    if (!this.#isUsed) return;
+    if (!this.#mayHaveKernelState) return;
     this.#forwarding.release();
     await this.#host.nft(joinScripts(deleteTable(hostTable6), "\n"));
     await this.invalidate(true);
@@ -90,7 +90,7 @@ export class Ipv6Router {
     await this.#host.applyIgnoringMissing(planMeshRemoval6(await this.#host.rules(6)));
     await disallowForwarding(6);
     rmSync(this.#marker, { force: true });
-    this.#isUsed = false;
+    this.#mayHaveKernelState = false;
   }
 
   async #applyLinks(desired: DesiredDataPlane): Promise<void> {

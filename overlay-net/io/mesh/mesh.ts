@@ -16,15 +16,15 @@ import {
 } from "../../mesh/links.ts";
 import { deleteTable } from "../../nft/builders.ts";
 import {
-  buildFixedHostRules,
   buildHostRules,
+  buildNonIncrementalHostRules,
   deleteHostTables,
   diffPortRules,
   diffTaskSets,
   hostTables,
 } from "../../nft/host-rules.ts";
 import { joinScripts } from "../../nft/script.ts";
-import { buildEarlyTunnelRules, isOverIpv6, type Tunnels } from "../../nft/tunnel-rules.ts";
+import { buildVxlanSenderAllowRules, isOverIpv6, type Tunnels } from "../../nft/tunnel-rules.ts";
 import { createStaleHostFlowFilter } from "../../nft/udp-flow.ts";
 import { enableForwarding } from "../host/ip-forward.ts";
 import { kernelHasIpv6 } from "../host/ipv6-forwarding.ts";
@@ -56,7 +56,7 @@ export class Mesh {
   #links: string | undefined;
   #applied: { readonly desired: DesiredDataPlane; readonly mtu: number } | undefined;
   /**
-   * The desired state that the current rules were built from, and the result of `buildFixedHostRules` for that state.
+   * The desired state that the current rules were built from, and the result of `buildNonIncrementalHostRules` for that state.
    */
   #rules: { readonly desired: DesiredDataPlane; readonly fixedRules: string } | undefined;
   /** The serialized inputs of `#rules`. */
@@ -75,7 +75,7 @@ export class Mesh {
    */
   async guard(tunnels: Omit<Tunnels, "attached">): Promise<void> {
     await this.#scripts.run(async () => {
-      const senderFilter = buildEarlyTunnelRules({ ...tunnels, attached: this.#options.attached() });
+      const senderFilter = buildVxlanSenderAllowRules({ ...tunnels, attached: this.#options.attached() });
       if (this.#senderFilter === senderFilter) return;
       await this.#options.host.nft(senderFilter);
       this.#senderFilter = senderFilter;
@@ -172,7 +172,7 @@ export class Mesh {
       // Skip the update if its inputs are unchanged. This case is common: most changes affect only a network's
       // services, and the host's rules do not refer to those services.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
-      const fixedRules = buildFixedHostRules(desired, attached);
+      const fixedRules = buildNonIncrementalHostRules(desired, attached);
       const before = this.#rules;
       const wasUpdatedIncrementally =
         before?.fixedRules === fixedRules && (await this.#changeRules(before.desired, desired));
@@ -180,7 +180,7 @@ export class Mesh {
       if (!wasUpdatedIncrementally || this.#rules !== before) {
         this.#rules = undefined;
         await this.#options.host.nft(buildHostRules(desired, attached));
-        this.#senderFilter = buildEarlyTunnelRules({ ...desired, attached });
+        this.#senderFilter = buildVxlanSenderAllowRules({ ...desired, attached });
       }
       this.#rules = { desired, fixedRules };
       this.#inputs = inputs;

@@ -125,15 +125,15 @@ export class Prober {
   #reportChanges(): void {
     const { silent } = this.#nodes;
     const newlyUnresponsive = [...silent].filter((nodeIndex) => !this.#unresponsive.has(nodeIndex));
-    const recovered = [...this.#unresponsive].filter((nodeIndex) => !silent.has(nodeIndex));
-    if (newlyUnresponsive.length + recovered.length === 0) return;
+    const recoveredNodeIndexes = [...this.#unresponsive].filter((nodeIndex) => !silent.has(nodeIndex));
+    if (newlyUnresponsive.length + recoveredNodeIndexes.length === 0) return;
     this.#unresponsive = silent;
     for (const nodeIndex of newlyUnresponsive)
       this.#logNode(
         nodeIndex,
         "is not responding on the routing mesh; routing requests to tasks on other nodes instead",
       );
-    for (const nodeIndex of recovered) this.#logNode(nodeIndex, "is responding on the routing mesh again");
+    for (const nodeIndex of recoveredNodeIndexes) this.#logNode(nodeIndex, "is responding on the routing mesh again");
     this.#options.onChange();
   }
 

@@ -24,7 +24,7 @@ interface UdpSession {
 }
 
 /** Matches the conntrack timeout for UDP flows. */
-const udpIdleMs = 120_000;
+const udpIdleTimeoutMs = 120_000;
 /**
  * Use TCP keepalives to close the connections of clients that have disappeared. Otherwise those connections would keep
  * counting towards the client limit.
@@ -132,7 +132,7 @@ export class Relay {
     const [oldest = ""] = this.#udpSessions.keys();
     if (this.#udpSessions.size >= this.#maxClients) this.#closeUdpSession(oldest);
     const backend = chooseBackend(listener.port, client.address);
-    const timer = setTimeout(() => this.#closeUdpSession(key), udpIdleMs);
+    const timer = setTimeout(() => this.#closeUdpSession(key), udpIdleTimeoutMs);
     const socket = createSocket("udp4", (data, sender) => {
       if (!isSame(sender, backend)) return;
       timer.refresh();

@@ -109,7 +109,7 @@ async function setEndpointMtu(
   const link = overlay === undefined ? linkNames.gateway(id) : linkNames.port(id);
   const outerLink = links.find(({ name }) => name === link);
   if (outerLink === undefined || outerLink.mtu === mtu) return true;
-  const isDone = await inNamespace(sandbox, async (stack, inside) => {
+  const wasInnerLinkUpdated = await inNamespace(sandbox, async (stack, inside) => {
     // Skips an interface that still has its initial name, because the engine is about to rename it.
     const innerLink = inside.find(
       ({ index, peer, name }) =>
@@ -118,7 +118,7 @@ async function setEndpointMtu(
     if (innerLink !== undefined) await stack.applyIgnoringMissing([{ do: "setMtu", link: innerLink.name, mtu }]);
     return innerLink !== undefined;
   });
-  if (isDone !== true) return false;
+  if (wasInnerLinkUpdated !== true) return false;
   await outerStack.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);
   // If the MTU was below 1280, raising it re-enables IPv6 on the interface with default settings. Apply Skein's sysctls
   // again.

@@ -5,7 +5,7 @@ import type { PeerItem } from "../../../model/task/assignment.ts";
 import { getVxlanInnerMtu } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import { getProbeAddress } from "../../mesh/liveness.ts";
-import { searchMtu } from "../../mtu/discovery.ts";
+import { searchPathMtu } from "../../mtu/discovery.ts";
 import { encodeProbe, parseProbeResponse } from "../../mtu/probe.ts";
 import { getVxlanEndpoint, getVxlanSource, type VxlanSender } from "../../wireguard/tunnel.ts";
 import { closeAsync, closeSocket, receive, runInNamespace } from "../kernel/ffi.ts";
@@ -31,7 +31,7 @@ export interface ProbeRequest {
  * WireGuard overhead: the IPv4, UDP and WireGuard headers. Because of padding, the measured MTU can be up to 15 bytes
  * too low.
  */
-const wireguardBytes = 60;
+const wireguardOverheadBytes = 60;
 /** The delays between checks for responses to a burst of probes. They add up to about half a second. */
 const pollDelaysMs = [10, 20, 40, 80, 160, 200] as const;
 
@@ -67,11 +67,11 @@ async function measurePathMtu(
     openDontFragmentSocket(getVxlanSource(self, isEncrypted)),
   );
   try {
-    const bursts = searchMtu(interfaceMtu, before?.get(slice));
+    const bursts = searchPathMtu(interfaceMtu, before?.get(slice));
     let burst = bursts.next();
     while (burst.done !== true) {
       for (const size of burst.value) {
-        const innerSize = getVxlanInnerMtu(size, self) - (isEncrypted ? wireguardBytes : 0);
+        const innerSize = getVxlanInnerMtu(size, self) - (isEncrypted ? wireguardOverheadBytes : 0);
         const packet = encodeProbe(self, { slice, size, nonce: responses.nonce }, innerSize);
         sendDatagram(socket, packet, getVxlanEndpoint(peer, isEncrypted), self.dataPathPort);
       }

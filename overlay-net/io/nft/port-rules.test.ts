@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { PortItem, SelfItem } from "../../../model/task/assignment.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
-import { buildFixedHostRules, buildHostRules, diffPortRules, diffTaskSets } from "../../nft/host-rules.ts";
+import { buildHostRules, buildNonIncrementalHostRules, diffPortRules, diffTaskSets } from "../../nft/host-rules.ts";
 import { script } from "../../nft/script.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 
@@ -82,7 +82,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
       return { self, peers: [], networks: new Map([[network.id, network]]), ports: [], tasks };
     };
     const [before, next] = [withTasks(2, 3), withTasks(3, 4, 5)];
-    expect(buildFixedHostRules(before, [])).toBe(buildFixedHostRules(next, []));
+    expect(buildNonIncrementalHostRules(before, [])).toBe(buildNonIncrementalHostRules(next, []));
     const listTokens = (): readonly string[] =>
       listRuleset()
         .join()

@@ -29,7 +29,7 @@ interface AppliedRules {
   readonly isNew?: true;
 }
 
-interface Comparison {
+interface ServiceListComparison {
   readonly before: readonly VirtualService[];
   readonly after: readonly VirtualService[];
   readonly onlyGains: boolean;
@@ -59,7 +59,7 @@ export class Sandboxes {
   readonly #stopped = new AbortController();
   #debounceTimer: NodeJS.Timeout | undefined;
   readonly #debounce = new AdaptiveDebounce(debounceMs);
-  #lastComparison: Comparison | undefined;
+  #lastComparison: ServiceListComparison | undefined;
   #scripts = new VipScripts(false);
 
   constructor(options: SandboxesOptions) {
@@ -118,7 +118,7 @@ export class Sandboxes {
    * Caches the last result, because containers on the same networks are compared one after another with the same
    * arguments.
    */
-  #compare(before: readonly VirtualService[], after: readonly VirtualService[]): Comparison {
+  #compare(before: readonly VirtualService[], after: readonly VirtualService[]): ServiceListComparison {
     if (this.#lastComparison?.before !== before || this.#lastComparison.after !== after)
       this.#lastComparison = {
         before,
@@ -251,7 +251,7 @@ async function waitForNamespace(path: string, signal: AbortSignal): Promise<void
   mkdirSync(directory, { recursive: true });
   const events = watch(directory);
   try {
-    const created = new Promise<void>((resolve, reject) => {
+    const fileCreated = new Promise<void>((resolve, reject) => {
       events.on("change", (_, name) => {
         if (name === basename(path)) resolve();
       });
@@ -259,8 +259,8 @@ async function waitForNamespace(path: string, signal: AbortSignal): Promise<void
       signal.addEventListener("abort", () => reject(signal.reason), { once: true });
     });
     // Avoid an unhandled rejection, because this promise is never awaited if the namespace already exists.
-    created.catch(() => {});
-    if (!isNamespace(path)) await created;
+    fileCreated.catch(() => {});
+    if (!isNamespace(path)) await fileCreated;
     // Poll until the namespace is mounted. The engine creates the file first and mounts the namespace later, and a
     // mount does not trigger a file system event.
     while (!isNamespace(path)) await wait(1, signal);

@@ -1,7 +1,7 @@
 import type { IpFamily } from "../../../base/ip/address.ts";
 import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
-import { isOnMesh6 } from "../../ipam/dual-stack.ts";
+import { isIpv6MeshAddress } from "../../ipam/dual-stack.ts";
 import { linkNames } from "../../links/names.ts";
 import {
   type AddressMapping,
@@ -25,7 +25,7 @@ import { deleteFlows } from "../nft/udp-flows.ts";
  * Serves DNS inside a network namespace until the listener is closed. The callback maps a sender's overlay address to
  * the sender's mesh address.
  */
-type ListenIn = (
+type NamespaceDnsListenerFactory = (
   namespace: string,
   getMeshAddress: (address: string) => string | undefined,
 ) => Promise<{ close(): Promise<void> }>;
@@ -35,7 +35,7 @@ export interface UplinkOptions {
   /** The connection to the overlay's network namespace. */
   readonly own: NetworkStack;
   readonly namespace: string;
-  readonly listen: ListenIn;
+  readonly listen: NamespaceDnsListenerFactory;
 }
 
 /**
@@ -102,7 +102,7 @@ export class Uplink {
   async #listRoutedAddresses({ vni, ipv6 }: UplinkNetwork): Promise<readonly string[]> {
     const { host } = this.#options;
     const link = (await host.links()).find(({ name }) => name === linkNames.uplink(vni));
-    const routes6 = ipv6 === undefined ? [] : (await host.routes(6)).filter(({ to }) => isOnMesh6(to));
+    const routes6 = ipv6 === undefined ? [] : (await host.routes(6)).filter(({ to }) => isIpv6MeshAddress(to));
     const routes = [...(await host.routes()), ...routes6].filter(
       (route) => link !== undefined && route.link === link.index,
     );

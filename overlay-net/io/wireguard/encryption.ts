@@ -21,7 +21,7 @@ export interface EncryptionOptions extends DeviceOptions {
 
 /** After this many consecutive failures, the node reports the problem and the managers move its tasks away. */
 const maxFailures = 3;
-const slowRetryMs = 10_000;
+const retryIntervalAfterMaxFailuresMs = 10_000;
 /**
  * The minimum and maximum delay before this node rotates its key. The delay lets the node complete handshakes with
  * peers that have already rotated their keys. Packets that are waiting for a handshake would otherwise be lost.
@@ -79,8 +79,9 @@ export class Encryption {
   isDue(): boolean {
     if (this.#desired === undefined) return false;
     const failure = this.#failure;
-    const isRetry = failure && (failure.count < maxFailures || performance.now() - failure.at >= slowRetryMs);
-    if (this.#device.hasChanged() || isRetry) this.#inputs = undefined;
+    const shouldRetry =
+      failure && (failure.count < maxFailures || performance.now() - failure.at >= retryIntervalAfterMaxFailuresMs);
+    if (this.#device.hasChanged() || shouldRetry) this.#inputs = undefined;
     return this.#inputs === undefined || this.#rotationEligibleAt !== undefined || this.#hasUnusedState(this.#desired);
   }
 

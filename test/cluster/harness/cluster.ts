@@ -13,7 +13,7 @@ import { type Api, createApi } from "../../../manager/api/api.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { createLogger } from "../../../node/log.ts";
 import type { StartWorker } from "../../../node/member/worker-handle.ts";
-import { memoryDirectory } from "../../../node/state/memory-directory.ts";
+import { getMemoryDirectory } from "../../../node/state/memory-directory.ts";
 import { SwarmNode } from "../../../node/swarm/local-node.ts";
 import { freePort } from "../../../raft/test/free-port.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
@@ -181,7 +181,7 @@ export class TestCluster {
     for (const name of this.#ports.keys()) {
       await removeProxy(join(this.directory, name), this.#proxies.get(name));
       for (const kind of ["worker", "secrets"] as const)
-        rmSync(memoryDirectory(join(this.directory, name), kind), removeOptions);
+        rmSync(getMemoryDirectory(join(this.directory, name), kind), removeOptions);
     }
     for (const directory of [this.#memory, this.directory]) rmSync(directory, removeOptions);
   }

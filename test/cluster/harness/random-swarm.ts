@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { statePaths } from "../../../node/state/identity.ts";
+import { getStatePaths } from "../../../node/state/identity.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { type TestCluster, type TestNode, until } from "./cluster.ts";
 
@@ -212,7 +212,7 @@ export class RandomSwarm {
   async #wipe(name: string): Promise<void> {
     if (!(await this.#isExpendable(name))) return;
     await this.#setPower(name, false);
-    rmSync(statePaths(this.#machine(name).stateDir).raft, { recursive: true, force: true });
+    rmSync(getStatePaths(this.#machine(name).stateDir).raft, { recursive: true, force: true });
     await this.#setPower(name, true);
   }
 

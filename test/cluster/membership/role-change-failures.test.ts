@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { statePaths } from "../../../node/state/identity.ts";
+import { getStatePaths } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
@@ -44,7 +44,7 @@ async function setRole(first: TestNode, testNode: TestNode, Role: "manager" | "w
 
 /** Replaces the identity file with a directory, so that it cannot be written. */
 function blockIdentity({ stateDir }: TestNode): () => void {
-  const { identity } = statePaths(stateDir);
+  const { identity } = getStatePaths(stateDir);
   rmSync(identity, { force: true });
   mkdirSync(join(identity, "in the way"), { recursive: true });
   return () => rmSync(identity, { recursive: true });
@@ -82,7 +82,7 @@ test("resumes a promotion when the manager port becomes free", async () => {
 test("resumes an interrupted demotion after a restart", async () => {
   const first = await startFirstManager();
   const second = await joinNode(first, "m2", "Manager");
-  const { identity } = statePaths(first.stateDir);
+  const { identity } = getStatePaths(first.stateDir);
   const before = readFileSync(identity);
   const free = blockIdentity(first);
   await setRole(second, first, "worker");
@@ -99,7 +99,7 @@ test("rejoins with a new Raft ID when a manager has lost its Raft log", async ()
   const lost = await joinNode(first, "m2", "Manager");
   await joinNode(first, "m3", "Manager");
   await lost.stop();
-  rmSync(statePaths(lost.stateDir).raft, { recursive: true });
+  rmSync(getStatePaths(lost.stateDir).raft, { recursive: true });
   const back = await cluster.start("m2");
   await until("the manager to receive the cluster state", async () => back.node.state().controlAvailable);
   expect((await back.request("POST", "/services/create", service("web"))).status).toBe(201);

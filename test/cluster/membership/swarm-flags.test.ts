@@ -10,7 +10,7 @@ import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { createRoot } from "../../../manager/ca/io/certificate.ts";
 import { serveCa } from "../../../manager/ca/io/test/cfssl.ts";
 import { getValidity } from "../../../manager/ca/io/validity.ts";
-import { isLocked, readIdentity, statePaths } from "../../../node/state/identity.ts";
+import { getStatePaths, isLocked, readIdentity } from "../../../node/state/identity.ts";
 import { freePort, type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm } from "../harness/rotation.ts";
@@ -277,7 +277,7 @@ test("`--max-snapshots` keeps older snapshots, and enabling autolock deletes the
   const init = ["swarm", "init", "--max-snapshots=2", "--snapshot-interval=5"];
   expect(await run("skein", manager.socket, init)).toMatchObject({ exitCode: 0 });
   const snapshots = (): string[] =>
-    readdirSync(`${statePaths(manager.stateDir).raft}/snapshots`).filter((name) => name.endsWith(".snap"));
+    readdirSync(`${getStatePaths(manager.stateDir).raft}/snapshots`).filter((name) => name.endsWith(".snap"));
   const seen = new Set<string>();
   await until("five snapshots to be taken", async () => {
     await manager.request("POST", "/configs/create", { Name: `c${realClock.monotonic()}`, Data: "eA==" });

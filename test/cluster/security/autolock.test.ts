@@ -11,11 +11,11 @@ import { Autolock } from "../../../node/autolock/reconciler.ts";
 import { createLogger } from "../../../node/log.ts";
 import {
   type DiskLock,
+  getStatePaths,
   type Identity,
   isLocked,
   type LockedIdentity,
   readIdentity,
-  statePaths,
   unlockIdentity,
 } from "../../../node/state/identity.ts";
 import { nameOfKey } from "../../../raft/io/keys.ts";
@@ -282,7 +282,7 @@ test("shows a new unlock key only after all running managers have applied it", a
     await update(first, { locks: true, rotates: true });
     const name = fingerprintUnlockKey(await getUnlockKey(first));
     // Read the files synchronously, to see the state that a power failure at this moment would leave behind.
-    const others = testNodes.filter(({ stateDir }) => !readIfExists(statePaths(stateDir).identity).includes(name));
+    const others = testNodes.filter(({ stateDir }) => !readIfExists(getStatePaths(stateDir).identity).includes(name));
     behind.push(...others.map((testNode) => `${testNode.name} in round ${round}`));
   }
   expect(behind).toEqual([]);
@@ -306,7 +306,7 @@ test("locks a node's on-disk state only while the node is a manager", async () =
     );
     // The directory is briefly absent while it is being moved.
     const isInMemory = (): boolean | undefined =>
-      lstatSync(statePaths(other.stateDir).worker, { throwIfNoEntry: false })?.isSymbolicLink();
+      lstatSync(getStatePaths(other.stateDir).worker, { throwIfNoEntry: false })?.isSymbolicLink();
     await until("the worker directory to move", async () => isInMemory() === (Role === "manager"));
   }
 });
@@ -358,7 +358,7 @@ test("lets a locked manager leave with `--force`", async () => {
 test("enables autolock on state that was written by a version without autolock support", async () => {
   const archive = fileURLToPath(new URL("../../data/state-format-1.tgz", import.meta.url));
   execFileSync("tar", ["-C", testCluster.directory, "-xzf", archive, "./m1"]);
-  const { identity: path } = statePaths(join(testCluster.directory, "m1"));
+  const { identity: path } = getStatePaths(join(testCluster.directory, "m1"));
   const address = `127.0.0.1:${await freePort()}`;
   const before = JSON.parse(readFileSync(path, "utf8"));
   writeFileSync(path, JSON.stringify({ ...before, listenAddress: address, advertiseAddress: address }));

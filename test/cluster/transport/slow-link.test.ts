@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { limits } from "../../../base/limit.ts";
-import { statePaths } from "../../../node/state/identity.ts";
+import { getStatePaths } from "../../../node/state/identity.ts";
 import type { TestCluster } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import {
@@ -84,7 +84,7 @@ test("the HTTP/2 window grows on a fast link with 100 ms of latency", async () =
 test("does not transfer or store a task's configs again when the task restarts", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   await createService(manager, "large", await createConfigs(manager, { count: 2, bytes: 1_000_000 }));
-  const journal = join(statePaths(worker.stateDir).worker, "worker.journal");
+  const journal = join(getStatePaths(worker.stateDir).worker, "worker.journal");
   const untilSaved = async (): Promise<string> => {
     await untilRunning(worker, "large");
     const container = findRunningContainer(worker, "large") ?? "";

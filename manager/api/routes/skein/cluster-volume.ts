@@ -2,7 +2,7 @@ import { SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
+import { mayHoldLocalData, type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
 import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
 import { parseVolumeUsage } from "../../../../model/parse/volume-message.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
@@ -65,7 +65,9 @@ async function forgetVolume(manager: ManagerBackend, { params, query, signal }: 
   const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
   // A new host may have the same hostname as a removed host, so the hostname can match two copies of the volume. Prefer
   // the copy that is unavailable.
-  const lostCopies = found.filter((copy) => holdsData(copy) && getAvailability(manager.view(), copy) !== "available");
+  const lostCopies = found.filter(
+    (copy) => mayHoldLocalData(copy) && getAvailability(manager.view(), copy) !== "available",
+  );
   const [copy, other] = lostCopies.length > 0 ? lostCopies : found;
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
   if (other !== undefined) {

@@ -1,5 +1,5 @@
 import type * as answer from "../../../../model/api/responses.ts";
-import type { NodeFit } from "../../../../model/node/fit.ts";
+import type { NodePlacementResult } from "../../../../model/node/fit.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
@@ -30,6 +30,6 @@ async function explainService(manager: ManagerBackend, { params }: Call): Promis
   return json(200, explanation);
 }
 
-function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodeFit): answer.NodeEligibility {
+function convertNodeResult({ nodeId, hostname, tasks, reasons }: NodePlacementResult): answer.NodeEligibility {
   return { NodeID: nodeId, Hostname: hostname, Fits: reasons.length === 0, Tasks: tasks, Reasons: reasons };
 }
