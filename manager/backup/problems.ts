@@ -4,8 +4,8 @@ import type { Problem } from "../../model/api/live.ts";
 import {
   type BackupPolicy,
   backupLabel,
-  getBackupPolicy,
   getBackupOverdueTime,
+  getBackupPolicy,
   parseBackupPolicy,
 } from "../../model/backup/policy.ts";
 import { type BackupSchedule, getScheduleId, type SlotStatus } from "../../model/backup/run.ts";

@@ -179,7 +179,11 @@ function buildGroup(service: Service, { view, clusterIndex }: RebalanceContext):
     spec: getTaskSpec(service),
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
-    networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withHttpRoutePorts(service.endpoint.ports, service)),
+    networkNeeds: getNetworkRequirements(
+      getTaskSpec(service),
+      view,
+      withHttpRoutePorts(service.endpoint.ports, service),
+    ),
     needsImageStore: needsImageStore(view, { spec: service.spec.TaskTemplate, serviceLabels: service.spec.Labels }),
   };
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
