@@ -16,7 +16,7 @@ test("sends TimeoutNow to the most up-to-date voter when stepping down", () => {
   expect(net.texts(2)).toEqual(["a"]);
 });
 
-test("steps down without a leadership transfer when no voter is reachable", () => {
+test("steps down and waits for a normal election when no other voter is reachable", () => {
   const net = new CoreNetwork([1], { voters: [1] });
   net.elect(1);
   net.core(1).stepDown();
