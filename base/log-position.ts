@@ -4,7 +4,7 @@
  * bytes that were already received are dropped.
  */
 
-export interface TimedLine {
+export interface TimestampedLogLine {
   readonly stream: "stdout" | "stderr";
   /** An RFC 3339 timestamp from the clock of the node that runs the task. */
   readonly timestamp: string;
@@ -30,7 +30,7 @@ const nanosPerSecond = 1_000_000_000n;
 
 export function advancePosition(
   position: LogPosition | undefined,
-  { stream, timestamp, text }: TimedLine,
+  { stream, timestamp, text }: TimestampedLogLine,
 ): LogPosition {
   const last = position?.[stream];
   const bytes = text.length + (last?.timestamp === timestamp ? last.bytes : 0);
@@ -80,7 +80,7 @@ export class ReplayFilter {
    * The last received position in each stream (stdout or stderr). A stream is removed from this map once the resumed
    * log has passed that position.
    */
-  readonly #pendingPositions = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
+  readonly #pendingPositions = new Map<TimestampedLogLine["stream"], { readonly nanos: bigint; bytes: number }>();
 
   constructor(position: LogPosition) {
     for (const stream of ["stdout", "stderr"] as const) {
@@ -90,7 +90,7 @@ export class ReplayFilter {
   }
 
   /** Returns the bytes of the line that have not been received yet, or undefined if there are none. */
-  filter({ stream, timestamp, text }: TimedLine): Uint8Array | undefined {
+  filter({ stream, timestamp, text }: TimestampedLogLine): Uint8Array | undefined {
     const pending = this.#pendingPositions.get(stream);
     if (pending === undefined) return text;
     const nanos = parseTimestampNanos(timestamp);

@@ -36,7 +36,8 @@ export function buildProxyState(
       if (reason !== undefined) rejections.push({ kind: "route", id, reason });
       for (const proxyRoute of convertRoute(route, { id, replicas: service.replicas, read, unresponsive })) {
         const hosts = claimHosts(proxyRoute, claimedHostPaths);
-        if (hosts.length < proxyRoute.hosts.length) rejections.push({ kind: "route", id, reason: duplicateReason });
+        if (hosts.length < proxyRoute.hosts.length)
+          rejections.push({ kind: "route", id, reason: duplicateRouteReason });
         if (hosts.length > 0) routes.push({ ...proxyRoute, hosts });
       }
     }
@@ -54,7 +55,7 @@ export function buildProxyState(
   };
 }
 
-const duplicateReason =
+const duplicateRouteReason =
   "another service of the stack has a route with the same host and path; remove one of the routes";
 
 function compareByAge(left: RoutesItem, right: RoutesItem): number {

@@ -128,7 +128,7 @@ function renderClientRules(trustedProxies: readonly string[]): readonly string[]
 function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): readonly string[] {
   const acmeChallengeCondition = "{ path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }";
   const normalizedPath = "path,url_dec,lower,regsub(;[^/]*,,g),regsub([/\\x5c]+,/,g)";
-  const lookup = `concat(,txn.path,/),map_beg(${mapFile})`;
+  const routeLookupExpression = `concat(,txn.path,/),map_beg(${mapFile})`;
   return [
     "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
     "http-request set-var(txn.url) base",
@@ -154,9 +154,9 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
       : [
           `http-request return status 200 content-type text/plain lf-string "%[path,field(-1,/)].${acmeThumbprint}" if !{ ssl_fc } ${acmeChallengeCondition}`,
         ]),
-    `http-request set-var(txn.backend) var(txn.scheme),concat(://,txn.host),${lookup}`,
+    `http-request set-var(txn.backend) var(txn.scheme),concat(://,txn.host),${routeLookupExpression}`,
     "http-request set-var(txn.domain) var(txn.host),field(2,.,0) unless { var(txn.backend) -m found }",
-    `http-request set-var(txn.backend) var(txn.scheme),concat(://*.,txn.domain),${lookup} if { var(txn.domain) -m found }`,
+    `http-request set-var(txn.backend) var(txn.scheme),concat(://*.,txn.domain),${routeLookupExpression} if { var(txn.domain) -m found }`,
     "use_backend %[var(txn.backend)]",
     "default_backend not-found",
   ];

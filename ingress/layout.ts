@@ -56,7 +56,7 @@ const spareSlots = 8;
 const minSpareBackends = 16;
 
 export function createLayout(routes: readonly ProxyRoute[]): Layout {
-  const used = routes.map((route, index): Backend => {
+  const routeBackends = routes.map((route, index): Backend => {
     const endpoints = getTaskEndpoints(route);
     // Reserve two slots per task, because a start-first update can double the number of tasks.
     const size = Math.max(minSlots, 1 + 2 * Math.max(endpoints.length, Math.min(route.replicas, 1_000)));
@@ -72,7 +72,7 @@ export function createLayout(routes: readonly ProxyRoute[]): Layout {
     rules: { lines: [] },
     slots: Array.from({ length: spareSlots }, () => freeSlot),
   }));
-  return [...used, ...spareBackends];
+  return [...routeBackends, ...spareBackends];
 }
 
 /**

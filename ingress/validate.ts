@@ -44,7 +44,7 @@ export function validateState(state: ProxyState): {
       certificates: state.certificates
         .map(({ host, pem }) => ({ host, pem: normalizePem(pem) }))
         .filter((certificate) => accept("certificate", certificate.host, findCertificateError(certificate))),
-      trustedProxies: state.trustedProxies.filter(isBlock),
+      trustedProxies: state.trustedProxies.filter(isCidrBlock),
       ...(/^[\w-]{43}$/.test(acmeThumbprint) && { acmeThumbprint }),
     },
   };
@@ -65,7 +65,7 @@ function findRouteError(route: ProxyRoute): string | undefined {
   if (!hosts.every((host) => hostPattern.test(host))) return "invalid host name";
   if (!pathPattern.test(path)) return "invalid path";
   if (redirectTo !== undefined && !hostPattern.test(redirectTo)) return "invalid redirect host";
-  if (!allow.every(isBlock)) return "invalid address in the allow list";
+  if (!allow.every(isCidrBlock)) return "invalid address in the allow list";
   if (!users.every((user) => userPattern.test(user)))
     return 'the basic authentication secret must contain "user:hash" lines';
   if (!users.every((user) => hashPattern.test(user)))
@@ -92,7 +92,7 @@ function normalizePem(pem: string): string {
   return blocks.map((block) => `${block.replace(/\s*[\r\n]\s*/g, "\n")}\n`).join("");
 }
 
-function isBlock(text: string): boolean {
+function isCidrBlock(text: string): boolean {
   return isIpv4Block(text) || isIpv6Block(text);
 }
 

@@ -74,7 +74,7 @@ test("resumes an interrupted assignment transfer in the next session", () => {
   const current = createReader("old");
   const first = new AssignmentReader(current);
   first.read(current, part(true, false, { put: [sampleTask("a"), sampleTask("b")], drop: [] }));
-  const received = first.withPartialSet(current);
+  const received = first.withPartiallyReceivedItems(current);
   expect(keys(received)).toEqual(["task/old", "task/a", "task/b"]);
   const rest = { ...part(true, true, { put: [sampleTask("c")], drop: [] }), kept: ["task/a"] };
   expect(keys(new AssignmentReader(received).read(current, rest))).toEqual(["task/a", "task/c"]);

@@ -56,7 +56,7 @@ export class AssignmentReader {
    * reports the result in its next session, so that the leader can resume the transfer. The extra items take effect
    * only if the leader confirms their digests.
    */
-  withPartialSet(current: Assignments): Assignments {
+  withPartiallyReceivedItems(current: Assignments): Assignments {
     const before = this.#reportedAssignments ?? current;
     if (this.#steps.length === 0) return before;
     // A complete set replaces entire buckets. If new items of a bucket have already arrived, drop that bucket's old

@@ -38,9 +38,9 @@ export function renderContent(
   const functions = {
     secret: (target: Value) => {
       isSecret = true;
-      return readByTarget("secret", requireString("secret", target), task, assignments);
+      return readFileAtTarget("secret", requireString("secret", target), task, assignments);
     },
-    config: (target: Value) => readByTarget("config", requireString("config", target), task, assignments),
+    config: (target: Value) => readFileAtTarget("config", requireString("config", target), task, assignments),
     env: (operand: Value) => {
       const name = requireString("env", operand);
       if (!secretNames.includes(name)) return variables.get(name) ?? "";
@@ -55,7 +55,7 @@ export function renderContent(
 /**
  * Returns the data of the secret or config that the task mounts at the given target. Nested templates are not expanded.
  */
-function readByTarget(
+function readFileAtTarget(
   kind: SecretOrConfigItem["kind"],
   target: string,
   task: TaskItem,
@@ -77,8 +77,8 @@ function parseEnvironment(entries: readonly string[]): ReadonlyMap<string, strin
   const pairs = entries
     .filter((entry) => entry.includes("="))
     .map((entry) => {
-      const equals = entry.indexOf("=");
-      return [toByteString(entry.slice(0, equals)), toByteString(entry.slice(equals + 1))] as const;
+      const separatorIndex = entry.indexOf("=");
+      return [toByteString(entry.slice(0, separatorIndex)), toByteString(entry.slice(separatorIndex + 1))] as const;
     });
   return new Map(pairs.toReversed());
 }

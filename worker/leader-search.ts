@@ -71,13 +71,13 @@ export class LeaderSearch {
     const readyAt = now + this.#random.fraction() * spreadMs;
     this.#staggerMs = Math.min(Math.max(staggerMs.other, spreadMs / 2), staggerMs.many);
     this.#timeoutMs = Math.max(timeoutMs.first, spreadMs * 2);
-    const keepsBackoff = this.#leaderFoundAt !== undefined && now - this.#leaderFoundAt < stableSessionMs;
+    const shouldKeepBackoff = this.#leaderFoundAt !== undefined && now - this.#leaderFoundAt < stableSessionMs;
     for (const state of this.#states.values()) {
       state.tieBreaker = this.#random.fraction();
-      if (keepsBackoff) state.readyAt = Math.max(state.readyAt, readyAt);
+      if (shouldKeepBackoff) state.readyAt = Math.max(state.readyAt, readyAt);
       else Object.assign(state, { failures: 0, timeouts: 0, readyAt });
     }
-    if (keepsBackoff) return;
+    if (shouldKeepBackoff) return;
     this.#leaderFoundAt = undefined;
     this.#startedAt = now;
   }
@@ -87,11 +87,11 @@ export class LeaderSearch {
    * event.
    */
   next(now: number): DialStep {
-    const free = this.#candidates().filter(([, { busy }]) => !busy);
-    const readyAt = Math.min(never, ...free.map(([, state]) => state.readyAt));
+    const availableManagers = this.#candidates().filter(([, { busy }]) => !busy);
+    const readyAt = Math.min(never, ...availableManagers.map(([, state]) => state.readyAt));
     const wakeAt = Math.max(readyAt, this.#nextDialAt());
     if (wakeAt > now) return { wakeAt };
-    const ready = free.filter(([, state]) => state.readyAt <= now);
+    const ready = availableManagers.filter(([, state]) => state.readyAt <= now);
     const [address, state] = ready.reduce((left, right) => (this.#isBefore(right, left) ? right : left));
     const delayMs = address === this.#confirmedLeader ? staggerMs.certain : this.#staggerMs;
     Object.assign(state, { busy: true, exclusiveUntil: now + delayMs });

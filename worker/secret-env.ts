@@ -29,14 +29,14 @@ export function expandTaskSpec(task: TaskItem, node: TemplateNode, assignments: 
   });
   for (const name of listSecretEnvNames(task.spec.ContainerSpec)) {
     const entries = spec.ContainerSpec.Env?.filter((entry) => entry.startsWith(`${name}=`)) ?? [];
-    const problem = entries.map(findProblem).find((found) => found !== undefined);
+    const problem = entries.map(findEnvEntryError).find((found) => found !== undefined);
     if (problem !== undefined)
       throw invalid(`expanding Env ${name} failed: the value ${problem}; read the secret from its file instead`);
   }
   return spec;
 }
 
-function findProblem(entry: string): string | undefined {
+function findEnvEntryError(entry: string): string | undefined {
   if (entry.includes("\0")) return "contains a NUL byte";
   return new TextEncoder().encode(entry).length > envBytesMax ? "is larger than 128 KiB" : undefined;
 }

@@ -6,10 +6,10 @@ import type { TaskReport } from "../model/task/assignment.ts";
 import type { DesiredState, TaskState } from "../model/task/task.ts";
 import type { ContainerStatus } from "./container.ts";
 import {
-  afterFailedSignal,
   dataPlaneTimeoutMs,
   drainWaitMs,
   failureReport,
+  getStopProgressAfterFailedSignal,
   nextStep,
   type Step,
   type StopProgress,
@@ -365,7 +365,7 @@ describe("stopping", () => {
 
   test("reports an unkillable container when the engine keeps rejecting the stop signal", () => {
     const stop = { because: "wanted", since: now, signalAt: now } as const;
-    const afterRejection = { ...stopping, stop: afterFailedSignal(stopping, stop, now) };
+    const afterRejection = { ...stopping, stop: getStopProgressAfterFailedSignal(stopping, stop, now) };
     const dueAt = now + times.stopGraceMs + times.unkillableMs;
     expect(formatStep(nextStep(afterRejection, dueAt - 1))).toBe("signal SIGTERM");
     expect(formatStep(nextStep(afterRejection, dueAt))).toBe(`running: started (${unkillableError})`);

@@ -243,16 +243,20 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
  * flight can finish.
  */
 function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
-  const isServing = stop.because === "wanted" && getReportedState(context) === "running";
-  const isStillInLoadBalancer = isServing && !context.isUnassigned && context.item?.isDraining === true;
+  const isServingTraffic = stop.because === "wanted" && getReportedState(context) === "running";
+  const isStillInLoadBalancer = isServingTraffic && !context.isUnassigned && context.item?.isDraining === true;
   const leaderWaitMs = context.item?.isProxyDraining === true ? proxyDrainWaitMs : drainWaitMs;
   const deadline = stop.since + (isStillInLoadBalancer ? leaderWaitMs : dataPlaneStopWaitMs);
   if ((isStillInLoadBalancer || !context.path.ready) && now < deadline) return { do: "wait", until: deadline };
-  return { do: "note", stop: { ...stop, signalAt: now + (isServing ? times.drainMs : 0) } };
+  return { do: "note", stop: { ...stop, signalAt: now + (isServingTraffic ? times.drainMs : 0) } };
 }
 
 /** Returns the updated stop progress after the engine failed to deliver a signal to the container. */
-export function afterFailedSignal(context: TaskContext, stop: StopProgress, now: MonotonicTime): StopProgress {
+export function getStopProgressAfterFailedSignal(
+  context: TaskContext,
+  stop: StopProgress,
+  now: MonotonicTime,
+): StopProgress {
   const graceLeftMs = stop.signaledAt === undefined ? getStopGraceMs(context) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }

@@ -61,8 +61,8 @@ export function findInterfaceFault(
       ({ kind, isUp }) => isUp && ["veth", "macvlan", "ipvlan"].includes(kind),
     );
     if (activeInterfaces.length < endpoints.length) return { reason: "a network interface was deleted or is down" };
-    const working = activeInterfaces.filter(({ kind, hasCarrier }) => hasCarrier || kind !== "veth");
-    return working.length < endpoints.length
+    const workingInterfaces = activeInterfaces.filter(({ kind, hasCarrier }) => hasCarrier || kind !== "veth");
+    return workingInterfaces.length < endpoints.length
       ? { reason: "a network interface has no carrier", isOutside: true }
       : undefined;
   }

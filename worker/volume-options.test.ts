@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatVolume, getRequestedVolume, isDeviceReference, matchesRequest } from "./volume-options.ts";
+import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "./volume-options.ts";
 
 const nfs = { type: "nfs", device: ":/data", o: "addr=192.0.2.7,rw,nfsvers=4" };
 const volume = (options: Record<string, string>, driver = "local") => ({ driver, options });
@@ -47,11 +47,11 @@ test("compares a plugin volume's options only if the engine reports them", () =>
 });
 
 test("allows a volume to be recreated only if its data is stored elsewhere", () => {
-  expect(isDeviceReference(volume(nfs))).toBe(true);
-  expect(isDeviceReference(volume({ type: "none", o: "bind", device: "/srv/data" }))).toBe(true);
-  expect(isDeviceReference(volume({}))).toBe(false);
-  expect(isDeviceReference(volume({ o: "size=10G" }))).toBe(false);
-  expect(isDeviceReference(volume({ device: "/dev/x" }, "other"))).toBe(false);
+  expect(refersToExternalStorage(volume(nfs))).toBe(true);
+  expect(refersToExternalStorage(volume({ type: "none", o: "bind", device: "/srv/data" }))).toBe(true);
+  expect(refersToExternalStorage(volume({}))).toBe(false);
+  expect(refersToExternalStorage(volume({ o: "size=10G" }))).toBe(false);
+  expect(refersToExternalStorage(volume({ device: "/dev/x" }, "other"))).toBe(false);
 });
 
 test("hides passwords when formatting a volume", () => {

@@ -37,7 +37,7 @@ export function matchesRequest(volume: Volume, requested: Volume): boolean {
  * Returns true if the volume only refers to a device or remote share. Such a volume holds no data itself, so it can
  * safely be recreated.
  */
-export function isDeviceReference({ driver, options }: Volume): boolean {
+export function refersToExternalStorage({ driver, options }: Volume): boolean {
   return driver === "local" && (options["device"] ?? "") !== "";
 }
 

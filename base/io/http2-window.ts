@@ -27,7 +27,7 @@ const windowDurationMs = 500;
  * If the round-trip time is below `rttMs`, the default window is already large enough. The next measurement is then
  * delayed by `pauseMs`.
  */
-const lowLatency = { rttMs: 10, pauseMs: 2_000 } as const;
+const lowLatencySettings = { rttMs: 10, pauseMs: 2_000 } as const;
 
 interface WindowSample {
   /** The bytes that arrived between a ping and its acknowledgement. */
@@ -40,7 +40,7 @@ interface WindowSample {
  * sample may have measured a short burst.
  */
 function computeNextWindow(current: number, { bytes, rttMs }: WindowSample): number {
-  if (rttMs < lowLatency.rttMs) return current;
+  if (rttMs < lowLatencySettings.rttMs) return current;
   const targetSize = Math.floor((bytes / rttMs) * windowDurationMs);
   return targetSize < current * 1.25 ? current : Math.min(targetSize, current * 2, windowBytes.most);
 }
@@ -94,7 +94,7 @@ class ReceiveWindow {
 
   #resize(sample: WindowSample): void {
     this.#bytes = 0;
-    this.#nextPingAt = sample.rttMs < lowLatency.rttMs ? performance.now() + lowLatency.pauseMs : 0;
+    this.#nextPingAt = sample.rttMs < lowLatencySettings.rttMs ? performance.now() + lowLatencySettings.pauseMs : 0;
     const size = computeNextWindow(this.#size, sample);
     if (size === this.#size) return;
     this.#size = size;

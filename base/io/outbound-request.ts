@@ -5,7 +5,7 @@ import { version } from "../version.ts";
 import { abortable } from "./abortable.ts";
 import { selectProxy } from "./proxy.ts";
 
-export interface OutboundPost {
+export interface OutboundRequestOptions {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
   /** The timeout for the whole request, including reading the response body. */
@@ -24,12 +24,16 @@ export interface OutboundPost {
  * Sends a POST request to a server outside the cluster, on a dedicated connection. Uses the proxy set in the
  * environment variables, and trusts the host's CA store. The caller must consume the response.
  */
-export function postOutbound(url: string, post: OutboundPost): Promise<http.IncomingMessage> {
+export function postOutbound(url: string, post: OutboundRequestOptions): Promise<http.IncomingMessage> {
   return requestOutbound("POST", url, post);
 }
 
 /** Like `postOutbound`, but with any HTTP method. */
-export async function requestOutbound(method: string, url: string, post: OutboundPost): Promise<http.IncomingMessage> {
+export async function requestOutbound(
+  method: string,
+  url: string,
+  post: OutboundRequestOptions,
+): Promise<http.IncomingMessage> {
   const { body, timeoutMs, certificate: cert, key, extraCa, trust } = post;
   const target = new URL(url);
   const proxy = selectProxy(target, process.env);

@@ -49,10 +49,10 @@ const redirectsMax = 5;
  * a shorter limit.
  */
 const requestTimeoutMs = 24 * 3_600_000;
-let trust: SecureContext | undefined;
+let trustContext: SecureContext | undefined;
 
 /** Returns true if skeind is configured to send its own HTTPS requests through a proxy. */
-export function hasOwnProxy(): boolean {
+export function hasHttpsProxyConfigured(): boolean {
   return Boolean(process.env["https_proxy"] || process.env["HTTPS_PROXY"]);
 }
 
@@ -172,8 +172,14 @@ interface Request {
 }
 
 async function send(method: string, url: URL, { headers, body = "", signal }: Request): Promise<IncomingMessage> {
-  if (url.protocol === "https:") trust ??= createTrustContext(undefined);
-  const options = { headers, body, signal, timeoutMs: requestTimeoutMs, ...(trust !== undefined && { trust }) };
+  if (url.protocol === "https:") trustContext ??= createTrustContext(undefined);
+  const options = {
+    headers,
+    body,
+    signal,
+    timeoutMs: requestTimeoutMs,
+    ...(trustContext !== undefined && { trust: trustContext }),
+  };
   try {
     return await requestOutbound(method, url.href, options);
   } catch (error) {

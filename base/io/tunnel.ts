@@ -9,7 +9,7 @@ interface TunnelMessage {
 type Callback = (error?: Error | null) => void;
 
 /** The subset of a bidirectional gRPC client stream that the tunnel uses. */
-interface Call {
+interface TunnelCall {
   write(part: TunnelMessage, done?: Callback): boolean;
   on(event: "data" | "error" | "end", listener: (value: TunnelMessage & Error) => void): unknown;
   pause(): unknown;
@@ -33,11 +33,11 @@ const chunkBytes = 256 * 1024;
  * has responded. The tunnel is destroyed if the call fails.
  */
 export class Tunnel extends Duplex {
-  readonly #call: Call;
+  readonly #call: TunnelCall;
   #isConnected = false;
   #hasEnded = false;
 
-  constructor(call: Call, { first, convertError = (error) => error }: TunnelOptions) {
+  constructor(call: TunnelCall, { first, convertError = (error) => error }: TunnelOptions) {
     super({ allowHalfOpen: true });
     this.#call = call;
     call.on("data", (part) => this.#receive(part));

@@ -10,7 +10,7 @@ import {
   parseSince,
   parseTimestampNanos,
   ReplayFilter,
-  type TimedLine,
+  type TimestampedLogLine,
 } from "../../base/log-position.ts";
 import { readChunks } from "../api/client.ts";
 import { UnavailableError } from "../api/outage.ts";
@@ -107,7 +107,7 @@ class LogProgress {
     }
   }
 
-  #advance(taskId: string, line: TimedLine): string | undefined {
+  #advance(taskId: string, line: TimestampedLogLine): string | undefined {
     const position = this.#positions.get(taskId);
     if (position === undefined && parseTimestampNanos(line.timestamp) < this.#floorNanos) return undefined;
     const replay = this.#replays.get(taskId);

@@ -16,7 +16,7 @@ export interface HaproxyProcessOptions {
 }
 
 const pollIntervalMs = 10;
-const transitionTimeoutMs = 30_000;
+const stateChangeTimeoutMs = 30_000;
 /** HAProxy does not inherit skeind's environment variables, because they can contain credentials. */
 const spawnOptions = {
   env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
@@ -126,7 +126,7 @@ export class HaproxyProcess {
   #run(flags: readonly string[]): Promise<string | undefined> {
     const { binary, configFile, user } = this.#options;
     const capability = "-all,+net_bind_service";
-    const dropPrivileges = user && [
+    const dropPrivilegesCommand = user && [
       "setpriv",
       `--reuid=${user.uid}`,
       `--regid=${user.gid}`,
@@ -136,7 +136,7 @@ export class HaproxyProcess {
       `--ambient-caps=${capability}`,
       `--bounding-set=${capability}`,
     ];
-    const [command = binary, ...args] = [...(dropPrivileges ?? []), binary, "-f", configFile, ...flags];
+    const [command = binary, ...args] = [...(dropPrivilegesCommand ?? []), binary, "-f", configFile, ...flags];
     return new Promise((resolve) => {
       execFile(command, args, spawnOptions, (error, _stdout, stderr) => {
         // HAProxy continues a long [ALERT] message on indented lines, so join those lines first.
@@ -159,12 +159,12 @@ function signal(pid: number, name: NodeJS.Signals): void {
 }
 
 async function waitUntil<Result>(action: string, probe: () => Promise<Result | false>): Promise<Result> {
-  const deadline = performance.now() + transitionTimeoutMs;
+  const deadline = performance.now() + stateChangeTimeoutMs;
   for (;;) {
     const result = await probe();
     if (result !== false) return result;
     if (performance.now() > deadline)
-      throw new Error(`HAProxy did not ${action} within ${transitionTimeoutMs / 1_000} seconds`);
+      throw new Error(`HAProxy did not ${action} within ${stateChangeTimeoutMs / 1_000} seconds`);
     await sleep(pollIntervalMs);
   }
 }

@@ -46,7 +46,7 @@ export class IngressProxy {
    * The counter totals of each route from before the last reload. A reload starts a new HAProxy worker, whose counters
    * begin at zero.
    */
-  #earlierCounters: ReadonlyMap<string, RouteCounters> = new Map();
+  #countersBeforeReload: ReadonlyMap<string, RouteCounters> = new Map();
   /**
    * The most recently read counters. A reload copies them to `#earlierCounters`, so they are preserved even if the
    * worker has died.
@@ -73,14 +73,14 @@ export class IngressProxy {
     }
     const { state, rejections } = validateState(desired);
     if (!(await this.#tryRuntimeUpdate(this.#withoutRejectedItems(state)))) await this.#reload(state);
-    const refused = (kind: Rejection["kind"], id: string, item: RouteOrCertificate): readonly Rejection[] => {
+    const listRejections = (kind: Rejection["kind"], id: string, item: RouteOrCertificate): readonly Rejection[] => {
       const reason = this.#findRejectionReason(item);
       return reason === undefined ? [] : [{ kind, id, reason: `HAProxy rejected the ${kind}: ${reason}` }];
     };
     return [
       ...rejections,
-      ...state.routes.flatMap((route) => refused("route", route.id, route)),
-      ...state.certificates.flatMap((certificate) => refused("certificate", certificate.host, certificate)),
+      ...state.routes.flatMap((route) => listRejections("route", route.id, route)),
+      ...state.certificates.flatMap((certificate) => listRejections("certificate", certificate.host, certificate)),
     ];
   }
 
@@ -104,7 +104,7 @@ export class IngressProxy {
 
   /** Returns the statistics of each route, by route ID. */
   async getStatistics(): Promise<ReadonlyMap<string, RouteStatistics>> {
-    const [applied, earlierCounters] = [this.#appliedSnapshot, this.#earlierCounters];
+    const [applied, countersBeforeReload] = [this.#appliedSnapshot, this.#countersBeforeReload];
     if (applied === undefined) return new Map();
     const [info = "", csv = ""] = (await sendCommand(this.#process.runtimeSocket, "show info;show stat -1 2 -1")).split(
       /^(?=# pxname)/m,
@@ -118,7 +118,7 @@ export class IngressProxy {
     for (const { name, routeId, isRetired } of applied.layout) {
       const current = backends.get(name);
       if (routeId === undefined || isRetired === true || current === undefined) continue;
-      const previousCounters = earlierCounters.get(routeId);
+      const previousCounters = countersBeforeReload.get(routeId);
       result.set(routeId, {
         requests: current.requests + (previousCounters?.requests ?? 0),
         responses4xx: current.responses4xx + (previousCounters?.responses4xx ?? 0),
@@ -149,7 +149,7 @@ export class IngressProxy {
     await this.#process.stop();
     this.#files.remove();
     this.#appliedSnapshot = undefined;
-    this.#earlierCounters = new Map();
+    this.#countersBeforeReload = new Map();
     this.#latestCounters = new Map();
   }
 
@@ -220,7 +220,7 @@ export class IngressProxy {
     // The running worker may have received only part of an update. Set an invalid PID, so that health checks fail until
     // the reload succeeds.
     if (this.#appliedSnapshot !== undefined) this.#appliedSnapshot = { ...this.#appliedSnapshot, workerPid: -1 };
-    this.#earlierCounters = this.#latestCounters;
+    this.#countersBeforeReload = this.#latestCounters;
     // A previous skeind may have been killed while HAProxy was reloading. Wait for that reload to finish, so that it
     // does not read a mix of old and new files.
     await this.#process.waitUntilSettled();

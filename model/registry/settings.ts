@@ -40,9 +40,9 @@ export function toRegistrySettings(info: RegistryInfo): RegistrySettings | undef
 export function listRegistryOrigins(
   registry: string,
   settings: RegistrySettings | undefined,
-  hasOwnProxy: boolean,
+  hasHttpsProxyConfigured: boolean,
 ): readonly string[] {
-  if (settings === undefined || (settings.hasProxy && !hasOwnProxy)) return [];
+  if (settings === undefined || (settings.hasProxy && !hasHttpsProxyConfigured)) return [];
   if (registry === "docker.io") return settings.hasMirrors ? [] : ["https://registry-1.docker.io"];
   return isInsecure(registry, settings) ? [`https://${registry}`, `http://${registry}`] : [`https://${registry}`];
 }

@@ -79,10 +79,10 @@ function applySimpleChange(config: Config, changes: readonly MemberChange[]): Co
   const draft = toMutableConfig(config, config.outgoing);
   for (const change of changes) applyMemberChange(draft, change);
   if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
-  const changed = [...new Set([...config.incoming, ...draft.incoming])].filter(
+  const changedVoterIds = [...new Set([...config.incoming, ...draft.incoming])].filter(
     (id) => config.incoming.has(id) !== draft.incoming.has(id),
   );
-  if (changed.length > 1) return invalid("cannot change more than one voter without joint consensus");
+  if (changedVoterIds.length > 1) return invalid("cannot change more than one voter without joint consensus");
   return { kind: "config", config: { ...draft, autoLeave: false } };
 }
 

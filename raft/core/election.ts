@@ -35,9 +35,9 @@ export function handleTimeoutNow(state: RaftState): void {
 }
 
 export function handleVoteRequest(state: RaftState, request: VoteRequest): void {
-  const isUndecided = state.vote === nobody && state.leader === nobody;
+  const hasNoVoteOrLeader = state.vote === nobody && state.leader === nobody;
   const isFuturePreVote = request.kind === "pre-vote" && request.term > state.term;
-  const mayVote = state.vote === request.from || isUndecided || isFuturePreVote;
+  const mayVote = state.vote === request.from || hasNoVoteOrLeader || isFuturePreVote;
   // Learners vote too, because a newly promoted voter may receive a vote request before it learns of its promotion.
   if (mayVote && state.log.isUpToDate(request.lastIndex, request.lastTerm)) {
     grantVote(state, request);
@@ -92,12 +92,12 @@ export function handleVoteReply(state: RaftState, reply: VoteReply): void {
   }
 }
 
-const grantFields = { reject: false, commit: 0, commitTerm: 0 } as const;
+const grantedVoteFields = { reject: false, commit: 0, commitTerm: 0 } as const;
 
 function grantVote(state: RaftState, request: VoteRequest): void {
   const kind = request.kind === "vote" ? "vote-reply" : "pre-vote-reply";
   // Respond with the request's term, because the candidate would discard a pre-vote from an older term as stale.
-  send(state, { kind, from: state.id, to: request.from, term: request.term, ...grantFields });
+  send(state, { kind, from: state.id, to: request.from, term: request.term, ...grantedVoteFields });
 }
 
 function startCampaign(state: RaftState, kind: CampaignKind): void {
@@ -119,7 +119,7 @@ function startCampaign(state: RaftState, kind: CampaignKind): void {
       // This member's vote for itself is treated like any other vote: it is counted only after it has been saved to
       // disk.
       const reply = kind === "pre-election" ? "pre-vote-reply" : "vote-reply";
-      send(state, { kind: reply, from: state.id, to: state.id, term, ...grantFields });
+      send(state, { kind: reply, from: state.id, to: state.id, term, ...grantedVoteFields });
       continue;
     }
     const { lastIndex, lastTerm } = state.log;

@@ -187,8 +187,8 @@ function handleRejection(state: RaftState, progress: Progress, reply: AppendRepl
 }
 
 function handleAcknowledgement(state: RaftState, progress: Progress, reply: AppendReply): void {
-  const confirmsProbe = progress.state === "probe" && progress.match === reply.index;
-  if (!progress.advanceTo(reply.index) && !confirmsProbe) return;
+  const isProbeAcknowledged = progress.state === "probe" && progress.match === reply.index;
+  if (!progress.advanceTo(reply.index) && !isProbeAcknowledged) return;
   if (progress.state === "probe") {
     progress.becomeReplicate();
   } else if (progress.state === "replicate") {

@@ -24,7 +24,7 @@ export class Log {
   #lastSavingIndex: number;
   #pendingSaves: PendingSave[] = [];
   #restoring: SnapshotMark | undefined;
-  #isRestoreIssued = false;
+  #hasRestoreStarted = false;
   #applyingBytes = 0;
   #maxApplyBytes = Number.POSITIVE_INFINITY;
   /**
@@ -174,7 +174,7 @@ export class Log {
     this.#lastSavedIndex = snapshot.index;
     this.#lastSavingIndex = snapshot.index;
     this.#restoring = snapshot;
-    this.#isRestoreIssued = false;
+    this.#hasRestoreStarted = false;
     this.committed = snapshot.index;
   }
 
@@ -190,7 +190,7 @@ export class Log {
   }
 
   hasUnsaved(): boolean {
-    return this.#lastSavingIndex < this.lastIndex || (this.#restoring !== undefined && !this.#isRestoreIssued);
+    return this.#lastSavingIndex < this.lastIndex || (this.#restoring !== undefined && !this.#hasRestoreStarted);
   }
 
   /**
@@ -199,8 +199,8 @@ export class Log {
    */
   takeUnsaved(sequence: number): { readonly entries: readonly Entry[]; readonly snapshot: SnapshotMark | undefined } {
     const entries = this.#entries.slice(this.#lastSavingIndex - this.#base.index);
-    const snapshot = this.#isRestoreIssued ? undefined : this.#restoring;
-    this.#isRestoreIssued = this.#restoring !== undefined;
+    const snapshot = this.#hasRestoreStarted ? undefined : this.#restoring;
+    this.#hasRestoreStarted = this.#restoring !== undefined;
     this.#lastSavingIndex = this.lastIndex;
     this.#pendingSaves.push({ sequence, last: this.lastIndex, snapshot });
     return { entries, snapshot };
@@ -222,7 +222,7 @@ export class Log {
       if (first.snapshot !== undefined && first.snapshot === this.#restoring) {
         restored = first.snapshot;
         this.#restoring = undefined;
-        this.#isRestoreIssued = false;
+        this.#hasRestoreStarted = false;
         this.snapshot = restored;
       }
     }
@@ -231,7 +231,7 @@ export class Log {
 
   /** Returns true if there are committed entries that are ready to be applied. */
   hasApplicable(applyUnsaved: boolean): boolean {
-    return !this.restoring && !this.#applyPaused && this.applying < this.#applicableTo(applyUnsaved);
+    return !this.restoring && !this.#applyPaused && this.applying < this.#getLastApplicableIndex(applyUnsaved);
   }
 
   /**
@@ -240,7 +240,7 @@ export class Log {
    */
   takeApplicable(applyUnsaved: boolean, maxBytes: number): readonly Entry[] {
     if (!this.hasApplicable(applyUnsaved)) return [];
-    const limit = this.#applicableTo(applyUnsaved);
+    const limit = this.#getLastApplicableIndex(applyUnsaved);
     const entries = this.slice(this.applying + 1, limit, maxBytes - this.#applyingBytes);
     this.applying = entries.at(-1)?.index ?? this.applying;
     this.#applyingBytes += totalEntryBytes(entries);
@@ -267,7 +267,7 @@ export class Log {
     this.#applyPaused = this.#applyingBytes >= this.#maxApplyBytes;
   }
 
-  #applicableTo(applyUnsaved: boolean): number {
+  #getLastApplicableIndex(applyUnsaved: boolean): number {
     return applyUnsaved ? this.committed : Math.min(this.committed, this.#lastSavedIndex);
   }
 

@@ -53,8 +53,8 @@ export class ReadIndexTracker {
 
   /** Removes and returns all reads up to `sequence`. Call this once a quorum has confirmed that sequence number. */
   takeUpTo(sequence: number): readonly { readonly id: number; readonly index: number }[] {
-    const confirmed = this.#pendingReads.filter((read) => read.sequence <= sequence);
-    if (confirmed.length > 0) this.#pendingReads = this.#pendingReads.filter((read) => read.sequence > sequence);
-    return confirmed.map(({ id, index }) => ({ id, index }));
+    const confirmedReads = this.#pendingReads.filter((read) => read.sequence <= sequence);
+    if (confirmedReads.length > 0) this.#pendingReads = this.#pendingReads.filter((read) => read.sequence > sequence);
+    return confirmedReads.map(({ id, index }) => ({ id, index }));
   }
 }

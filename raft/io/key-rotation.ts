@@ -42,7 +42,7 @@ export function getRekeyAction(
   appliedIndex: number,
 ): "replace" | "remove" | "none" {
   const { current, store } = snapshots;
-  const lastOldKeyIndex = disk.olderKeysUpTo;
+  const lastOldKeyIndex = disk.lastIndexWithOlderKey;
   if (current !== undefined && current.keyName !== store.keys.currentName) {
     return appliedIndex >= (lastOldKeyIndex ?? 0) ? "replace" : "none";
   }

@@ -9,7 +9,7 @@ import { realFiles } from "./files.ts";
 import { KeyRing } from "./keys.ts";
 import type { DiskLog } from "./log/disk-log.ts";
 import { publishSnapshot, type SnapshotFile, writeSnapshot } from "./snapshot/file.ts";
-import { combineLogAndSnapshot, findMissingMark, type LoadedStorage, load } from "./startup.ts";
+import { combineLogAndSnapshot, findMissingSnapshotMark, type LoadedStorage, load } from "./startup.ts";
 
 function entries(first: number, terms: readonly number[]): readonly Entry[] {
   return terms.map((term, at) => ({ kind: "normal", index: first + at, term, data: noData }));
@@ -141,7 +141,7 @@ const markCases: readonly MarkCase[] = [
 test.each(markCases)("$label", ({ log, mark, snapshot: file, missing }) => {
   const recovered = { hard, entries: log, mark };
   const saved = combineLogAndSnapshot(recovered, file, { directory: "d", keepEntries: 2 });
-  expect(findMissingMark(recovered, saved)).toEqual(missing);
+  expect(findMissingSnapshotMark(recovered, saved)).toEqual(missing);
 });
 
 let directory: string;

@@ -5,7 +5,7 @@ import { DamagedError, DiskFullError, NotLeaderError, OptionInvalidError } from 
 import { removeTemporaries } from "./files.ts";
 import { DiskLog, type DiskLogOptions, type QueuedSave } from "./log/disk-log.ts";
 import type { ReplayedLog } from "./log/replay.ts";
-import { planForcedCluster, type Survivor } from "./membership/force-new-cluster.ts";
+import { planForceNewCluster, type SurvivingMember } from "./membership/force-new-cluster.ts";
 import { findNewestSnapshot, type SnapshotFile } from "./snapshot/file.ts";
 import type { SnapshotStore } from "./snapshot/frames.ts";
 import type { Member } from "./types.ts";
@@ -18,7 +18,7 @@ export interface LoadedStorage {
 }
 
 export interface LoadOptions extends Omit<DiskLogOptions, "keepFrom"> {
-  readonly self: Survivor;
+  readonly self: SurvivingMember;
   readonly bootstrap: readonly Member[] | undefined;
   readonly keepEntries: number;
 }
@@ -40,7 +40,7 @@ export async function load(options: LoadOptions): Promise<LoadedStorage> {
     // report.
     if (shouldBootstrap && log.full)
       throw new DiskFullError(options.directory, new NotLeaderError({ id: 0, address: undefined }));
-    const mark = findMissingMark(recovered, saved);
+    const mark = findMissingSnapshotMark(recovered, saved);
     if (mark !== undefined) log.append({ ...emptySave, mark, done: () => undefined });
     const initialState = shouldBootstrap
       ? await bootstrapCluster(log, options.bootstrap, options.self.id)
@@ -66,13 +66,13 @@ export function combineLogAndSnapshot(
   const lastIndex = base.index + entries.length;
   const lastTerm = entries.at(-1)?.term ?? base.term;
   const { hard } = recovered;
-  const behind = hard.term < lastTerm;
+  const isSavedTermOutdated = hard.term < lastTerm;
   return {
     hard: {
       // The saved term can be older than the term of the last snapshot or entry. This happens if the member crashed
       // before it saved the hard state. In that case, the member cannot have voted in the newer term yet.
-      term: behind ? lastTerm : hard.term,
-      vote: behind ? 0 : hard.vote,
+      term: isSavedTermOutdated ? lastTerm : hard.term,
+      vote: isSavedTermOutdated ? 0 : hard.vote,
       commit: Math.min(Math.max(hard.commit, header.index), lastIndex),
     },
     base,
@@ -88,7 +88,7 @@ export function combineLogAndSnapshot(
  * publishing the snapshot but before writing the marker. Without the marker, entries after the snapshot would appear to
  * follow older entries, and the next startup would reject or drop them.
  */
-export function findMissingMark(
+export function findMissingSnapshotMark(
   recovered: Pick<ReplayedLog, "entries" | "mark">,
   saved: SavedState,
 ): { readonly index: number; readonly term: number } | undefined {
@@ -151,7 +151,7 @@ async function forceNewCluster(
   saved: SavedState,
   { self }: Pick<LoadOptions, "self">,
 ): Promise<SavedState> {
-  const last = planForcedCluster(saved, self);
+  const last = planForceNewCluster(saved, self);
   if (last === undefined) return saved;
   await appendAndSync(log, last);
   return { ...saved, hard: last.hard, entries: [...saved.entries, ...last.entries] };

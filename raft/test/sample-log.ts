@@ -52,7 +52,7 @@ export function writeLog(
       contents.push(applySave(contents.at(-1) ?? emptyContent, save));
     }
     if (options.idleAtEnd && at === groups.length - 1) {
-      writer.addProof(synced);
+      writer.addDurabilityProof(synced);
       provenTo = synced;
       push(parts, writer);
     }

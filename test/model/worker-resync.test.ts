@@ -136,7 +136,8 @@ class SyncSimulation {
 
   #sendHello({ isRestart = false } = {}): Connection {
     // A restarted worker discards any assignments that it had only partly received.
-    const held = (isRestart ? undefined : this.#connection?.reader.withPartialSet(this.#held)) ?? this.#held;
+    const held =
+      (isRestart ? undefined : this.#connection?.reader.withPartiallyReceivedItems(this.#held)) ?? this.#held;
     const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
     return { stream, reader: new AssignmentReader(held), messages: [] };
   }

@@ -47,7 +47,7 @@ import { expandText } from "../../model/template/expand.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
 import { buildPullQuery } from "../../worker/engine/docker/image-reference.ts";
 import { parseJsonLines } from "../../worker/engine/docker/json-lines.ts";
-import { LogFrames } from "../../worker/engine/docker/log-frames.ts";
+import { LogLineDecoder } from "../../worker/engine/docker/log-frames.ts";
 import type { StressCase } from "./stress-case.ts";
 
 /**
@@ -237,7 +237,7 @@ export const stressCases: readonly StressCase[] = [
     expectedError: EngineError,
     parse(text) {
       for (const isTerminal of [true, false]) {
-        const frames = new LogFrames(isTerminal);
+        const frames = new LogLineDecoder(isTerminal);
         for (const chunk of getChunks(text)) frames.push(chunk);
       }
     },

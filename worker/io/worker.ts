@@ -27,7 +27,12 @@ import { NodeImageStore } from "./image-store/store.ts";
 import { ImageCleaner } from "./images/cleaner.ts";
 import type { Log } from "./log.ts";
 import { LogRequestHandler } from "./logs/request-handler.ts";
-import { type AwaitedChange, ConnectedContainerWatcher, hasChange, isTaskOf } from "./network/connected-containers.ts";
+import {
+  type AwaitedChange,
+  ConnectedContainerWatcher,
+  includesAwaitedChange,
+  isTaskForContainer,
+} from "./network/connected-containers.ts";
 import { DataPlaneSync } from "./network/data-plane-sync.ts";
 import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
 import { type ContainerConnector, createPortForwardHandlers } from "./network/port-forward.ts";
@@ -202,7 +207,7 @@ class WorkerImpl implements Worker {
     this.#dataPlaneSync = new DataPlaneSync({
       ...sharedOptions,
       onChange: (version) => {
-        this.#executor.advanceNewer(version);
+        this.#executor.advanceTasksChangedAfter(version);
         this.#notify();
       },
     });
@@ -235,8 +240,8 @@ class WorkerImpl implements Worker {
       log,
       directories: options.directories,
       socket: options.socket,
-      describe: () => this.#describeOnce(),
-      isReplacing: (volume) => this.backups.isReplacing(volume),
+      describe: () => this.#getCachedNodeDescription(),
+      isRestoringVolume: (volume) => this.backups.isRestoringVolume(volume),
       awaitSecretsAndConfigs: (task, until) => this.#awaitSecretsAndConfigs(task, until),
       assignments: () => this.#assignments,
     });
@@ -283,7 +288,7 @@ class WorkerImpl implements Worker {
       (record) => this.#executor.inspectAndAdvance(record),
       signal,
     );
-    this.#watcher = new ContainerWatcher({ ...sharedOptions, target: this.#createWatchTarget() });
+    this.#watcher = new ContainerWatcher({ ...sharedOptions, target: this.#createWatcherCallbacks() });
     this.#endpointMonitor = new EndpointMonitor({
       ...sharedOptions,
       executor: this.#executor,
@@ -370,14 +375,14 @@ class WorkerImpl implements Worker {
   }
 
   start(): void {
-    const crash = (error: unknown): void => {
+    const handleFatalError = (error: unknown): void => {
       if (!this.#abort.signal.aborted) this.#options.onFatal(error);
     };
     const backgroundLoops = [this.#watcher.run(), this.#session.run(), this.#imageCleaner.run(this.#abort.signal)];
-    this.#ended = Promise.all(backgroundLoops.map((run) => run.catch(crash)));
+    this.#ended = Promise.all(backgroundLoops.map((run) => run.catch(handleFatalError)));
     // `stop` does not wait for this loop, because the engine can hang.
-    this.#endpointMonitor.run(this.#abort.signal).catch(crash);
-    this.#diskMonitor.run(this.#abort.signal).catch(crash); // `stop` does not wait for this loop, because statfs can hang.
+    this.#endpointMonitor.run(this.#abort.signal).catch(handleFatalError);
+    this.#diskMonitor.run(this.#abort.signal).catch(handleFatalError); // `stop` does not wait for this loop, because statfs can hang.
   }
 
   assignments(): Assignments {
@@ -402,13 +407,14 @@ class WorkerImpl implements Worker {
 
   async attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     for (const item of this.#activeAssignments().values()) {
-      if (item.kind === "task" && isTaskOf(item, container)) return await this.attachedTask(item.id, undefined, signal);
+      if (item.kind === "task" && isTaskForContainer(item, container))
+        return await this.attachedTask(item.id, undefined, signal);
     }
     return undefined;
   }
 
   async reportContainer(container: StandaloneContainer): Promise<void> {
-    const item = [...this.#listTaskItems()].find((candidate) => isTaskOf(candidate, container));
+    const item = [...this.#listTaskItems()].find((candidate) => isTaskForContainer(candidate, container));
     const record = item && this.#executor.records.get(item.id);
     if (record === undefined) return;
     const signal = AbortSignal.timeout(reportWaitMs);
@@ -443,7 +449,7 @@ class WorkerImpl implements Worker {
       if (task?.kind === "task" && report?.state === "running") {
         const isReady =
           awaited === undefined ||
-          (hasChange(task, awaited, this.#assignments) && this.#dataPlaneSync.getStatus(version).ready);
+          (includesAwaitedChange(task, awaited, this.#assignments) && this.#dataPlaneSync.getStatus(version).ready);
         if (isReady) return { task, networking: await this.#actions.attach(task) };
       }
       if (report !== undefined && isTerminal({ status: report }))
@@ -461,7 +467,7 @@ class WorkerImpl implements Worker {
     await this.#proxy?.remove();
     await removeContainers(this.#options.engine, this.#options.log);
     await this.backups.remove();
-    await this.#actions.taskFiles.keepOnly(new Set());
+    await this.#actions.taskFiles.removeAllExcept(new Set());
   }
 
   #stop(options: { readonly containersStay: boolean }): Promise<void> {
@@ -530,7 +536,7 @@ class WorkerImpl implements Worker {
     this.#dataPlaneSync.set(this.#activeAssignments(), this.#version);
     for (const item of changed) if (item.kind === "task") this.#onTaskChanged(item);
     for (const item of dropped) if (item.kind === "task") this.#onTaskDropped(item);
-    if (changed.some((item) => item.kind === "port" || this.#isRoutedAndRunning(item)))
+    if (changed.some((item) => item.kind === "port" || this.#isRunningTaskWithRoute(item)))
       this.#runInBackground(this.#openPorts());
     return [...changed, ...dropped];
   }
@@ -539,7 +545,7 @@ class WorkerImpl implements Worker {
    * Returns true if the item is a running task and its service has an HTTP route. A task that was created before the
    * route does not have a mesh address yet.
    */
-  #isRoutedAndRunning(item: AssignmentItem | undefined): boolean {
+  #isRunningTaskWithRoute(item: AssignmentItem | undefined): boolean {
     if (item?.kind !== "task" || item.desiredState !== "running" || !hasHttpRoutePort(item)) return false;
     return this.#executor.records.get(item.id)?.context.container?.state === "running";
   }
@@ -568,7 +574,7 @@ class WorkerImpl implements Worker {
     this.#executor.advance(record);
   }
 
-  #createWatchTarget(): ConstructorParameters<typeof ContainerWatcher>[0]["target"] {
+  #createWatcherCallbacks(): ConstructorParameters<typeof ContainerWatcher>[0]["target"] {
     return {
       records: () => this.#executor.records.values(),
       findRecord: (id) => this.#executor.records.get(id),
@@ -599,14 +605,16 @@ class WorkerImpl implements Worker {
   async #cleanUp(): Promise<void> {
     if (!this.#hasCompleteAssignments) return;
     await this.#openPorts(); // Connect containers to the gateway network again, in case the attempt failed when their ports were published.
-    await this.#actions.taskFiles.keepOnly(new Set([...this.#executor.records.keys(), ...this.backups.scratchTaskIds]));
+    await this.#actions.taskFiles.removeAllExcept(
+      new Set([...this.#executor.records.keys(), ...this.backups.scratchTaskIds]),
+    );
     const needed = (): ReadonlySet<string> | undefined => this.#actions.neededNetworks(this.#activeAssignments());
     if (needed() !== undefined) await this.#actions.networks.removeUnused((name) => needed()?.has(name) ?? true);
   }
 
   #getImageDiskLimit(): number {
     const self = this.#assignments.get("self");
-    return self?.kind === "self" && self.imageLimit !== undefined ? self.imageLimit : imageLimit;
+    return self?.kind === "self" && self.imageLimit !== undefined ? self.imageLimit : defaultImageDiskLimit;
   }
 
   /**
@@ -631,7 +639,7 @@ class WorkerImpl implements Worker {
 
   #onReport(report: TaskReport): void {
     this.#session.report(report, { starting: this.#executor.starting });
-    if (report.state === "running" && this.#isRoutedAndRunning(this.#assignments.get(`task/${report.taskId}`)))
+    if (report.state === "running" && this.#isRunningTaskWithRoute(this.#assignments.get(`task/${report.taskId}`)))
       this.#runInBackground(this.#openPorts());
     this.#notify();
     this.#save();
@@ -657,7 +665,7 @@ class WorkerImpl implements Worker {
    * more expensive for the engine than creating a container. Caching is safe, because the fields that templates use
    * never change while the node is up.
    */
-  #describeOnce(): Promise<NodeDescription> {
+  #getCachedNodeDescription(): Promise<NodeDescription> {
     this.#description ??= this.#options.describe().catch((error: unknown) => {
       this.#description = undefined;
       throw error;
@@ -701,7 +709,7 @@ class WorkerImpl implements Worker {
  */
 const saveDelayMs = 1_000;
 /** By default, unused images are removed when usage of the engine's disk exceeds this fraction. */
-const imageLimit = 0.85;
+const defaultImageDiskLimit = 0.85;
 
 interface AssignmentDiff {
   /** The new assignments, reusing the old objects for unchanged items. */

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { type OutboundPost, requestOutbound } from "../../../base/io/outbound-request.ts";
+import { type OutboundRequestOptions, requestOutbound } from "../../../base/io/outbound-request.ts";
 
 export interface HttpResponse {
   readonly status: number;
@@ -16,7 +16,7 @@ const responseBytesMax = 256 * 1024;
 export async function send(
   method: string,
   url: string,
-  request: Partial<OutboundPost> & { readonly signal: AbortSignal },
+  request: Partial<OutboundRequestOptions> & { readonly signal: AbortSignal },
 ): Promise<HttpResponse> {
   const response = await requestOutbound(method, url, { headers: {}, body: "", timeoutMs, ...request });
   const parts: Buffer[] = [];

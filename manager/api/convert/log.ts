@@ -1,4 +1,4 @@
-import type { TimedLine } from "../../../base/log-position.ts";
+import type { TimestampedLogLine } from "../../../base/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import type { Call } from "../call.ts";
 import { parseLenientBoolean } from "../http/query.ts";
@@ -46,7 +46,7 @@ export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
   }
 }
 
-function convertLine({ stream, timestamp, text }: TimedLine, details: string, format: LogFormat): Uint8Array {
+function convertLine({ stream, timestamp, text }: TimestampedLogLine, details: string, format: LogFormat): Uint8Array {
   const prefix = `${format.timestamps ? `${timestamp} ` : ""}${format.details ? `${details} ` : ""}`;
   return encodeFrame(streams[stream], Buffer.concat([Buffer.from(prefix), text]), format);
 }

@@ -4,7 +4,7 @@ import { getItemKey } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs, olderNodeDrainDelayMs } from "../../../model/task/drain.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { DataPlaneSync } from "../../../worker/io/network/data-plane-sync.ts";
-import { replyTo } from "../../../worker/io/session/reply.ts";
+import { handleLeaderRequest } from "../../../worker/io/session/reply.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { DrainCoordinator } from "./drains.ts";
@@ -21,7 +21,7 @@ afterEach(() => void vi.useRealTimers());
 class TestNode {
   readonly queryClient = new NodeQueryClient((question) => {
     this.requests += 1;
-    void replyTo(question, this.#path.topics).then((reply) => this.queryClient.handleReply(reply));
+    void handleLeaderRequest(question, this.#path.topics).then((reply) => this.queryClient.handleReply(reply));
   });
   requests = 0;
   isConnected = true;

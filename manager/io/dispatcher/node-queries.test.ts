@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { limits } from "../../../base/limit.ts";
-import { replyTo, type Topics } from "../../../worker/io/session/reply.ts";
+import { handleLeaderRequest, type Topics } from "../../../worker/io/session/reply.ts";
 import { NodeQueryClient } from "./node-queries.ts";
 
 const { signal } = new AbortController();
 
 function connected(topics: Topics): NodeQueryClient {
   const queryClient: NodeQueryClient = new NodeQueryClient((question) => {
-    void replyTo(question, topics).then((reply) => queryClient.handleReply(reply));
+    void handleLeaderRequest(question, topics).then((reply) => queryClient.handleReply(reply));
   });
   queryClient.open(Object.keys(topics));
   return queryClient;

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
-import type { TimedLine } from "../../../base/log-position.ts";
+import type { TimestampedLogLine } from "../../../base/log-position.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
@@ -29,7 +29,7 @@ export type SourceEnd =
   | { readonly kind: "failed"; readonly message: string };
 
 export interface SourceListener {
-  onLine(line: TimedLine): void;
+  onLine(line: TimestampedLogLine): void;
   onEnd(end: SourceEnd): void;
 }
 
@@ -119,7 +119,7 @@ export class LogReader {
     if (this.#remove(source)) this.#port.sessionOf(source.node)?.send({ logCancel: { id: source.id } });
   }
 
-  pushLine({ id: taskId, serviceId, nodeId }: PlacedTask, line: TimedLine): void {
+  pushLine({ id: taskId, serviceId, nodeId }: PlacedTask, line: TimestampedLogLine): void {
     this.records.push({ kind: "line", nodeId, serviceId, taskId, ...line });
   }
 

@@ -1,4 +1,4 @@
-import { parseSince, parseTimestampNanos, type TimedLine } from "../../../base/log-position.ts";
+import { parseSince, parseTimestampNanos, type TimestampedLogLine } from "../../../base/log-position.ts";
 import type { LogsRequest } from "../../api/backend.ts";
 import { getNodeName, getTargetTasks, hasLog, type LogReader, type RelayPort, type SourceEnd } from "./log-source.ts";
 
@@ -26,7 +26,7 @@ export function readOnce(reader: LogReader, request: LogsRequest, port: RelayPor
   // Apply `until` on the leader, so that the option also works with workers that run an older version.
   const until = request.until === undefined ? undefined : parseSince(request.until);
   for (const task of tasks) {
-    const onLine = (line: TimedLine): void => {
+    const onLine = (line: TimestampedLogLine): void => {
       const excessNanos = until === undefined ? 0n : parseTimestampNanos(line.timestamp) - until;
       if (excessNanos <= 0n) reader.pushLine(task, line);
       else if (excessNanos > reorderMarginNanos && source !== undefined) {

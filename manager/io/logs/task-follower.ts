@@ -9,7 +9,7 @@ import {
   parseSince,
   parseTimestampNanos,
   ReplayFilter,
-  type TimedLine,
+  type TimestampedLogLine,
 } from "../../../base/log-position.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import type { LogsRequest } from "../../api/backend.ts";
@@ -85,7 +85,7 @@ export class TaskFollower {
     const mustVerifyTail = this.#isRequestDelayed && range.tail !== "all";
     const wasTerminal = this.#isTerminal();
     this.#isRequestDelayed = true;
-    const onLine = (line: TimedLine): void => {
+    const onLine = (line: TimestampedLogLine): void => {
       if (
         mustVerifyTail &&
         this.#position === undefined &&
@@ -122,7 +122,7 @@ export class TaskFollower {
     this.connect();
   }
 
-  #deliver(line: TimedLine): void {
+  #deliver(line: TimestampedLogLine): void {
     this.#position = advancePosition(this.#position, line);
     this.#retries = 0;
     this.#failures = 0;

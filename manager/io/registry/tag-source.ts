@@ -1,4 +1,4 @@
-import { hasOwnProxy, RegistryClient, RegistryError } from "../../../base/io/registry-client.ts";
+import { hasHttpsProxyConfigured, RegistryClient, RegistryError } from "../../../base/io/registry-client.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import {
@@ -97,7 +97,7 @@ async function sendHead(
   const { registry, path, tag = "latest" } = parseRegistryReference(image);
   try {
     const info = asObject((await engine.get("/info", signal)).value) as RegistryInfo; // The cast follows Docker's API schema.
-    const origins = listRegistryOrigins(registry, toRegistrySettings(info), hasOwnProxy());
+    const origins = listRegistryOrigins(registry, toRegistrySettings(info), hasHttpsProxyConfigured());
     return origins.length === 0 ? undefined : await new RegistryClient({ origins, path, auth }).resolveTag(tag, signal);
   } catch (error) {
     // Do not retry through Docker Engine, because a second attempt would count against a rate limit or a limit on

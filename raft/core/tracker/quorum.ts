@@ -16,16 +16,16 @@ export function majorityIndex(voters: ReadonlySet<number>, indexOf: (id: number)
  */
 export function majorityVote(voters: ReadonlySet<number>, votes: ReadonlyMap<number, boolean>): VoteResult {
   if (voters.size === 0) return "won";
-  const needed = Math.floor(voters.size / 2) + 1;
+  const requiredVoteCount = Math.floor(voters.size / 2) + 1;
   let grantedCount = 0;
-  let missing = 0;
+  let missingVoteCount = 0;
   for (const id of voters) {
     const vote = votes.get(id);
-    if (vote === undefined) missing += 1;
+    if (vote === undefined) missingVoteCount += 1;
     else if (vote) grantedCount += 1;
   }
-  if (grantedCount >= needed) return "won";
-  return grantedCount + missing >= needed ? "pending" : "lost";
+  if (grantedCount >= requiredVoteCount) return "won";
+  return grantedCount + missingVoteCount >= requiredVoteCount ? "pending" : "lost";
 }
 
 /** Combines the election results of the two voter sets of a joint configuration. A candidate must win in both sets. */

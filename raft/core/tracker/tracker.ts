@@ -34,9 +34,9 @@ export class ProgressTracker {
     this.votes = new Map();
     const progress = new Map<number, Progress>();
     for (const [id, old] of this.progress) {
-      const fresh = new Progress({ next: lastIndex + 1, learner: old.learner, limits: this.#limits });
-      if (id === self) fresh.match = lastIndex;
-      progress.set(id, fresh);
+      const newProgress = new Progress({ next: lastIndex + 1, learner: old.learner, limits: this.#limits });
+      if (id === self) newProgress.match = lastIndex;
+      progress.set(id, newProgress);
     }
     this.progress = progress;
   }
@@ -46,11 +46,11 @@ export class ProgressTracker {
     return this.getQuorumValue((id) => this.progress.get(id)?.match ?? 0);
   }
 
-  /** Returns the highest value that a quorum has reached. `reachedBy` returns the value for each member. */
-  getQuorumValue(reachedBy: (id: number) => number): number {
+  /** Returns the highest value that a quorum has reached. `getMemberValue` returns the value for each member. */
+  getQuorumValue(getMemberValue: (id: number) => number): number {
     const value = Math.min(
-      majorityIndex(this.config.incoming, reachedBy),
-      majorityIndex(this.config.outgoing, reachedBy),
+      majorityIndex(this.config.incoming, getMemberValue),
+      majorityIndex(this.config.outgoing, getMemberValue),
     );
     return Number.isFinite(value) ? value : 0;
   }

@@ -18,7 +18,7 @@ import type { DiskLog } from "../log/disk-log.ts";
 import {
   addMember,
   type MemberAddress,
-  type MembershipPort,
+  type MembershipDriver,
   removeMember,
   transferLeadership,
   updateMember,
@@ -72,7 +72,7 @@ export class Driver implements RaftNode {
     () => this.#run(),
     () => this.#proposals.pendingCount,
   );
-  readonly #membership: MembershipPort;
+  readonly #membership: MembershipDriver;
   readonly #memberChanges = new Mutex();
   readonly #fastElection = new FastElection();
   #isStopped = false;
@@ -127,7 +127,7 @@ export class Driver implements RaftNode {
       save: (ready, mark) => this.#save(ready, mark),
       onInstalled: () => this.#statusListeners.emit(this.status()),
     });
-    this.#membership = this.#createMembershipPort();
+    this.#membership = this.#createMembershipDriver();
     const tick = (): void => this.#core.tick(pickElectionTimeout(settings), this.#now());
     this.#ticker = new Ticker({
       tickMs: settings.tickMs,
@@ -386,9 +386,9 @@ export class Driver implements RaftNode {
       this.#scheduler.scheduleSoon();
     };
     const save = { hard, mark, entries, mustSync, done };
-    const isAwaited = mustSync || mark !== undefined || ready.promises.length > 0;
-    const sendsBeforeSave = ready.messages.length > 0 && this.#scheduler.isQuiet;
-    this.#disk.append(save, isAwaited ? (sendsBeforeSave ? "after-sending" : "now") : "with-next");
+    const isWriteAwaited = mustSync || mark !== undefined || ready.promises.length > 0;
+    const shouldSendBeforeWriting = ready.messages.length > 0 && this.#scheduler.hasAtMostOnePending;
+    this.#disk.append(save, isWriteAwaited ? (shouldSendBeforeWriting ? "after-sending" : "now") : "with-next");
   }
 
   #send(message: Message): void {
@@ -416,7 +416,7 @@ export class Driver implements RaftNode {
     this.updateElectability();
   }
 
-  #createMembershipPort(): MembershipPort {
+  #createMembershipDriver(): MembershipDriver {
     return {
       core: this.#core,
       self: this.settings.id,

@@ -19,7 +19,7 @@ export class IterationScheduler {
   }
 
   /** True if at most one proposal is pending on this member. A follower has no pending proposals. */
-  get isQuiet(): boolean {
+  get hasAtMostOnePending(): boolean {
     return this.#countPending() <= 1;
   }
 
@@ -30,7 +30,7 @@ export class IterationScheduler {
    */
   scheduleSoon(): void {
     if (this.#stopped || this.#isMicrotaskQueued || this.#immediate !== undefined) return;
-    if (!this.isQuiet || this.#ranInMicrotask) {
+    if (!this.hasAtMostOnePending || this.#ranInMicrotask) {
       this.scheduleNext();
       return;
     }

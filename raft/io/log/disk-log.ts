@@ -39,13 +39,13 @@ export interface QueuedSave extends Save {
  * messages reach the kernel before the write blocks the loop. "with-next" is for data that no caller is waiting for.
  * Such data is included in the next write, or is written after an idle timeout.
  */
-export type SaveStart = "now" | "after-sending" | "with-next";
+export type WriteTiming = "now" | "after-sending" | "with-next";
 
 /** The maximum amount of queued data in one write. The limit bounds memory usage. */
 const writeBytesMax = 8 * 1024 * 1024;
 /**
  * After the log has been idle for this long, an extra frame is written to prove that the last write was durable (see
- * `LogWriter.addProof`).
+ * `LogWriter.addDurabilityProof`).
  */
 const idleMs = 50;
 const firstRetryMs = 100;
@@ -60,8 +60,8 @@ export class DiskLog {
   readonly #options: DiskLogOptions;
   readonly #segments: Segments;
   readonly #writer: LogWriter;
-  readonly #spare: SpareSegment;
-  readonly #closing = new AbortController();
+  readonly #spareSegment: SpareSegment;
+  readonly #closeController = new AbortController();
   #queue: QueuedSave[] = [];
   #rotations: PromiseWithResolvers<void>[] = [];
   #drainPromise: Promise<void> | undefined;
@@ -78,7 +78,12 @@ export class DiskLog {
     this.#options = options;
     this.#segments = recovered.segments;
     this.#writer = new LogWriter(recovered);
-    this.#spare = new SpareSegment({ directory, files, bytes: segmentBytes, onError: (error) => this.#fail(error) });
+    this.#spareSegment = new SpareSegment({
+      directory,
+      files,
+      bytes: segmentBytes,
+      onError: (error) => this.#fail(error),
+    });
     this.#idle = setTimeout(() => this.#onIdle(), idleMs).unref();
   }
 
@@ -129,15 +134,15 @@ export class DiskLog {
   /**
    * The index of the last entry that is still encrypted with an older key. Undefined if no segment uses an older key.
    */
-  get olderKeysUpTo(): number | undefined {
-    return this.#segments.otherKeysUpTo(this.#options.keys.currentName);
+  get lastIndexWithOlderKey(): number | undefined {
+    return this.#segments.findLastIndexWithOtherKey(this.#options.keys.currentName);
   }
 
   /**
    * Queues data to be written to the log. The `done` callback runs once this data and all earlier data has been
    * written, and also synced if that is required.
    */
-  append(save: QueuedSave, start: SaveStart = "now"): void {
+  append(save: QueuedSave, start: WriteTiming = "now"): void {
     this.#queue.push(save);
     if (start === "now") this.#wake();
     else if (start === "after-sending") setImmediate(() => this.#wake());
@@ -172,7 +177,7 @@ export class DiskLog {
 
   /** Writes the queued data if the disk has space, writes a clean-shutdown marker and closes the file. */
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#closeController.abort();
     clearTimeout(this.#idle);
     this.#wake();
     await this.#drainPromise;
@@ -180,11 +185,11 @@ export class DiskLog {
     const file = this.#file;
     this.#file = undefined;
     if (file !== undefined && !this.#hasFailed && !this.#full) {
-      this.#writer.addStop(this.#syncedOffset);
+      this.#writer.addShutdownMarker(this.#syncedOffset);
       await this.#write(file);
       await this.#sync(file);
     }
-    await this.#spare.close();
+    await this.#spareSegment.close();
     if (file !== undefined) await this.#options.files.close(file);
   }
 
@@ -213,23 +218,23 @@ export class DiskLog {
     } catch (cause) {
       // Closing the log while the disk is full is not a failure, because the pending writes were never reported as
       // complete.
-      if (!this.#closing.signal.aborted || !this.#full) this.#fail(cause);
+      if (!this.#closeController.signal.aborted || !this.#full) this.#fail(cause);
     }
   }
 
   /**
    * Called when the log becomes idle. Schedules an extra frame to prove that the last write was durable (see
-   * `LogWriter.addProof`). The frame is only useful if the last write was synced.
+   * `LogWriter.addDurabilityProof`). The frame is only useful if the last write was synced.
    */
   #onIdle(): void {
-    if (this.#closing.signal.aborted) return;
+    if (this.#closeController.signal.aborted) return;
     this.#isDurabilityProofDue = this.#file !== undefined && this.#syncedOffset === this.#position;
     this.#wake();
   }
 
   async #writeDurabilityProof(): Promise<void> {
     this.#isDurabilityProofDue = false;
-    this.#writer.addProof(this.#syncedOffset);
+    this.#writer.addDurabilityProof(this.#syncedOffset);
     await this.#write(this.#requireFile());
   }
 
@@ -252,8 +257,8 @@ export class DiskLog {
   }
 
   async #flush(batch: readonly QueuedSave[]): Promise<void> {
-    const needed = batch.reduce((sum, save) => sum + estimateSaveBytes(save), frameOverheadBytes + 64);
-    const fitsInSegment = this.#position + needed <= this.#options.segmentBytes;
+    const requiredBytes = batch.reduce((sum, save) => sum + estimateSaveBytes(save), frameOverheadBytes + 64);
+    const fitsInSegment = this.#position + requiredBytes <= this.#options.segmentBytes;
     if (!fitsInSegment && this.#position > fileHeaderBytes + 256) await this.#rollOver();
     this.#writer.add(batch, this.#syncedOffset);
     for (const { mark, entries } of batch) {
@@ -294,7 +299,7 @@ export class DiskLog {
   /** Switches to a new segment. The current segment stays open until the new file exists. */
   async #rollOver(): Promise<void> {
     const { directory, files, keys } = this.#options;
-    const file = await this.#retryWhileFull(() => this.#spare.take());
+    const file = await this.#retryWhileFull(() => this.#spareSegment.take());
     const old = this.#file;
     if (old !== undefined) {
       await this.#sync(old);
@@ -307,10 +312,10 @@ export class DiskLog {
     this.#position = bytes.length;
     await this.#retryWhileFull(() => writeAll(files, file, bytes, 0));
     await this.#sync(file);
-    await this.#retryWhileFull(() => files.rename(this.#spare.path, join(directory, segment.name)));
+    await this.#retryWhileFull(() => files.rename(this.#spareSegment.path, join(directory, segment.name)));
     await files.syncDirectory(directory);
     this.#segments.add(segment);
-    this.#spare.prepare();
+    this.#spareSegment.prepare();
   }
 
   /** Retries the operation until there is enough disk space or the log is closed. */
@@ -330,7 +335,7 @@ export class DiskLog {
         this.#full = true;
         this.#options.onFull();
       }
-      await pause(waitMs, undefined, { signal: this.#closing.signal });
+      await pause(waitMs, undefined, { signal: this.#closeController.signal });
     }
   }
 }

@@ -74,19 +74,19 @@ export function createFileContext(file: NewFile, salt: Buffer): FileContext {
   return { ...file, salt, keyId: computeKeyId(file.key), key: deriveFileKey(file.key, salt) };
 }
 
-export function encodeFileHeader(sealing: FileContext): Buffer {
+export function encodeFileHeader(fileContext: FileContext): Buffer {
   const header = Buffer.alloc(fileHeaderBytes);
-  header.write(sealing.magic, 0, "latin1");
-  header.writeUInt32LE(sealing.sequence, 8);
-  header.writeUInt32LE(sealing.previousChain, 12);
-  sealing.salt.copy(header, 16);
-  sealing.keyId.copy(header, 32);
+  header.write(fileContext.magic, 0, "latin1");
+  header.writeUInt32LE(fileContext.sequence, 8);
+  header.writeUInt32LE(fileContext.previousChain, 12);
+  fileContext.salt.copy(header, 16);
+  fileContext.keyId.copy(header, 32);
   header.writeUInt32LE(crc32(header.subarray(0, 60)), 60);
   return header;
 }
 
 export type HeaderResult =
-  | { readonly kind: "sealing"; readonly sealing: FileContext }
+  | { readonly kind: "fileContext"; readonly fileContext: FileContext }
   | { readonly kind: "damaged"; readonly reason: string }
   | { readonly kind: "key-missing"; readonly keyName: string };
 
@@ -104,7 +104,7 @@ export function decodeFileHeader(
   const keyId = Buffer.from(bytes.subarray(32, 40));
   const found = expected.keys.find(keyId);
   if (found === undefined) return { kind: "key-missing", keyName: keyName(keyId) };
-  const sealing = {
+  const fileContext = {
     magic: expected.magic,
     salt,
     sequence: bytes.readUInt32LE(8),
@@ -112,7 +112,7 @@ export function decodeFileHeader(
     keyId,
     key: deriveFileKey(found.key, salt),
   };
-  return { kind: "sealing", sealing };
+  return { kind: "fileContext", fileContext };
 }
 
 /** A position between two frames. It consists of the running checksum and the number of frames up to that position. */
@@ -123,7 +123,7 @@ export interface FramePosition {
 
 /** Buffers the frames of one file, so that many records need only one write. */
 export class FrameWriter {
-  readonly sealing: FileContext;
+  readonly fileContext: FileContext;
   chain: number;
   #count: number;
   /** The cipher for the next frame, if it was created ahead of time. */
@@ -131,8 +131,11 @@ export class FrameWriter {
   #buffer = Buffer.allocUnsafe(64 * 1024);
   #length = 0;
 
-  constructor(sealing: FileContext, place: FramePosition = { chain: getInitialChainChecksum(sealing), count: 0 }) {
-    this.sealing = sealing;
+  constructor(
+    fileContext: FileContext,
+    place: FramePosition = { chain: getInitialChainChecksum(fileContext), count: 0 },
+  ) {
+    this.fileContext = fileContext;
     this.chain = place.chain;
     this.#count = place.count;
   }
@@ -142,7 +145,7 @@ export class FrameWriter {
   }
 
   add(frame: Pick<Frame, "kind" | "index" | "term" | "synced">, payload: Uint8Array): void {
-    const { key, salt } = this.sealing;
+    const { key, salt } = this.fileContext;
     const length = payload.byteLength + (key === undefined ? 0 : tagBytes);
     const total = alignTo8(headerBytes + length);
     this.#reserve(total);
@@ -176,7 +179,7 @@ export class FrameWriter {
 
   /** Creates the cipher for the next frame ahead of time, because creating a cipher takes longer than using it. */
   prepare(): void {
-    const { key } = this.sealing;
+    const { key } = this.fileContext;
     if (key !== undefined) this.#cipher ??= createCipher({ key, count: this.#count });
   }
 
@@ -196,12 +199,15 @@ export class FrameWriter {
 
 /** Reads the frames of one file in order, verifying each frame and the checksum chain. */
 export class FrameReader {
-  readonly sealing: FileContext;
+  readonly fileContext: FileContext;
   chain: number;
   #count: number;
 
-  constructor(sealing: FileContext, place: FramePosition = { chain: getInitialChainChecksum(sealing), count: 0 }) {
-    this.sealing = sealing;
+  constructor(
+    fileContext: FileContext,
+    place: FramePosition = { chain: getInitialChainChecksum(fileContext), count: 0 },
+  ) {
+    this.fileContext = fileContext;
     this.chain = place.chain;
     this.#count = place.count;
   }
@@ -212,13 +218,13 @@ export class FrameReader {
 
   /** Reads the frame at `at` in `bytes`; `base` is the offset of `bytes` in the file. */
   read(bytes: Buffer, at: number, base = 0): FrameResult {
-    const frameCheck = checkFrame(bytes, at, this.sealing.salt);
+    const frameCheck = checkFrame(bytes, at, this.fileContext.salt);
     if (frameCheck.kind === "bad") return frameCheck;
     const { length, checksum } = frameCheck;
     if (peekChain(bytes, at) !== this.chain) return { kind: "bad", reason: "the preceding frame is missing" };
     const flags = bytes.readUInt32LE(at + 4);
     const body = bytes.subarray(at, at + alignTo8(headerBytes + length));
-    const { key } = this.sealing;
+    const { key } = this.fileContext;
     const encrypted = (flags & encryptedFlag) !== 0;
     if (encrypted !== (key !== undefined))
       return { kind: "bad", reason: "the frame's encryption flag does not match the file header" };
@@ -246,7 +252,7 @@ export class FrameReader {
  * Returns true if a later, intact frame proves that the data at offset `at` had been synced to disk. Invalid data at
  * that offset must then be corruption, and cannot be a torn write.
  */
-export function provesDurable(bytes: Buffer, at: number, salt: Buffer): boolean {
+export function hasDurabilityProof(bytes: Buffer, at: number, salt: Buffer): boolean {
   for (let found = bytes.indexOf(magic, at); found >= 0; found = bytes.indexOf(magic, found + 1)) {
     const isProvenDurable = checkFrame(bytes, found, salt).kind === "good" && bytes.readUInt32LE(found + 32) > at;
     if (isProvenDurable) return true;
@@ -269,8 +275,8 @@ export function peekChain(bytes: Buffer, at: number): number {
 }
 
 /** Returns the on-disk size of a frame with a payload of the given size. */
-export function frameBytes(sealing: FileContext, payloadBytes: number): number {
-  return alignTo8(headerBytes + payloadBytes + (sealing.key === undefined ? 0 : tagBytes));
+export function frameBytes(fileContext: FileContext, payloadBytes: number): number {
+  return alignTo8(headerBytes + payloadBytes + (fileContext.key === undefined ? 0 : tagBytes));
 }
 
 type FrameCheck =
@@ -302,8 +308,8 @@ function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   return crc32(frame.subarray(16, headerBytes + length), head);
 }
 
-function getInitialChainChecksum(sealing: FileContext): number {
-  return crc32(sealing.salt, sealing.previousChain);
+function getInitialChainChecksum(fileContext: FileContext): number {
+  return crc32(fileContext.salt, fileContext.previousChain);
 }
 
 function getNextChainChecksum(chain: number, checksum: number): number {

@@ -28,7 +28,7 @@ export async function recoverLog(options: RecoverOptions): Promise<ReplayedLog> 
     const cut = replay.take({ file, sequence: Number(name.slice(4, 14)), bytes, last });
     // Reuse the buffer only if no entry was retained, because retained entries point into it. Keeping the buffer in
     // memory for a short time is cheaper than copying each entry.
-    reusableBuffer = replay.keepsBytes ? Buffer.alloc(0) : bytes;
+    reusableBuffer = replay.isBufferInUse ? Buffer.alloc(0) : bytes;
     if (cut !== undefined) await truncateSegment(cut, file, options);
   }
   return replay.end();

@@ -10,7 +10,7 @@ import {
   fileHeaderBytes,
   frameBytes,
   frameKind,
-  provesDurable,
+  hasDurabilityProof,
 } from "./frame.ts";
 import { decodeRecords } from "./records.ts";
 import { Segments } from "./segments.ts";
@@ -80,18 +80,18 @@ export class LogReplay {
     // repeats the previous segment's hard state, or the log is brand new.
     const isRemovable = last && (previous !== undefined || sequence === 1);
     if (isRemovable && bytes.length < fileHeaderBytes) return { offset: 0, reason: "the file ends inside its header" };
-    const sealing = this.#readHeader(read);
-    if (isRemovable && bytes.length < fileHeaderBytes + frameBytes(sealing, hardStateBytes)) {
+    const fileContext = this.#readHeader(read);
+    if (isRemovable && bytes.length < fileHeaderBytes + frameBytes(fileContext, hardStateBytes)) {
       return { offset: 0, reason: "the file ends inside its first frame" };
     }
-    this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(sealing.keyId) });
-    const end = this.#replayFrames(read, sealing);
+    this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(fileContext.keyId) });
+    const end = this.#replayFrames(read, fileContext);
     this.#content.trim();
     return end;
   }
 
   /** True if retained entries still reference the bytes that were read so far. */
-  get keepsBytes(): boolean {
+  get isBufferInUse(): boolean {
     return this.#content.entries.length > 0;
   }
 
@@ -106,17 +106,17 @@ export class LogReplay {
     const header = decodeFileHeader(bytes, { magic: segmentMagic, keys });
     if (header.kind === "damaged") throw createDamagedError(file, 0, header.reason);
     if (header.kind === "key-missing") throw new KeyMissingError({ file, keyName: header.keyName, given: keys.names });
-    const { sealing } = header;
-    if (sealing.sequence !== sequence)
-      throw createDamagedError(file, 0, `unexpected sequence number ${sealing.sequence} in the header`);
-    if (this.#chain !== undefined && sealing.previousChain !== this.#chain) {
+    const { fileContext } = header;
+    if (fileContext.sequence !== sequence)
+      throw createDamagedError(file, 0, `unexpected sequence number ${fileContext.sequence} in the header`);
+    if (this.#chain !== undefined && fileContext.previousChain !== this.#chain) {
       throw createDamagedError(file, 0, "durable data in the previous segment is missing or modified");
     }
-    return sealing;
+    return fileContext;
   }
 
-  #replayFrames({ file, bytes, last }: SegmentBytes, sealing: FileContext): Truncation | undefined {
-    const reader = new FrameReader(sealing);
+  #replayFrames({ file, bytes, last }: SegmentBytes, fileContext: FileContext): Truncation | undefined {
+    const reader = new FrameReader(fileContext);
     let at = fileHeaderBytes;
     let result = reader.read(bytes, at);
     for (; result.kind === "frame"; result = reader.read(bytes, at)) {
@@ -138,7 +138,7 @@ export class LogReplay {
     }
     // A segment gets its final name only after its first frame is durable, so a bad first frame is corruption.
     const first = at === fileHeaderBytes;
-    if (first || provesDurable(bytes, at, sealing.salt)) throw createDamagedError(file, at, result.reason);
+    if (first || hasDurabilityProof(bytes, at, fileContext.salt)) throw createDamagedError(file, at, result.reason);
     return { offset: at, reason: rest ? undefined : result.reason };
   }
 }

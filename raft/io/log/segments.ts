@@ -63,7 +63,7 @@ export class Segments {
    * Returns the index of the last entry that is not encrypted with the key `keyName`. Returns undefined if all segments
    * use that key.
    */
-  otherKeysUpTo(keyName: string): number | undefined {
+  findLastIndexWithOtherKey(keyName: string): number | undefined {
     return this.#list.findLast((segment) => segment.keyName !== keyName)?.maxIndex;
   }
 }

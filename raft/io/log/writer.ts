@@ -20,7 +20,7 @@ export interface Save {
 }
 
 /** The state that was recovered by replaying the log. A new segment continues the log from this state. */
-export interface LogStart {
+export interface RecoveredLogState {
   readonly hard: HardState;
   readonly chain: number;
   readonly nextSequence: number;
@@ -33,7 +33,7 @@ export interface NewSegment {
 
 export interface StartedSegment {
   readonly sequence: number;
-  readonly sealing: FileContext;
+  readonly fileContext: FileContext;
   readonly bytes: Buffer;
 }
 
@@ -56,7 +56,7 @@ export class LogWriter {
   #synced = 0;
   readonly #records = new RecordBuffer();
 
-  constructor(start: LogStart) {
+  constructor(start: RecoveredLogState) {
     this.#chain = start.chain;
     this.#nextSequence = start.nextSequence;
     this.#hard = start.hard;
@@ -74,8 +74,8 @@ export class LogWriter {
     this.#frames = frames;
     this.#isHardStatePending = false;
     frames.add({ kind: frameKind.hardState, index: 0, term: 0, synced: 0 }, encodeHardState(this.#hard));
-    const { sealing } = frames;
-    return { sequence, sealing, bytes: Buffer.concat([encodeFileHeader(sealing), frames.take()]) };
+    const { fileContext } = frames;
+    return { sequence, fileContext, bytes: Buffer.concat([encodeFileHeader(fileContext), frames.take()]) };
   }
 
   /** Adds the given data to the next write. `synced` is the offset up to which the current file is durable. */
@@ -90,14 +90,14 @@ export class LogWriter {
    * crash, it proves that the file was durable up to the offset `synced`. Invalid data before that offset must then be
    * corruption, and cannot be a torn write.
    */
-  addProof(synced: number): void {
+  addDurabilityProof(synced: number): void {
     this.#synced = synced;
     this.#isHardStatePending = true;
     this.#addHardState();
   }
 
   /** Adds a clean-shutdown marker, which proves that the file was durable up to `synced`. */
-  addStop(synced: number): void {
+  addShutdownMarker(synced: number): void {
     this.#synced = synced;
     this.#addHardState();
     this.#records.add({ kind: frameKind.cleanStop, index: 0, term: 0, payload: noBytes });

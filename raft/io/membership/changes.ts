@@ -12,7 +12,7 @@ import { isMemberId } from "../settings.ts";
 import type { Member, MembershipOptions } from "../types.ts";
 
 /** The driver operations that membership changes depend on. */
-export interface MembershipPort {
+export interface MembershipDriver {
   readonly core: RaftCore;
   readonly self: number;
   members(): readonly Member[];
@@ -48,7 +48,7 @@ export interface MemberAddress {
  * make a quorum harder to reach, because its log is still empty.
  */
 export async function addMember(
-  port: MembershipPort,
+  port: MembershipDriver,
   member: MemberAddress,
   options: MembershipOptions = {},
 ): Promise<void> {
@@ -77,7 +77,7 @@ export async function addMember(
   });
 }
 
-export function removeMember(port: MembershipPort, id: number, signal?: AbortSignal): Promise<void> {
+export function removeMember(port: MembershipDriver, id: number, signal?: AbortSignal): Promise<void> {
   return port.exclusive(async () => {
     const existingMember = findMember(port, id);
     if (existingMember === undefined) return;
@@ -90,7 +90,7 @@ export function removeMember(port: MembershipPort, id: number, signal?: AbortSig
   });
 }
 
-export function updateMember(port: MembershipPort, member: MemberAddress, signal?: AbortSignal): Promise<void> {
+export function updateMember(port: MembershipDriver, member: MemberAddress, signal?: AbortSignal): Promise<void> {
   return port.exclusive(async () => {
     validateMember(member);
     const existingMember = findMember(port, member.id);
@@ -103,7 +103,7 @@ export function updateMember(port: MembershipPort, member: MemberAddress, signal
  * Transfers leadership to the member `to`, and resolves once that member is the leader. The default target is the most
  * up-to-date reachable voter.
  */
-export async function transferLeadership(port: MembershipPort, to?: number, signal?: AbortSignal): Promise<void> {
+export async function transferLeadership(port: MembershipDriver, to?: number, signal?: AbortSignal): Promise<void> {
   requireLeader(port);
   const { core } = port;
   const successor = to ?? pickSuccessor(port);
@@ -122,7 +122,7 @@ export async function transferLeadership(port: MembershipPort, to?: number, sign
 }
 
 /** Waits up to `catchUpMs` for a learner to catch up. */
-export async function catchUp(port: MembershipPort, id: number, options: MembershipOptions): Promise<void> {
+export async function catchUp(port: MembershipDriver, id: number, options: MembershipOptions): Promise<void> {
   const { signal, catchUpMs = defaultCatchUpMs } = options;
   const timeout = AbortSignal.timeout(catchUpMs);
   const combinedSignal = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
@@ -148,7 +148,7 @@ export async function catchUp(port: MembershipPort, id: number, options: Members
  * pending.
  */
 export async function change(
-  port: MembershipPort,
+  port: MembershipDriver,
   changes: readonly MemberChange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
@@ -165,7 +165,7 @@ export async function change(
   }
 }
 
-function pickSuccessor(port: MembershipPort): number | undefined {
+function pickSuccessor(port: MembershipDriver): number | undefined {
   const { core } = port;
   return core.config.voters
     .filter((id) => id !== port.self && port.isReachable(id))
@@ -177,7 +177,7 @@ function getMatchIndex(core: RaftCore, id: number): number {
 }
 
 /** Finds a member by ID. Throws unless this member is the leader, because only the leader's view is authoritative. */
-export function findMember(port: MembershipPort, id: number): Member | undefined {
+export function findMember(port: MembershipDriver, id: number): Member | undefined {
   requireLeader(port);
   return port.members().find((member) => member.id === id);
 }
@@ -187,6 +187,6 @@ export function validateMember({ id, address }: MemberAddress): void {
   if (address === "") throw new ChangeInvalidError(`member ${id} has no address`);
 }
 
-function requireLeader(port: MembershipPort): void {
+function requireLeader(port: MembershipDriver): void {
   if (port.core.soft.role !== "leader") throw port.createRejection();
 }

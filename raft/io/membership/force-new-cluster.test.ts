@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ConfigChange, Entry } from "../../core/types.ts";
 import { bytes, eventually, TestCluster, type TestMember, until } from "../../test/cluster.ts";
-import { planForcedCluster } from "./force-new-cluster.ts";
+import { planForceNewCluster } from "./force-new-cluster.ts";
 
 let cluster: TestCluster;
 
@@ -94,13 +94,13 @@ const saved = (changes: readonly ConfigChange[]) => ({
 const self = { id: newId, address: "here", formerIds: [1] };
 
 test("writes nothing when the member IDs are invalid", () => {
-  expect(planForcedCluster(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
-  expect(planForcedCluster(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
-  expect(planForcedCluster(saved([]), { ...self, formerIds: [] })).toBeUndefined();
+  expect(planForceNewCluster(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
+  expect(planForceNewCluster(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
+  expect(planForceNewCluster(saved([]), { ...self, formerIds: [] })).toBeUndefined();
 });
 
 test("completes an unfinished joint change of the old cluster before forcing the new cluster", () => {
-  const last = planForcedCluster(saved([change({ transition: "explicit", changes: [add(2), add(3)] })]), self);
+  const last = planForceNewCluster(saved([change({ transition: "explicit", changes: [add(2), add(3)] })]), self);
   expect(last?.hard).toEqual({ term: 5, vote: 0, commit: 14 });
   expect(last?.entries.map(({ index, term }) => [index, term])).toEqual([
     [12, 5],

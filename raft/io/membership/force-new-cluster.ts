@@ -2,7 +2,7 @@ import { changeConfig, fromConfigState, isJoint, listParticipants } from "../../
 import type { ConfigChange, Entry, HardState, SavedState } from "../../core/types.ts";
 import { DamagedError } from "../errors.ts";
 
-export interface Survivor {
+export interface SurvivingMember {
   readonly id: number;
   readonly address: string;
   /** The IDs of all members of the cluster that lost quorum, including the survivor's previous ID. */
@@ -14,9 +14,9 @@ export interface Survivor {
  * that commits the survivor's whole log, and entries that remove all other members. Returns undefined if the survivor's
  * new ID is already a member, or if `formerIds` matches no member.
  */
-export function planForcedCluster(
+export function planForceNewCluster(
   saved: SavedState,
-  { id, address, formerIds }: Survivor,
+  { id, address, formerIds }: SurvivingMember,
 ): { readonly hard: HardState; readonly entries: readonly Entry[] } | undefined {
   let config = fromConfigState(saved.config);
   const applyChange = (change: ConfigChange): void => {

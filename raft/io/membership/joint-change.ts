@@ -7,9 +7,9 @@ import {
   OutcomeUnknownError,
 } from "../errors.ts";
 import type { MembershipChange, MembershipOptions } from "../types.ts";
-import { catchUp, change, findMember, type MembershipPort, removeMember, validateMember } from "./changes.ts";
+import { catchUp, change, findMember, type MembershipDriver, removeMember, validateMember } from "./changes.ts";
 
-type Addition = Extract<MembershipChange, { kind: "add" }>;
+type AddMemberChange = Extract<MembershipChange, { kind: "add" }>;
 
 /**
  * Applies several membership changes atomically. New members first catch up as learners. A single joint change then
@@ -17,14 +17,14 @@ type Addition = Extract<MembershipChange, { kind: "add" }>;
  * applied.
  */
 export async function changeMembers(
-  port: MembershipPort,
+  port: MembershipDriver,
   changes: readonly MembershipChange[],
   options: MembershipOptions = {},
 ): Promise<void> {
   validateChanges(changes);
   const { signal } = options;
-  let newMembers: readonly Addition[] = [];
-  const addedLearners: Addition[] = [];
+  let newMembers: readonly AddMemberChange[] = [];
+  const addedLearners: AddMemberChange[] = [];
   await port.exclusive(async () => {
     newMembers = listNewMembers(port, changes);
     for (const { id, address } of newMembers) {
@@ -37,8 +37,8 @@ export async function changeMembers(
     await Promise.all(newMembers.map(({ id }) => catchUp(port, id, options)));
   } catch (error) {
     // If any new member fails to catch up, roll back by removing the learners that were added for this change.
-    const failed = error instanceof CatchUpTimeoutError || error instanceof MemberUnknownError;
-    for (const { id } of failed ? addedLearners : []) await removeMember(port, id, signal);
+    const hasCatchUpFailed = error instanceof CatchUpTimeoutError || error instanceof MemberUnknownError;
+    for (const { id } of hasCatchUpFailed ? addedLearners : []) await removeMember(port, id, signal);
     throw error;
   }
   await port.exclusive(() => commitJointChange(port, changes, signal));
@@ -46,7 +46,7 @@ export async function changeMembers(
 
 /** Proposes the joint change and waits until the cluster has left the joint configuration. */
 async function commitJointChange(
-  port: MembershipPort,
+  port: MembershipDriver,
   changes: readonly MembershipChange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
@@ -74,7 +74,7 @@ function validateChanges(changes: readonly MembershipChange[]): void {
 }
 
 /** Returns the members to be added, except for members that are already voters. */
-function listNewMembers(port: MembershipPort, changes: readonly MembershipChange[]): readonly Addition[] {
+function listNewMembers(port: MembershipDriver, changes: readonly MembershipChange[]): readonly AddMemberChange[] {
   return changes
     .filter((item) => item.kind === "add")
     .filter(({ id, address }) => {

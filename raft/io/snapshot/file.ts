@@ -51,8 +51,8 @@ export async function publishSnapshot(store: SnapshotStore, written: SnapshotFil
   const path = join(directory, name);
   await wrapDiskError(files.rename(written.path, path));
   await wrapDiskError(files.syncDirectory(directory));
-  const older = (await listSnapshotNames(store)).filter((other) => other < name).reverse();
-  for (const [age, other] of older.entries()) {
+  const olderSnapshotNames = (await listSnapshotNames(store)).filter((other) => other < name).reverse();
+  for (const [age, other] of olderSnapshotNames.entries()) {
     const otherPath = join(directory, other);
     if (age >= keep || !(await hasCurrentKey(store, otherPath))) await removeFile(store, otherPath);
   }

@@ -30,7 +30,7 @@ export interface OpenSnapshot {
   readonly path: string;
   readonly files: FileLayer;
   readonly file: number;
-  readonly sealing: FileContext;
+  readonly fileContext: FileContext;
 }
 
 /** Opens a snapshot and reads its file header. Rejects with DamagedError or KeyMissingError. */
@@ -46,7 +46,7 @@ export async function openSnapshotFile(store: SnapshotStore, path: string, flags
     if (header.kind === "key-missing") {
       throw new KeyMissingError({ file: path, keyName: header.keyName, given: keys.names });
     }
-    return { path, files, file, sealing: header.sealing };
+    return { path, files, file, fileContext: header.fileContext };
   } catch (error) {
     await files.close(file);
     throw error;
@@ -57,8 +57,8 @@ export async function openSnapshotFile(store: SnapshotStore, path: string, flags
  * Returns a read buffer that can be reused for every frame of an encrypted file. Reuse is safe because decryption
  * copies the payload. Returns undefined for an unencrypted file, because its payloads point into the read buffer.
  */
-export function allocateFrameBuffer({ sealing }: OpenSnapshot): Buffer | undefined {
-  return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, snapshotChunkBytes));
+export function allocateFrameBuffer({ fileContext }: OpenSnapshot): Buffer | undefined {
+  return fileContext.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(fileContext, snapshotChunkBytes));
 }
 
 /** Reads the frame at offset `at`. Reuses `frameBuffer` if that buffer is large enough. */

@@ -17,7 +17,7 @@ import type { Snapshots } from "./storage.ts";
 import { VerificationFailure } from "./verification.ts";
 
 /** The driver components that snapshot handling depends on. */
-export interface SnapshotPort {
+export interface SnapshotManagerDependencies {
   readonly settings: Settings;
   readonly core: RaftCore;
   readonly disk: DiskLog;
@@ -61,7 +61,7 @@ interface OutgoingTransfer {
  * Takes, sends, receives and installs snapshots. Taking a snapshot and installing a snapshot never run concurrently.
  */
 export class SnapshotManager {
-  readonly #port: SnapshotPort;
+  readonly #port: SnapshotManagerDependencies;
   readonly #sender: SnapshotSender;
   /**
    * The Ready batches that must wait until the current snapshot has been installed. Undefined if no snapshot is being
@@ -78,7 +78,7 @@ export class SnapshotManager {
   /** True if the newest snapshot is corrupt and must be replaced. */
   #isCorrupt = false;
 
-  constructor(port: SnapshotPort) {
+  constructor(port: SnapshotManagerDependencies) {
     this.#port = port;
     const { snapshots, peers, settings } = port;
     this.#sender = new SnapshotSender({
@@ -207,9 +207,9 @@ export class SnapshotManager {
       });
       if (takenSnapshot === undefined || stopping.aborted) return;
       core.snapshotTaken(header);
-      const compactTo = this.#getCompactionIndex(index);
-      core.compact(compactTo);
-      await disk.compact(compactTo);
+      const compactionIndex = this.#getCompactionIndex(index);
+      core.compact(compactionIndex);
+      await disk.compact(compactionIndex);
       settings.log("info", "took a snapshot", { index });
     });
   }
@@ -242,7 +242,7 @@ export class SnapshotManager {
     if (this.#isRemovingSegments) return;
     this.#isRemovingSegments = true;
     this.#queue(async () => {
-      await disk.compact(disk.olderKeysUpTo ?? 0);
+      await disk.compact(disk.lastIndexWithOlderKey ?? 0);
       this.#isRemovingSegments = false;
     });
   }

@@ -49,8 +49,8 @@ export class SnapshotReader {
 
   private constructor(open: OpenSnapshot, layout: SnapshotLayout) {
     this.path = open.path;
-    this.id = open.sealing.salt;
-    this.keyName = keyName(open.sealing.keyId);
+    this.id = open.fileContext.salt;
+    this.keyName = keyName(open.fileContext.keyId);
     this.header = layout.header;
     this.totalBytes = layout.totalBytes;
     this.digest = layout.digest;
@@ -77,7 +77,7 @@ export class SnapshotReader {
   async *pieces(from: number): AsyncGenerator<Buffer> {
     if (from >= this.totalBytes) return;
     const full = Math.floor(from / snapshotChunkBytes);
-    let at = this.#chunksOffset + full * frameBytes(this.#openSnapshot.sealing, snapshotChunkBytes);
+    let at = this.#chunksOffset + full * frameBytes(this.#openSnapshot.fileContext, snapshotChunkBytes);
     const reader = await this.#createReaderAt(full, at);
     const frameBuffer = allocateFrameBuffer(this.#openSnapshot);
     for (let bytes = full * snapshotChunkBytes; bytes < this.totalBytes; ) {
@@ -99,11 +99,11 @@ export class SnapshotReader {
    * verifies all later frames against that checksum.
    */
   async #createReaderAt(pieces: number, at: number): Promise<FrameReader> {
-    const { sealing, path } = this.#openSnapshot;
-    if (pieces === 0) return new FrameReader(sealing, this.#firstPosition);
+    const { fileContext, path } = this.#openSnapshot;
+    if (pieces === 0) return new FrameReader(fileContext, this.#firstPosition);
     const head = await read(this.#openSnapshot, at, 40);
     if (head.length < 40) throw createDamagedError(path, at, "the snapshot is truncated");
-    return new FrameReader(sealing, { chain: peekChain(head, 0), count: this.#firstPosition.count + pieces });
+    return new FrameReader(fileContext, { chain: peekChain(head, 0), count: this.#firstPosition.count + pieces });
   }
 
   async #readFrame(
@@ -120,8 +120,8 @@ export class SnapshotReader {
 }
 
 async function readLayout(open: OpenSnapshot): Promise<SnapshotLayout> {
-  const { sealing, path } = open;
-  const reader = new FrameReader(sealing);
+  const { fileContext, path } = open;
+  const reader = new FrameReader(fileContext);
   const first = await readFrame(open, reader, { at: fileHeaderBytes });
   if (first.kind === "bad") throw createDamagedError(path, fileHeaderBytes, first.reason);
   if (first.frame.kind !== frameKind.snapshotHeader) {
@@ -129,20 +129,23 @@ async function readLayout(open: OpenSnapshot): Promise<SnapshotLayout> {
   }
   const chunksOffset = first.frame.next;
   const size = await open.files.size(open.file);
-  const endFrameOffset = size - frameBytes(sealing, endPayloadBytes);
-  const pieces = Math.ceil((endFrameOffset - chunksOffset) / frameBytes(sealing, snapshotChunkBytes));
+  const endFrameOffset = size - frameBytes(fileContext, endPayloadBytes);
+  const pieces = Math.ceil((endFrameOffset - chunksOffset) / frameBytes(fileContext, snapshotChunkBytes));
   const head = await read(open, Math.max(endFrameOffset, chunksOffset), 40);
   if (endFrameOffset < chunksOffset || head.length < 40)
     throw createDamagedError(path, size, "the snapshot is truncated");
-  const endFrameReader = new FrameReader(sealing, { chain: peekChain(head, 0), count: reader.place.count + pieces });
+  const endFrameReader = new FrameReader(fileContext, {
+    chain: peekChain(head, 0),
+    count: reader.place.count + pieces,
+  });
   const end = await readFrame(open, endFrameReader, { at: endFrameOffset });
   if (end.kind === "bad" || end.frame.kind !== frameKind.snapshotEnd) {
     throw createDamagedError(path, endFrameOffset, "the snapshot is truncated");
   }
   const totalBytes = end.frame.payload.readUIntLE(0, 6);
   const lastChunkBytes = totalBytes % snapshotChunkBytes;
-  const full = Math.floor(totalBytes / snapshotChunkBytes) * frameBytes(sealing, snapshotChunkBytes);
-  const length = full + (lastChunkBytes === 0 ? 0 : frameBytes(sealing, lastChunkBytes));
+  const full = Math.floor(totalBytes / snapshotChunkBytes) * frameBytes(fileContext, snapshotChunkBytes);
+  const length = full + (lastChunkBytes === 0 ? 0 : frameBytes(fileContext, lastChunkBytes));
   if (chunksOffset + length !== endFrameOffset)
     throw createDamagedError(
       path,

@@ -60,8 +60,8 @@ async function runTransfer(
   await responses.until(() => responses.bytes !== undefined, { ms: responseTimeoutMs, signal });
   let offset = responses.bytes ?? 0;
   for await (const data of snapshot.pieces(offset)) {
-    const fitsWindow = (): boolean => offset + data.byteLength <= (responses.bytes ?? 0) + windowBytes;
-    await responses.until(fitsWindow, { ms: stallMs, signal });
+    const fitsInSendWindow = (): boolean => offset + data.byteLength <= (responses.bytes ?? 0) + windowBytes;
+    await responses.until(fitsInSendWindow, { ms: stallMs, signal });
     call.write({ chunk: { offset, data } });
     offset += data.byteLength;
   }

@@ -59,7 +59,7 @@ export class SnapshotWriter {
   private constructor(open: OpenSnapshot, start: WriterState) {
     this.header = start.header;
     this.path = open.path;
-    this.keyName = keyName(open.sealing.keyId);
+    this.keyName = keyName(open.fileContext.keyId);
     this.#openSnapshot = open;
     this.#frames = start.frames;
     this.#hash = start.hash;
@@ -71,12 +71,15 @@ export class SnapshotWriter {
   static async create(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter> {
     const { files, keys } = store;
     const salt = randomBytes(saltBytes);
-    const sealing = createFileContext({ magic: snapshotMagic, sequence: 1, previousChain: 0, key: keys.current }, salt);
+    const fileContext = createFileContext(
+      { magic: snapshotMagic, sequence: 1, previousChain: 0, key: keys.current },
+      salt,
+    );
     const file = await wrapDiskError(files.open(path, "w"));
-    const start = { header, frames: new FrameWriter(sealing), at: 0, bytes: 0, hash: createHash("sha256") };
-    const writer = new SnapshotWriter({ path, files, file, sealing }, start);
+    const start = { header, frames: new FrameWriter(fileContext), at: 0, bytes: 0, hash: createHash("sha256") };
+    const writer = new SnapshotWriter({ path, files, file, fileContext }, start);
     try {
-      await writer.#write(encodeFileHeader(sealing));
+      await writer.#write(encodeFileHeader(fileContext));
       await writer.#writeFrame(frameKind.snapshotHeader, encodeHeader(header));
     } catch (error) {
       await writer.close();
@@ -156,7 +159,7 @@ export class SnapshotWriter {
 
 /** Finds the end of the last valid chunk. Returns undefined if the file does not start with this snapshot's header. */
 async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<WriterState | undefined> {
-  const reader = new FrameReader(open.sealing);
+  const reader = new FrameReader(open.fileContext);
   const hash = createHash("sha256");
   const first = await readFrame(open, reader, { at: fileHeaderBytes });
   if (first.kind === "bad" || !first.frame.payload.equals(encodeHeader(header))) return undefined;
@@ -173,7 +176,7 @@ async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Write
     at = result.frame.next;
     place = reader.place;
   }
-  return { header, frames: new FrameWriter(open.sealing, place), at, bytes, hash };
+  return { header, frames: new FrameWriter(open.fileContext, place), at, bytes, hash };
 }
 
 /**

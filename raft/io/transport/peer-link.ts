@@ -6,7 +6,7 @@ import { probeForExit } from "./exit-probe.ts";
 import { Outbox } from "./outbox.ts";
 import { type Failure, PeerStream } from "./peer-stream.ts";
 import { ProbeFilter } from "./probe-filter.ts";
-import { notRunningDetails } from "./wire.ts";
+import { notRunningStatusText } from "./wire.ts";
 
 export interface LinkOptions extends Peer {
   readonly log: Log;
@@ -45,7 +45,7 @@ export class PeerLink {
    * or this link is closed.
    */
   #exitProbe: AbortController | undefined;
-  #lastRejection = "";
+  #lastRejectionMessage = "";
 
   constructor(options: LinkOptions) {
     this.options = options;
@@ -114,7 +114,7 @@ export class PeerLink {
    */
   #probeForExit(error: Failure["error"]): void {
     const { address, onGone } = this.options;
-    if ("details" in error && error.details === notRunningDetails) {
+    if ("details" in error && error.details === notRunningStatusText) {
       onGone();
       return;
     }
@@ -128,13 +128,13 @@ export class PeerLink {
 
   #report({ error, wasStable }: Failure): void {
     const { id, address, log } = this.options;
-    if (wasStable) this.#lastRejection = "";
+    if (wasStable) this.#lastRejectionMessage = "";
     const fields = { peer: id, address, error: error.message };
-    if (!isRejection(error) || error.message === this.#lastRejection) {
+    if (!isRejection(error) || error.message === this.#lastRejectionMessage) {
       log("debug", "lost the connection to a peer", fields);
       return;
     }
-    this.#lastRejection = error.message;
+    this.#lastRejectionMessage = error.message;
     log("warn", "failed to communicate with a peer", fields);
   }
 }

@@ -3,7 +3,7 @@ import type { raft } from "../../proto/gen/raft.js";
 import { toWire } from "./codec.ts";
 import { createCallMetadata, dial, type Peer } from "./dial.ts";
 import type { Batch } from "./outbox.ts";
-import { raftService, removedDetails } from "./wire.ts";
+import { memberRemovedStatusText, raftService } from "./wire.ts";
 
 export interface StreamOptions extends Peer {
   readonly onOpen: () => void;
@@ -106,7 +106,7 @@ export class PeerStream {
       responseDeserialize,
       createCallMetadata(this.#options),
       (error) => {
-        if (error?.details === removedDetails) this.#options.onRemoved();
+        if (error?.details === memberRemovedStatusText) this.#options.onRemoved();
         if (this.#stream === stream) this.#retryLater(error ?? new Error("the peer closed the stream"));
       },
     );

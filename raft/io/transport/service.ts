@@ -3,7 +3,7 @@ import type { raft } from "../../proto/gen/raft.js";
 import { PeerRemovedError } from "../errors.ts";
 import type { IncomingTransfer } from "../snapshot/receiver.ts";
 import type { PeerCall, RaftOptions } from "../types.ts";
-import { metadataKey, notRunningDetails, raftService, removedDetails } from "./wire.ts";
+import { memberRemovedStatusText, metadataKey, notRunningStatusText, raftService } from "./wire.ts";
 
 /** The member operations that the gRPC service depends on. */
 export interface Receiver {
@@ -74,7 +74,7 @@ class CallRejectedError extends Error {
 /** Accepts a call only if it is addressed to this member and `authorize` allows it. */
 function authorizeCall(call: PeerCall, receiver: Receiver | undefined): AuthorizedCall {
   if (receiver === undefined || receiver.stopping.aborted)
-    throw new CallRejectedError(grpc.status.UNAVAILABLE, notRunningDetails);
+    throw new CallRejectedError(grpc.status.UNAVAILABLE, notRunningStatusText);
   const from = Number(call.metadata.get(metadataKey.from)[0]);
   const to = Number(call.metadata.get(metadataKey.to)[0]);
   if (!Number.isSafeInteger(from) || from < 1)
@@ -90,10 +90,11 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
   try {
     authorize?.(call, from);
   } catch (error) {
-    if (error instanceof PeerRemovedError) throw new CallRejectedError(grpc.status.FAILED_PRECONDITION, removedDetails);
+    if (error instanceof PeerRemovedError)
+      throw new CallRejectedError(grpc.status.FAILED_PRECONDITION, memberRemovedStatusText);
     throw new CallRejectedError(grpc.status.PERMISSION_DENIED, getErrorMessage(error));
   }
-  if (to !== id) throw new CallRejectedError(grpc.status.FAILED_PRECONDITION, removedDetails);
+  if (to !== id) throw new CallRejectedError(grpc.status.FAILED_PRECONDITION, memberRemovedStatusText);
   receiver.hint(from, String(call.metadata.get(metadataKey.address)[0] ?? ""));
   return { receiver, from };
 }
@@ -114,7 +115,7 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Authorized
     cleanUp();
     reply(error, {});
   };
-  const stop = (): void => end(createStatusError(grpc.status.UNAVAILABLE, notRunningDetails));
+  const stop = (): void => end(createStatusError(grpc.status.UNAVAILABLE, notRunningStatusText));
   receiver.stopping.addEventListener("abort", stop);
   const handleBatch = (batch: raft.Batch.$Shape | MalformedMessageError): void => {
     if (batch instanceof MalformedMessageError) throw batch;
@@ -125,7 +126,7 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Authorized
     receiver.isRemovedMember(from).then(
       (isRemoved) => {
         isCheckingRemoval = false;
-        if (isRemoved) end(createStatusError(grpc.status.FAILED_PRECONDITION, removedDetails));
+        if (isRemoved) end(createStatusError(grpc.status.FAILED_PRECONDITION, memberRemovedStatusText));
       },
       // The check failed because this member is no longer the leader. The new leader will notify the caller if it was
       // removed.

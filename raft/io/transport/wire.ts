@@ -32,13 +32,13 @@ export const raftService = {
 export const metadataKey = { from: "raft-from", to: "raft-to", address: "raft-address" } as const;
 
 /** This text in a gRPC status notifies a member that it was removed. Peers match the text, so it must not change. */
-export const removedDetails = "raft: this member was removed from the cluster";
+export const memberRemovedStatusText = "raft: this member was removed from the cluster";
 
 /**
  * A process returns this text in a gRPC status when it is alive but is not running a Raft member. Peers match the text,
  * so it must not change.
  */
-export const notRunningDetails = "raft: no member runs here";
+export const notRunningStatusText = "raft: no member runs here";
 
 function serializeDone(done: raft.Done.$Shape): Buffer {
   return toBuffer(raft.Done.encode(done).finish());

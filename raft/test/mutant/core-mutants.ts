@@ -61,8 +61,8 @@ export const coreMutants: readonly Mutant[] = [
     name: "second vote in one term",
     description: "A member that has already voted votes for another candidate in the same term.",
     file: "core/election.ts",
-    find: "const isUndecided = state.vote === nobody && state.leader === nobody;",
-    replace: "const isUndecided = state.leader === nobody;",
+    find: "const hasNoVoteOrLeader = state.vote === nobody && state.leader === nobody;",
+    replace: "const hasNoVoteOrLeader = state.leader === nobody;",
   },
   {
     name: "vote forgotten on stepping down",
@@ -114,8 +114,8 @@ export const coreMutants: readonly Mutant[] = [
     name: "match index kept from an earlier term",
     description: "A re-elected leader trusts its old match indexes, although the followers' logs were truncated since.",
     file: "core/tracker/tracker.ts",
-    find: "if (id === self) fresh.match = lastIndex;",
-    replace: "fresh.match = id === self ? lastIndex : old.match;",
+    find: "if (id === self) newProgress.match = lastIndex;",
+    replace: "newProgress.match = id === self ? lastIndex : old.match;",
   },
   {
     name: "append accepted without checking the previous term",

@@ -6,14 +6,14 @@ export const diskMutants: readonly Mutant[] = [
     name: "restart forgets the vote",
     description: "The term and entries are recovered from disk, but the vote is not.",
     file: "io/startup.ts",
-    find: "vote: behind ? 0 : hard.vote,",
+    find: "vote: isSavedTermOutdated ? 0 : hard.vote,",
     replace: "vote: 0,",
   },
   {
     name: "restart forgets the term",
     description: "The term is taken from the last entry instead of the hard state.",
     file: "io/startup.ts",
-    find: "term: behind ? lastTerm : hard.term,",
+    find: "term: isSavedTermOutdated ? lastTerm : hard.term,",
     replace: "term: lastTerm,",
   },
   {
@@ -34,7 +34,7 @@ export const diskMutants: readonly Mutant[] = [
     name: "corruption mistaken for a torn write",
     description: "Any unreadable frame is truncated, along with all durable data after it.",
     file: "io/log/replay.ts",
-    find: "if (first || provesDurable(bytes, at, sealing.salt)) throw createDamagedError(file, at, result.reason);",
+    find: "if (first || hasDurabilityProof(bytes, at, fileContext.salt)) throw createDamagedError(file, at, result.reason);",
     replace: "if (first) throw createDamagedError(file, at, result.reason);",
   },
   {

@@ -18,8 +18,8 @@ export class DurableLog {
   #at = 0;
 
   /** Starts reading a new segment. */
-  nextFile(sealing: FileContext): void {
-    this.#reader = new FrameReader(sealing);
+  nextFile(fileContext: FileContext): void {
+    this.#reader = new FrameReader(fileContext);
     this.#at = fileHeaderBytes;
   }
 

@@ -183,11 +183,11 @@ export class SimLog {
     const { disk, segmentBytes, random, key, after, runInProcess } = this.#port;
     const salt = Buffer.alloc(saltBytes);
     for (let at = 0; at < saltBytes; at += 4) salt.writeUInt32LE(random.below(2 ** 32), at);
-    const { sequence, bytes, sealing } = this.#writer.next({ key, salt });
+    const { sequence, bytes, fileContext } = this.#writer.next({ key, salt });
     const file = new LogFile(sequence, segmentBytes);
     this.#file = file;
     this.#put(bytes);
-    disk.durable.nextFile(sealing);
+    disk.durable.nextFile(fileContext);
     this.#sync(() => {
       disk.files.push(file);
       const { failures } = disk;

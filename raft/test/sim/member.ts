@@ -1,6 +1,6 @@
 import type { Message } from "../../core/types.ts";
 import type { ReplayedLog } from "../../io/log/replay.ts";
-import { combineLogAndSnapshot, findMissingMark } from "../../io/startup.ts";
+import { combineLogAndSnapshot, findMissingSnapshotMark } from "../../io/startup.ts";
 import { Clock } from "./clock.ts";
 import type { SimContext } from "./context.ts";
 import { Disk, type StoredSnapshot } from "./disk.ts";
@@ -165,7 +165,7 @@ export class Member {
     const saved = combineLogAndSnapshot(recovered, file, { directory: "simulated", keepEntries: profile.keepEntries });
     const ticks = (): number => this.clock.read(queue.now) / tickMs;
     const after = (ms: number, then: () => void): void => this.#scheduleInRun(run, ms, then);
-    const mark = findMissingMark(recovered, saved);
+    const mark = findMissingSnapshotMark(recovered, saved);
     if (mark !== undefined) log.append({ hard: undefined, mark, entries: [], mustSync: true, done: () => undefined });
     counts.restarts += 1;
     this.process = new Process({ id: this.id, run, context: this.#context, disk: this.disk, log, ticks, after }, saved);

@@ -22,7 +22,7 @@ import { listenAsPlugin } from "../../../overlay-net/io/driver/plugin-server.ts"
 import { fromServiceError } from "../../../proto/grpc-error.ts";
 import { authority } from "../../../proto/rpc.ts";
 import { parseJsonLines } from "../../../worker/engine/docker/json-lines.ts";
-import { replyTo } from "../../../worker/io/session/reply.ts";
+import { handleLeaderRequest } from "../../../worker/io/session/reply.ts";
 import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
 
 /* Tests large inputs, as large-transfers.test.ts does, but only for the interfaces that do not need a cluster. */
@@ -123,7 +123,7 @@ test("one reply can hold 24 hours of usage history from a fully loaded node", as
   }
   const topics = { history: () => Promise.resolve({ now, series: history.pack(0) }) };
   const queries: NodeQueryClient = new NodeQueryClient((query) => {
-    void replyTo(query, topics).then((reply) => {
+    void handleLeaderRequest(query, topics).then((reply) => {
       expect(reply.body?.length).toBeLessThan(limits.workerMessageBytesMax / 2);
       queries.handleReply(reply);
     });

@@ -19,11 +19,11 @@ const target = "/etc/hosts";
 export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
   // Let the engine write the file if an entry uses "host-gateway", because only the engine can resolve that name.
-  const hasOnlyAddresses = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
+  const hasOnlyIpAddresses = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
   return (
     networking.attachments.length > 1 &&
-    getOwnAddress(networking) !== "" &&
-    hasOnlyAddresses &&
+    getPrimaryAddress(networking) !== "" &&
+    hasOnlyIpAddresses &&
     !Mounts.some((mount) => mount.Target === target)
   );
 }
@@ -39,13 +39,13 @@ export function formatHostsFile(
   const { Hostname, Hosts = [] } = spec.ContainerSpec;
   const name = Hostname || containerId.slice(0, 12);
   const shortName = name.split(".", 1)[0] ?? "";
-  const first = networking.attachments.find(({ address }) => address === getOwnAddress(networking));
-  const addresses = [getOwnAddress(networking), first?.ipv6Address].filter((address) => address !== undefined);
+  const first = networking.attachments.find(({ address }) => address === getPrimaryAddress(networking));
+  const addresses = [getPrimaryAddress(networking), first?.ipv6Address].filter((address) => address !== undefined);
   const hostnameEntries = addresses.map((address) => `${address}\t${name}${shortName === name ? "" : ` ${shortName}`}`);
   return [...defaultEntries, ...Hosts, ...hostnameEntries, ""].join("\n");
 }
 
 /** Returns an empty string if the engine assigns the address. */
-function getOwnAddress({ ownAddress, attachments }: ContainerPlan["networking"]): string {
+function getPrimaryAddress({ ownAddress, attachments }: ContainerPlan["networking"]): string {
   return ownAddress ?? attachments[0]?.address ?? "";
 }

@@ -25,7 +25,7 @@ import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
 import { buildPullQuery } from "./image-reference.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
 import { parseJsonLines } from "./json-lines.ts";
-import { LogFrames } from "./log-frames.ts";
+import { LogLineDecoder } from "./log-frames.ts";
 import { withManagedPlugins } from "./managed-plugins.ts";
 import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./networks.ts";
 import { pauseContainer, unpauseContainer } from "./pause.ts";
@@ -239,7 +239,7 @@ export class DockerEngine implements Engine {
       signal,
       isLongLived: true,
     });
-    const frames = new LogFrames(tty);
+    const frames = new LogLineDecoder(tty);
     try {
       for await (const chunk of response) yield* frames.push(chunk as Buffer);
     } catch (error) {

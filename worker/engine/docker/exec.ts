@@ -13,7 +13,7 @@ import type { ExecRequest, ExecResult } from "../engine.ts";
  * that the client has not read yet, but still reports the exit code. The wrapper therefore prints a marker after the
  * command's output, and exits only after the client has received the marker and closed standard input.
  */
-const outputWrapperScript = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
+const execWrapperScript = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
 const messageBytesMax = 2_000;
 const exitPollMs = 20;
 
@@ -32,7 +32,7 @@ export async function execInContainer(
   const endMarker = Buffer.from(onOutput === undefined ? "" : randomUUID());
   const body = {
     Cmd:
-      onOutput === undefined ? ["sh", "-c", command] : ["sh", "-c", outputWrapperScript, "sh", command, `${endMarker}`],
+      onOutput === undefined ? ["sh", "-c", command] : ["sh", "-c", execWrapperScript, "sh", command, `${endMarker}`],
     AttachStdin: input !== undefined || onOutput !== undefined,
     AttachStdout: true,
     AttachStderr: true,

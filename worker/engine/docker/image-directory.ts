@@ -6,14 +6,17 @@ export interface ImageStoreInfo {
   readonly DriverStatus?: readonly (readonly [string, string])[] | null;
 }
 
-const settingsFile = "/etc/containerd/config.toml";
-const defaultDirectory = "/var/lib/containerd";
+const containerdConfigFile = "/etc/containerd/config.toml";
+const defaultContainerdRoot = "/var/lib/containerd";
 
 /**
  * Returns the directory that stores images and container file systems. Since Docker Engine 29, engines usually use the
  * containerd image store. The result is then containerd's directory, which the API does not report.
  */
-export function getImageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInfo, settings = settingsFile): string {
+export function getImageDirectory(
+  { DockerRootDir, DriverStatus }: ImageStoreInfo,
+  settings = containerdConfigFile,
+): string {
   const usesContainerdStore = (DriverStatus ?? []).some(
     ([name, value]) => name === "driver-type" && value.startsWith("io.containerd.snapshotter"),
   );
@@ -21,7 +24,7 @@ export function getImageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInf
   // If the engine finds no system containerd at startup, it starts its own containerd, which uses this directory.
   const embeddedContainerdRoot = `${DockerRootDir}/containerd/daemon`;
   if (existsSync(embeddedContainerdRoot)) return embeddedContainerdRoot;
-  return existsSync(settings) ? parseContainerdRoot(readFileSync(settings, "utf8")) : defaultDirectory;
+  return existsSync(settings) ? parseContainerdRoot(readFileSync(settings, "utf8")) : defaultContainerdRoot;
 }
 
 /**
@@ -30,5 +33,5 @@ export function getImageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInf
  */
 function parseContainerdRoot(toml: string): string {
   const [general = ""] = toml.split(/^\s*\[/m, 1);
-  return /^\s*root\s*=\s*(["'])(.+?)\1/m.exec(general)?.[2] ?? defaultDirectory;
+  return /^\s*root\s*=\s*(["'])(.+?)\1/m.exec(general)?.[2] ?? defaultContainerdRoot;
 }

@@ -6,7 +6,7 @@ import { buildPullQuery } from "./image-reference.ts";
 import { parseJsonLines } from "./json-lines.ts";
 
 /** A line of the engine's pull response. `error` is deprecated since API 1.48. */
-interface PullLine {
+interface PullResponseLine {
   readonly id?: string;
   readonly status?: string;
   readonly progressDetail?: { readonly current?: number; readonly total?: number };
@@ -27,7 +27,7 @@ export async function pullImage(http: DockerHttp, image: string, request: PullRe
   });
   // The engine reports a failed pull in the body of a response with status 200.
   for await (const line of parseJsonLines(response)) {
-    const { id = "", status = "", progressDetail, error, errorDetail } = line as PullLine;
+    const { id = "", status = "", progressDetail, error, errorDetail } = line as PullResponseLine;
     const reason = errorDetail?.message ?? error;
     if (reason !== undefined) throw new EngineError("refused", reason);
     onProgress?.({ id, status, current: progressDetail?.current ?? 0, total: progressDetail?.total ?? 0 });

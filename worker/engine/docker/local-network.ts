@@ -8,7 +8,7 @@ import type { NetworkResponse } from "./responses.ts";
  * cannot be used: Skein needs labels to identify its networks, and the engine rejects a request with both `ConfigFrom`
  * and labels.
  */
-export async function withConfig(
+export async function withConfigOnlyNetworkSettings(
   body: Readonly<Record<string, unknown>>,
   { name, configFrom }: EngineNetwork,
   inspect: (name: string) => Promise<NetworkResponse | undefined>,

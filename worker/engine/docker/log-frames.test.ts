@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { limits } from "../../../base/limit.ts";
 import type { LogLine } from "../engine.ts";
-import { LogFrames } from "./log-frames.ts";
+import { LogLineDecoder } from "./log-frames.ts";
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 const plain = ({ stream, timestamp, text }: LogLine) => [stream, timestamp, new TextDecoder().decode(text)];
@@ -18,7 +18,7 @@ function frame(stream: number, text: string): Uint8Array {
 const two = Uint8Array.from([...frame(1, "T1 one line\n"), ...frame(2, "T2 ä\n")]);
 
 test.each([1, 3, 7, 8, 9, two.length])("decodes frames that arrive in chunks of %i bytes", (size) => {
-  const frames = new LogFrames(false);
+  const frames = new LogLineDecoder(false);
   const lines: LogLine[] = [];
   for (let at = 0; at < two.length; at += size) lines.push(...frames.push(two.subarray(at, at + size)));
   expect(lines.map(plain)).toEqual([
@@ -28,7 +28,7 @@ test.each([1, 3, 7, 8, 9, two.length])("decodes frames that arrive in chunks of 
 });
 
 test("splits a TTY container's log into lines, although it has no frame headers", () => {
-  const frames = new LogFrames(true);
+  const frames = new LogLineDecoder(true);
   expect(frames.push(encode("T1 a b")).map(plain)).toEqual([]);
   expect(frames.push(encode("c\r\nT2 d\r\n")).map(plain)).toEqual([
     ["stdout", "T1", "a bc\r\n"],
@@ -37,7 +37,7 @@ test("splits a TTY container's log into lines, although it has no frame headers"
 });
 
 test("splits a TTY line that has no newline into parts with the same timestamp", () => {
-  const frames = new LogFrames(true);
+  const frames = new LogLineDecoder(true);
   const longLine = encode(`T1 ${"x".repeat(limits.logLineBytesMax)}`);
   const [first, ...others] = frames.push(longLine);
   expect(others).toEqual([]);
@@ -50,5 +50,5 @@ test("splits a TTY line that has no newline into parts with the same timestamp",
 
 test("rejects an oversized frame without waiting for the rest of the frame", () => {
   const head = Uint8Array.from([1, 0, 0, 0, 255, 255, 255, 255]);
-  expect(() => new LogFrames(false).push(head)).toThrow("a log line of 4294967295 bytes");
+  expect(() => new LogLineDecoder(false).push(head)).toThrow("a log line of 4294967295 bytes");
 });

@@ -11,7 +11,7 @@ const space = 32;
  * Splits a container's log stream into lines. The stream must have been requested with timestamps. If the container has
  * a TTY, the stream has no frames and no stderr.
  */
-export class LogFrames {
+export class LogLineDecoder {
   readonly #tty: boolean;
   readonly #frames = new LogFrameDecoder({
     maxLength: limits.engineLineMax,

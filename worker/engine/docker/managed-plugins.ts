@@ -12,7 +12,7 @@ interface PluginResponse {
 type Plugins = EngineInfo["plugins"];
 
 /** The names that Swarm uses for plugin types. Any other type is named after the plugin's capability. */
-const typeNames: Readonly<Record<string, string>> = {
+const pluginTypeNames: Readonly<Record<string, string>> = {
   volumedriver: "Volume",
   networkdriver: "Network",
   logdriver: "Log",
@@ -32,11 +32,13 @@ export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed:
     .flatMap(({ Name: name, Config }) =>
       (Config.Interface.Types ?? []).flatMap((type) => {
         const [, capability] = /^docker\.([^/]+)\//.exec(type) ?? [];
-        return capability === undefined ? [] : [{ type: typeNames[capability] ?? capability, name }];
+        return capability === undefined ? [] : [{ type: pluginTypeNames[capability] ?? capability, name }];
       }),
     );
   // Sort the plugins, because the engine lists them in random order. A different order would count as a change to the
   // node description, and every such change is written to the Raft log.
-  const byKey = new Map([...listed, ...managedPlugins].map((plugin) => [`${plugin.type} ${plugin.name}`, plugin]));
-  return [...byKey].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, plugin]) => plugin);
+  const pluginsByKey = new Map(
+    [...listed, ...managedPlugins].map((plugin) => [`${plugin.type} ${plugin.name}`, plugin]),
+  );
+  return [...pluginsByKey].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, plugin]) => plugin);
 }

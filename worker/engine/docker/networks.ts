@@ -4,7 +4,7 @@ import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { getPools } from "../../../model/network/addressing.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
 import { localDrivers } from "../../../model/network/local.ts";
-import { withConfig, withNetworkName } from "./local-network.ts";
+import { withConfigOnlyNetworkSettings, withNetworkName } from "./local-network.ts";
 import type { NetworkResponse } from "./responses.ts";
 
 /**
@@ -12,12 +12,14 @@ import type { NetworkResponse } from "./responses.ts";
  * and no container uses it.
  */
 export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwork, ownerLabel: string): Promise<void> {
-  if (isPredefined(network)) return;
+  if (isBuiltInNetwork(network)) return;
   const found = await inspect(http, network.name);
   if (found !== undefined && matchesDesiredNetwork(found, network)) {
     if (!(await removeIfAttachable(http, found, ownerLabel))) return;
   } else if (found !== undefined) await removeOutdatedNetwork(http, found, ownerLabel);
-  const body = await withConfig(createBody(network, ownerLabel), network, (name) => readConfig(http, name, network));
+  const body = await withConfigOnlyNetworkSettings(createBody(network, ownerLabel), network, (name) =>
+    readConfigOnlyNetwork(http, name, network),
+  );
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
   } catch (error) {
@@ -47,7 +49,7 @@ async function removeIfAttachable(http: DockerHttp, found: NetworkResponse, owne
 }
 
 /** Whether the network is one of the engine's built-in networks. */
-function isPredefined({ name, driver }: EngineNetwork): boolean {
+function isBuiltInNetwork({ name, driver }: EngineNetwork): boolean {
   return name === driver && ["host", "none", "bridge"].includes(name);
 }
 
@@ -69,7 +71,7 @@ async function inspect(http: DockerHttp, name: string): Promise<NetworkResponse 
  * Reads the settings of a config-only network. Docker Engine 29 does not show the subnets of such a network directly,
  * so this function creates a temporary network from it and inspects that network.
  */
-async function readConfig(
+async function readConfigOnlyNetwork(
   http: DockerHttp,
   name: string,
   network: EngineNetwork,

@@ -6,7 +6,7 @@ import { wait } from "../../../base/io/wait.ts";
 import type { InstallJob } from "../../../model/backup/job.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Engine } from "../../engine/engine.ts";
-import { unlessMissing } from "../state/journal.ts";
+import { ignoreMissingFile } from "../state/journal.ts";
 import type { JobContext, JobResult } from "./context.ts";
 import type { DirectorySwap, InstallRecord } from "./store.ts";
 import { getMountPoint } from "./volume.ts";
@@ -119,7 +119,7 @@ async function renameDurably(from: string, to: string): Promise<void> {
 }
 
 async function readInode(path: string): Promise<string | undefined> {
-  return (await unlessMissing(lstat(path, { bigint: true })))?.ino.toString();
+  return (await ignoreMissingFile(lstat(path, { bigint: true })))?.ino.toString();
 }
 
 async function isEmpty(directory: string): Promise<boolean> {

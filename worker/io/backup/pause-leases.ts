@@ -14,7 +14,7 @@ export class PauseLeases {
   readonly #engine: Engine;
   readonly #store: BackupStore;
   /** The containers that a running job has paused, or is about to pause. */
-  readonly #heldContainerIds = new Set<string>();
+  readonly #containerIdsPausedByJobs = new Set<string>();
 
   constructor(engine: Engine, store: BackupStore) {
     this.#engine = engine;
@@ -27,7 +27,7 @@ export class PauseLeases {
     { maxMs, signal }: { readonly maxMs: number; readonly signal: AbortSignal },
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
-    if (containerIds.some((id) => this.#heldContainerIds.has(id)))
+    if (containerIds.some((id) => this.#containerIdsPausedByJobs.has(id)))
       throw new Error("another backup has paused the task");
     const pauses = new Map<string, Pause>();
     const expiryController = new AbortController();
@@ -35,7 +35,7 @@ export class PauseLeases {
     let pendingWork: Promise<Result> | undefined;
     let result: Result;
     let stayedPaused: boolean;
-    for (const id of containerIds) this.#heldContainerIds.add(id);
+    for (const id of containerIds) this.#containerIdsPausedByJobs.add(id);
     try {
       for (const id of containerIds) {
         signal.throwIfAborted();
@@ -51,7 +51,7 @@ export class PauseLeases {
     } finally {
       const results = await Promise.all([...pauses].map(([id, pause]) => this.#unpause(id, pause)));
       stayedPaused = results.every((wasPaused) => wasPaused);
-      for (const id of containerIds) this.#heldContainerIds.delete(id);
+      for (const id of containerIds) this.#containerIdsPausedByJobs.delete(id);
       await pendingWork?.catch(() => undefined); // Wait for `work` to stop. Ignore its error here, because it has already been thrown above.
       await this.#store.save().catch(() => undefined); // Ignore errors. If saving fails, an outdated lease stays on disk, which is harmless.
     }
@@ -63,11 +63,11 @@ export class PauseLeases {
    * Unpauses the containers that are recorded on disk as paused, but that no running job is using. Returns true if any
    * record was removed.
    */
-  async releaseAbandoned(): Promise<boolean> {
-    const abandonedIds = [...this.#store.paused].filter((id) => !this.#heldContainerIds.has(id));
+  async unpauseAbandonedContainers(): Promise<boolean> {
+    const abandonedIds = [...this.#store.paused].filter((id) => !this.#containerIdsPausedByJobs.has(id));
     for (const id of abandonedIds) {
-      if (!this.#heldContainerIds.has(id)) await this.#engine.unpause(id);
-      if (!this.#heldContainerIds.has(id)) this.#store.paused.delete(id);
+      if (!this.#containerIdsPausedByJobs.has(id)) await this.#engine.unpause(id);
+      if (!this.#containerIdsPausedByJobs.has(id)) this.#store.paused.delete(id);
     }
     return abandonedIds.length > 0;
   }
@@ -87,7 +87,7 @@ export class PauseLeases {
 
   /**
    * Unpauses a container and deletes the record of the pause. If the engine is unavailable, the record is kept, and
-   * `releaseAbandoned` unpauses the container later.
+   * `unpauseAbandonedContainers` unpauses the container later.
    */
   async #unpause(id: string, pause: Pause): Promise<boolean> {
     const wasPaused = await pause.unpause().catch(() => undefined);

@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { lstat, open, readdir, realpath } from "node:fs/promises";
 import type { Instant } from "../../../base/clock.ts";
-import { unlessMissing } from "../state/journal.ts";
+import { ignoreMissingFile } from "../state/journal.ts";
 
 /*
  * restic skips a file whose size and timestamps are the same as in the parent snapshot. If the parent snapshot was
@@ -42,7 +42,7 @@ export async function updateChangeTimes(paths: readonly Buffer[], signal: AbortS
     signal.throwIfAborted();
     // Skip the file if part of its path has been replaced by a symbolic link, which could point outside the volume.
     const resolvedPath = await realpath(path, "buffer").catch(() => undefined);
-    if (resolvedPath?.equals(path) !== true || (await unlessMissing(lstat(path)))?.isFile() !== true) continue;
+    if (resolvedPath?.equals(path) !== true || (await ignoreMissingFile(lstat(path)))?.isFile() !== true) continue;
     const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       await file.chmod((await file.stat()).mode & 0o7777);

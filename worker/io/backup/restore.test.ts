@@ -197,9 +197,9 @@ describe("install", () => {
       if (renames > 1) renameSync(staging, current);
       await node.restart();
       expect([read("data"), read("data.before")]).toEqual(["new", "old"]);
-      expect(node.runner.isReplacing("data")).toBe(true);
+      expect(node.runner.isRestoringVolume("data")).toBe(true);
       expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
-      expect([read("data"), read("data.before"), node.runner.isReplacing("data")]).toEqual(["new", "old", false]);
+      expect([read("data"), read("data.before"), node.runner.isRestoringVolume("data")]).toEqual(["new", "old", false]);
     },
   );
 

@@ -103,7 +103,7 @@ export class BackupRunner {
   /**
    * Returns whether a restore is replacing the volume's directory. No container may mount the volume during that time.
    */
-  isReplacing(volume: string): boolean {
+  isRestoringVolume(volume: string): boolean {
     const swaps = [...this.#store.installs.values()].flatMap((record) => record.swaps);
     return swaps.some(({ current }) => basename(dirname(current)) === volume);
   }
@@ -264,7 +264,7 @@ export class BackupRunner {
 
   async #removeLeftovers(): Promise<void> {
     const { reports, installs, staging } = this.#store;
-    let hasChanged = await this.#leases.releaseAbandoned();
+    let hasChanged = await this.#leases.unpauseAbandonedContainers();
     const isNeeded = (id: string): boolean =>
       this.#items === undefined || this.#items.has(id) || this.#activeJobs.has(id);
     for (const id of reports.keys()) if (!isNeeded(id)) hasChanged = reports.delete(id);

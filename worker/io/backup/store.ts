@@ -4,7 +4,7 @@ import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { createDurableDirectory } from "../../../base/io/durable-directory.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
-import { unlessMissing } from "../state/journal.ts";
+import { ignoreMissingFile } from "../state/journal.ts";
 
 /**
  * The directories that are swapped to replace one volume's data with the restored data. After a restart, their inode
@@ -53,7 +53,7 @@ export class BackupStore {
   }
 
   async load(): Promise<void> {
-    const text = await unlessMissing(readFile(this.#path, "utf8"));
+    const text = await ignoreMissingFile(readFile(this.#path, "utf8"));
     if (text === undefined) return;
     const file = JSON.parse(text) as StateFile;
     for (const [id, report] of file.reports) this.reports.set(id, report);

@@ -40,10 +40,10 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   const sourceTag = `source=${await engine.volumeStore.id()}`;
   const snapshots = await repository.listOrCreate([sourceTag]);
   const sources = volumes.map(({ name, tags, directory }): BackupSource => {
-    return { name, directory, tags: [...tags, sourceTag], ...findParent(snapshots, directory) };
+    return { name, directory, tags: [...tags, sourceTag], ...findParentSnapshot(snapshots, directory) };
   });
   const run = (list: readonly BackupSource[], options: Pick<VolumeBackup, "tolerates" | "signal">) =>
-    runPass(list, options, repository, context);
+    runBackupPass(list, options, repository, context);
   const startedAt = clock.now();
   const liveSources = sources.map((source) => {
     const liveSince = Math.min(source.liveSince ?? startedAt, startedAt - dirtyPageWindowMs);
@@ -51,7 +51,9 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   });
   if (job.pause === undefined && job.isExclusive !== true)
     return summarize(
-      await repository.whenUnlocked(() => run(liveSources, { tolerates: job.isWarmUp ? "all" : "deleted", signal })),
+      await repository.retryWhileLocked(() =>
+        run(liveSources, { tolerates: job.isWarmUp ? "all" : "deleted", signal }),
+      ),
     );
 
   const findContainers = (): readonly string[] =>
@@ -60,7 +62,7 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
   const firstPass =
     findContainers().length === 0
       ? []
-      : await repository.whenUnlocked(() => run(firstPassSources, { tolerates: "all", signal }));
+      : await repository.retryWhileLocked(() => run(firstPassSources, { tolerates: "all", signal }));
   const finalPassSources = sources.map((source, index) => {
     const parent = firstPass[index]?.snapshotId;
     return parent === undefined ? source : { ...source, parent, liveSince: liveSources[index]?.liveSince };
@@ -70,10 +72,10 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
       liveSince === undefined ? [] : await findRecentFiles(directory, liveSince, signal),
     ),
   );
-  return await repository.whenUnlocked(async () => {
+  return await repository.retryWhileLocked(async () => {
     const containers = findContainers();
     const listWriters = async (): Promise<readonly string[]> =>
-      job.isExclusive ? await checkWriters(engine, sources, containers) : [];
+      job.isExclusive ? await checkVolumeWriters(engine, sources, containers) : [];
     const writers = await listWriters();
     let pausedMs = 0;
     const results = await leases.whilePaused(containers, { maxMs: job.pause?.maxMs ?? 0, signal }, async (paused) => {
@@ -93,7 +95,7 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
  * Finds the parent snapshot for an incremental backup. A snapshot of a paused task is used only if it was marked as
  * complete. Without that mark, the task may have been unpaused before restic finished.
  */
-function findParent(
+function findParentSnapshot(
   snapshots: readonly StoredSnapshot[],
   directory: string,
 ): Pick<BackupSource, "parent" | "liveSince"> {
@@ -112,7 +114,7 @@ function findParent(
 }
 
 /** Backs up the volumes in parallel, to minimize the time that tasks are paused. */
-function runPass(
+function runBackupPass(
   sources: readonly BackupSource[],
   options: Pick<VolumeBackup, "tolerates" | "signal">,
   repository: Repository,
@@ -138,7 +140,7 @@ function runPass(
  * containers that have ever run with write access. The caller can compare the results of two calls to detect a
  * container that started and exited between the calls.
  */
-async function checkWriters(
+async function checkVolumeWriters(
   engine: Engine,
   sources: readonly BackupSource[],
   paused: readonly string[],

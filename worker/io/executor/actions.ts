@@ -40,7 +40,7 @@ export interface ContainerActionsOptions {
   describe(): Promise<NodeDescription>;
   assignments(): Assignments;
   /** Whether a restore is replacing the volume's data. */
-  isReplacing(volume: string): boolean;
+  isRestoringVolume(volume: string): boolean;
   /**
    * Resolves when the leader has finished sending the secrets and configs for this task. If the signal aborts, rejects
    * with the signal's reason.
@@ -92,8 +92,11 @@ export class ContainerActions {
       });
     const plan = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
     const { hostname } = await this.#options.describe();
-    const replaced = plan.spec.ContainerSpec.Mounts?.find(({ Source = "" }) => this.#options.isReplacing(Source));
-    if (replaced !== undefined) throw new EngineError("away", `volume ${replaced.Source} is being restored`);
+    const mountBeingRestored = plan.spec.ContainerSpec.Mounts?.find(({ Source = "" }) =>
+      this.#options.isRestoringVolume(Source),
+    );
+    if (mountBeingRestored !== undefined)
+      throw new EngineError("away", `volume ${mountBeingRestored.Source} is being restored`);
     await this.#volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
     for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
     try {
@@ -163,7 +166,7 @@ export class ContainerActions {
    * Reconnects a container to the gateway network if that network is not listed in `connected`. This applies only to
    * tasks without an overlay network. `openPorts` connects such tasks to the gateway network after they have started.
    */
-  async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
+  async reconnectGatewayNetwork(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;
     const { gateway } = dataplane.getContainerNetworking({ ...task, ports: [] }, assignments());
     if (

@@ -9,9 +9,9 @@ import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
 import {
-  afterFailedSignal,
   dataPlaneTimeoutMs,
   failureReport,
+  getStopProgressAfterFailedSignal,
   type NewReport,
   nextStep,
   type Step,
@@ -102,7 +102,7 @@ export class Executor {
   }
 
   /** Processes the tasks whose assignments changed after the given version. Called after the data plane has changed. */
-  advanceNewer(version: number): void {
+  advanceTasksChangedAfter(version: number): void {
     for (const record of this.#records.values()) if (record.version > version) this.advance(record);
   }
 
@@ -278,7 +278,8 @@ export class Executor {
 
   #recordFailedSignal(record: TaskRecord, now: number): void {
     const { stop } = record.context;
-    if (stop !== undefined) record.update({ stop: afterFailedSignal(this.#buildContext(record), stop, now) });
+    if (stop !== undefined)
+      record.update({ stop: getStopProgressAfterFailedSignal(this.#buildContext(record), stop, now) });
   }
 
   /** Returns true if the failed action should be retried, and false if the task should fail. */

@@ -35,8 +35,8 @@ async function remove(engine: Engine, id: string): Promise<void> {
     try {
       return await engine.remove(id);
     } catch (error) {
-      const isInProgress = isEngineError(error, "away") || isEngineError(error, "conflict");
-      if (!isInProgress || timeout.aborted) throw error;
+      const isRemovalInProgress = isEngineError(error, "away") || isEngineError(error, "conflict");
+      if (!isRemovalInProgress || timeout.aborted) throw error;
       await engine.ping(); // This ping throws if the engine does not respond at all.
       await wait(retryMs, timeout).catch(() => undefined); // Ignore the timeout here. After it expires, the loop makes one last attempt and throws the engine's error if that attempt fails.
     }

@@ -19,10 +19,10 @@ export class Semaphore {
   async run<Result>(job: () => Promise<Result>): Promise<Result> {
     if (this.#freeSlots > 0) this.#freeSlots -= 1;
     else await new Promise<void>((resolve) => this.#waiters.push(resolve));
-    let isHeld = true;
+    let holdsPermit = true;
     const release = (): void => {
-      if (isHeld) this.#release();
-      isHeld = false;
+      if (holdsPermit) this.#release();
+      holdsPermit = false;
     };
     const timer = setTimeout(release, blockedAfterMs);
     try {

@@ -90,7 +90,7 @@ export class TaskFiles {
   }
 
   /** Removes the files of all tasks that are not in `known`. */
-  async keepOnly(known: ReadonlySet<string>): Promise<void> {
+  async removeAllExcept(known: ReadonlySet<string>): Promise<void> {
     for (const directory of Object.values(this.#directories)) {
       const names = await readdir(directory).catch(() => []); // The directory does not exist yet.
       for (const name of names) if (!known.has(name)) await rm(join(directory, name), { recursive: true, force: true });

@@ -17,7 +17,7 @@ import { Semaphore } from "./semaphore.ts";
 import { statusFromListing, type TaskRecord } from "./task-record.ts";
 
 /** The worker's task records, and the callbacks that the watcher calls when it detects changes. */
-interface WatchTarget {
+interface ContainerWatcherCallbacks {
   records(): Iterable<TaskRecord>;
   /** Returns the task's record, or undefined for an unknown task. */
   findRecord(id: TaskId): TaskRecord | undefined;
@@ -39,7 +39,7 @@ interface WatchTarget {
 export interface WatcherOptions {
   readonly nodeId: NodeId;
   readonly engine: Engine;
-  readonly target: WatchTarget;
+  readonly target: ContainerWatcherCallbacks;
   readonly clock: Pick<Clock, "monotonic">;
   readonly random: Random;
   readonly log: Log;
@@ -56,7 +56,7 @@ const relistIntervalMs = 15_000;
  * the number of checks without an event that make a node idle. The `every` field is the number of intervals between two
  * checks on an idle node.
  */
-const idleChecks = { after: 2, every: 4 } as const;
+const idleCheckSchedule = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
 /** How often the engine is pinged. The event stream cannot detect a hanging engine, because the stream stays open. */
 const pingIntervalMs = 5_000;
@@ -168,8 +168,8 @@ export class ContainerWatcher {
     for (;;) {
       await wait(relistIntervalMs, signal);
       this.#checksSinceLastEvent += 1;
-      const skippableChecks = this.#checksSinceLastEvent - idleChecks.after;
-      if (skippableChecks <= 0 || skippableChecks % idleChecks.every === 0) await this.sync();
+      const skippableChecks = this.#checksSinceLastEvent - idleCheckSchedule.after;
+      if (skippableChecks <= 0 || skippableChecks % idleCheckSchedule.every === 0) await this.sync();
     }
   }
 

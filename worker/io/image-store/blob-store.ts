@@ -71,14 +71,14 @@ export class BlobStore {
 
   /** Returns undefined if the blob is not stored. */
   async sizeOf(digest: string): Promise<number | undefined> {
-    const found = await unlessMissing(stat(this.#getPath(digest)));
+    const found = await ignoreMissingFile(stat(this.#getPath(digest)));
     await this.#lastChange; // Wait for pending changes, because a new file is durable only after its directory has been flushed.
     return found?.size;
   }
 
   async list(): Promise<readonly StoredBlob[]> {
     const blobs: StoredBlob[] = [];
-    for (const name of (await unlessMissing(readdir(this.#blobDirectory))) ?? []) {
+    for (const name of (await ignoreMissingFile(readdir(this.#blobDirectory))) ?? []) {
       const digest = `sha256:${name}`;
       const size = isDigest(digest) ? await this.sizeOf(digest) : undefined;
       if (size !== undefined) blobs.push({ digest, size });
@@ -166,20 +166,21 @@ export class BlobStore {
       for await (const _ of this.read(digest, { isBufferReused: true })) signal.throwIfAborted();
       return true;
     } catch (error) {
-      if (signal.aborted || !isLostBlobError(error)) throw error;
+      if (signal.aborted || !isMissingOrCorruptBlobError(error)) throw error;
       return false;
     }
   }
 
   async #open(digest: string): Promise<FileHandle> {
-    const file = await unlessMissing(open(this.#getPath(digest)));
+    const file = await ignoreMissingFile(open(this.#getPath(digest)));
     if (file === undefined) throw new SkeinError("NOT_FOUND", { kind: "blob", name: digest });
     return file;
   }
 
   async #discardCorrupt(digest: string, inode: number): Promise<never> {
     // Another reader may have found the corruption first, and the file may already have been replaced by a good copy.
-    const isSameFile = async (): Promise<boolean> => (await unlessMissing(stat(this.#getPath(digest))))?.ino === inode;
+    const isSameFile = async (): Promise<boolean> =>
+      (await ignoreMissingFile(stat(this.#getPath(digest))))?.ino === inode;
     if (await this.removeIf(digest, isSameFile)) this.#options.onCorrupt(digest);
     throw new SkeinError("PRECONDITION", { reason: `the stored copy of blob ${digest} is corrupt` });
   }
@@ -252,7 +253,7 @@ export class BlobStore {
  * Returns true if the error means that a blob is missing or corrupt. The error may come from `BlobStore.read` on this
  * node or on another node.
  */
-export function isLostBlobError(error: unknown): boolean {
+export function isMissingOrCorruptBlobError(error: unknown): boolean {
   return error instanceof SkeinError && (error.code === "NOT_FOUND" || error.code === "PRECONDITION");
 }
 
@@ -276,7 +277,7 @@ async function wrapDiskError<Result>(work: Promise<Result>): Promise<Result> {
   }
 }
 
-async function unlessMissing<Result>(work: Promise<Result>): Promise<Result | undefined> {
+async function ignoreMissingFile<Result>(work: Promise<Result>): Promise<Result | undefined> {
   try {
     return await work;
   } catch (error) {

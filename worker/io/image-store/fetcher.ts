@@ -8,7 +8,13 @@ import { wait } from "../../../base/io/wait.ts";
 import type { ImageItem } from "../../../model/image/items.ts";
 import type { GetBlobRequest } from "../../../model/image/node-protocol.ts";
 import type { Log } from "../log.ts";
-import { BlobMismatchError, type BlobStore, BlobWriteError, isLostBlobError, type StoredBlob } from "./blob-store.ts";
+import {
+  BlobMismatchError,
+  type BlobStore,
+  BlobWriteError,
+  isMissingOrCorruptBlobError,
+  type StoredBlob,
+} from "./blob-store.ts";
 
 export interface BlobFetcherOptions {
   readonly store: BlobStore;
@@ -42,7 +48,7 @@ const stallTimeoutMs = 30_000;
  * because a leader change closes all channels. If fewer bytes had arrived, the transfer starts over from the next node,
  * which is faster than waiting.
  */
-export const resume = { minBytes: 8 * 1024 * 1024, attempts: 6, delayMs: { first: 250, max: 8_000 } } as const;
+export const resumeSettings = { minBytes: 8 * 1024 * 1024, attempts: 6, delayMs: { first: 250, max: 8_000 } } as const;
 
 /** Downloads blobs from other nodes into the blob store. Concurrent requests for a blob share one download. */
 export class BlobFetcher {
@@ -103,7 +109,7 @@ export class BlobFetcher {
     const { store, log } = this.#options;
     if ((await store.sizeOf(blob.digest)) === blob.size) return;
     const reasons: string[] = [];
-    let isLostOnAllSources = true;
+    let isMissingOrCorruptOnAllSources = true;
     for (const source of image.sources) {
       try {
         await store.write(this.#receive(source, { image: image.digest, digest: blob.digest }, request), blob);
@@ -113,11 +119,12 @@ export class BlobFetcher {
         const reason = getErrorMessage(error);
         log("debug", "failed to download a blob", { blob: blob.digest, node: source, reason });
         reasons.push(`node ${source}: ${reason}`);
-        isLostOnAllSources &&= isLostBlobError(error) || error instanceof BlobMismatchError;
+        isMissingOrCorruptOnAllSources &&= isMissingOrCorruptBlobError(error) || error instanceof BlobMismatchError;
       }
     }
     const details = reasons.length === 0 ? "" : ` (${reasons.join("; ")})`;
-    if (!isLostOnAllSources) throw new SourcesUnavailableError(`failed to download blob ${blob.digest}${details}`);
+    if (!isMissingOrCorruptOnAllSources)
+      throw new SourcesUnavailableError(`failed to download blob ${blob.digest}${details}`);
     throw new Error(`no node has an intact copy of blob ${blob.digest}: push the image again${details}`);
   }
 
@@ -137,9 +144,9 @@ export class BlobFetcher {
         }
         return;
       } catch (error) {
-        const canResume = offset >= resume.minBytes && failures < resume.attempts;
-        if (!canResume || isLostBlobError(error) || error instanceof StallError) throw error;
-        await wait(backoffDelay(resume.delayMs, failures), signal);
+        const canResume = offset >= resumeSettings.minBytes && failures < resumeSettings.attempts;
+        if (!canResume || isMissingOrCorruptBlobError(error) || error instanceof StallError) throw error;
+        await wait(backoffDelay(resumeSettings.delayMs, failures), signal);
       }
     }
   }

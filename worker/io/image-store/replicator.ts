@@ -17,7 +17,7 @@ export interface ReplicatorOptions {
   readonly signal: AbortSignal;
 }
 
-interface Target {
+interface ReplicationTarget {
   item: ImageItem;
   /** The state of this node's copy of the image. Undefined until the files have been checked. */
   copy?: ImageCopy;
@@ -36,13 +36,13 @@ const retryMs = { first: 1_000, max: 60_000 } as const;
 /** Keeps a complete copy of each image that the leader has assigned to this node, and reports the state of each copy. */
 export class Replicator {
   readonly #options: ReplicatorOptions;
-  readonly #targets = new Map<string, Target>();
+  readonly #targets = new Map<string, ReplicationTarget>();
   /**
    * The images that are waiting to be downloaded. The most recently queued image is downloaded first, because a push
    * may be waiting for it.
    */
-  readonly #queue = new Set<Target>();
-  readonly #activeTargets = new Set<Target>();
+  readonly #queue = new Set<ReplicationTarget>();
+  readonly #activeTargets = new Set<ReplicationTarget>();
   readonly #checkJob = new CoalescedJob(() => this.#checkFiles());
   /** Signals that the report may have changed. The controller is aborted and replaced on every change. */
   #changeController = new AbortController();
@@ -110,14 +110,14 @@ export class Replicator {
     this.#notify();
   }
 
-  #setComplete(target: Target, { digest, blobs }: ImageItem): void {
+  #setComplete(target: ReplicationTarget, { digest, blobs }: ImageItem): void {
     target.copy = { digest, state: "complete", blobCount: blobs.length };
     target.failures = 0;
     clearTimeout(target.retryTimer);
     this.#queue.delete(target);
   }
 
-  #enqueue(target: Target): void {
+  #enqueue(target: ReplicationTarget): void {
     clearTimeout(target.retryTimer);
     this.#queue.add(target);
     this.#startNext();
@@ -133,7 +133,7 @@ export class Replicator {
     }
   }
 
-  async #replicate(target: Target): Promise<void> {
+  async #replicate(target: ReplicationTarget): Promise<void> {
     const { item, cancel } = target;
     const blobs = [...item.blobs];
     const errors: unknown[] = [];
@@ -151,7 +151,7 @@ export class Replicator {
     this.#startNext();
   }
 
-  #setFailed(target: Target, reason: string): void {
+  #setFailed(target: ReplicationTarget, reason: string): void {
     const { digest } = target.item;
     const error = reason.slice(0, limits.reportedTextMax);
     if (error !== target.copy?.error)

@@ -12,8 +12,8 @@ import { taskWith } from "../../test/sample.ts";
 import { ImageCleaner } from "../images/cleaner.ts";
 import { until } from "../test/harness.ts";
 import { gracePeriodMs } from "./collector.ts";
-import { resume } from "./fetcher.ts";
-import { scrubIntervalMs } from "./store.ts";
+import { resumeSettings } from "./fetcher.ts";
+import { verificationIntervalMs } from "./store.ts";
 import { digestOf, sampleImage, TestNode } from "./test/nodes.ts";
 
 const [base, top, newTop] = [randomBytes(600_000), randomBytes(1_000), randomBytes(1_000)];
@@ -266,11 +266,11 @@ describe("copies", () => {
   });
 
   test("resumes a long transfer where it was interrupted", async () => {
-    const layer = Buffer.alloc(resume.minBytes + 300_000, "layer");
+    const layer = Buffer.alloc(resumeSettings.minBytes + 300_000, "layer");
     const image = sampleImage(layer);
     await first.hold(image);
     for (const content of image.contents.slice(0, -1)) await node.upload(content);
-    const offset = resume.minBytes + 7;
+    const offset = resumeSettings.minBytes + 7;
     first.intercept = async (_request, stream) => {
       stream.write(layer.subarray(0, offset));
       await until("the first part", () =>
@@ -290,7 +290,7 @@ describe("copies", () => {
     await first.hold(v1);
     await second.hold(v1, [first]);
     corrupt(second, base);
-    second.monotonic += scrubIntervalMs;
+    second.monotonic += verificationIntervalMs;
     await second.store.maintain();
     await second.awaitState("complete");
     expect(isIntact(second, base)).toBe(true);

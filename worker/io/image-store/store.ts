@@ -44,7 +44,7 @@ const maintenanceIntervalMs = 60_000;
  * How often all assigned blobs are read and verified. The goal is to detect corruption while another node still has an
  * intact copy.
  */
-export const scrubIntervalMs = 24 * 3_600_000;
+export const verificationIntervalMs = 24 * 3_600_000;
 
 /**
  * This node's part of the cluster's image store. It creates no directory, port or timer until the node stores a blob.
@@ -73,13 +73,13 @@ export class NodeImageStore {
   readonly #pendingWork = new Set<Promise<unknown>>();
   #images: ReadonlyMap<string, ImageItem> = new Map();
   #timer: NodeJS.Timeout | undefined;
-  #scrubbedAt: MonotonicTime;
+  #lastVerifiedAt: MonotonicTime;
   #lastError = "";
 
   constructor(options: NodeImageStoreOptions) {
     this.#options = options;
     const { directory, spaceOf, channels, clock, log, signal } = options;
-    this.#scrubbedAt = clock.monotonic();
+    this.#lastVerifiedAt = clock.monotonic();
     this.#collector = new BlobCollector(clock);
     this.blobs = new BlobStore({
       directory,
@@ -212,8 +212,8 @@ export class NodeImageStore {
     try {
       await this.#collector.collect(this.blobs);
       await this.#replicator.check();
-      if (clock.monotonic() - this.#scrubbedAt < scrubIntervalMs) return;
-      this.#scrubbedAt = clock.monotonic();
+      if (clock.monotonic() - this.#lastVerifiedAt < verificationIntervalMs) return;
+      this.#lastVerifiedAt = clock.monotonic();
       for (const { digest } of await this.blobs.list()) await this.blobs.verify(digest, signal);
     } finally {
       if (this.#collector.bytes > 0) this.#scheduleMaintenance();

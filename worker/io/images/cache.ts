@@ -1,7 +1,7 @@
 import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { TaskId } from "../../../base/id.ts";
-import { hasOwnProxy, RegistryClient } from "../../../base/io/registry-client.ts";
+import { hasHttpsProxyConfigured, RegistryClient } from "../../../base/io/registry-client.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { getEngineImageName } from "../../../model/image/engine-name.ts";
 import { type ImagePlatform, isDigest } from "../../../model/image/image.ts";
@@ -138,7 +138,7 @@ export class ImageCache {
     const self = assignments().get("self");
     if (self?.kind !== "self" || self.hasImageStore !== true) return false;
     const { registry, path } = parseRegistryReference(task.spec.ContainerSpec.Image);
-    const origins = listRegistryOrigins(registry, (await this.#engine.info()).registries, hasOwnProxy());
+    const origins = listRegistryOrigins(registry, (await this.#engine.info()).registries, hasHttpsProxyConfigured());
     // The leader allows a download only for a task that is assigned to this node.
     if (origins.length === 0 || !assignments().has(`task/${task.id}`)) return this.#isAssigned(pull);
     for (let waitCount = 0; ; waitCount += 1) {

@@ -25,7 +25,7 @@ export interface ImageCleanerOptions {
 
 const periodMs = 60_000;
 /** Images are removed until usage is this far below the limit, to leave space for the next image. */
-const margin = 0.05;
+const diskUsageMargin = 0.05;
 
 /**
  * Prevents old images from filling the engine's disk. The cleaner removes unused images that were pulled for tasks,
@@ -79,7 +79,7 @@ export class ImageCleaner {
       pulled.delete(image);
       const now = await usageOf(directory);
       log("info", "removed an unused image to free disk space", { image, before, now });
-      if (now <= limit() - margin) return;
+      if (now <= limit() - diskUsageMargin) return;
     }
     if (failures.length > 0) throw failures[0];
   }

@@ -15,8 +15,8 @@ import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { NodeImageStore } from "../image-store/store.ts";
 import { ImageCache, type ImageCacheOptions } from "./cache.ts";
-import { Puller } from "./puller.ts";
-import { isRateLimit } from "./rate-limits.ts";
+import { ImagePuller } from "./puller.ts";
+import { isRateLimitError } from "./rate-limits.ts";
 import { PullTimeoutError } from "./shared-pull.ts";
 import { rejectStoredImage, StoredImagePuller } from "./stored-images.ts";
 
@@ -53,7 +53,7 @@ const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
  * The maximum number of entries in `#tagChecks`. Evicting an entry is harmless: it causes just one extra request to the
  * registry.
  */
-const maxRecordedChecks = 1_000;
+const maxRecordedTagChecks = 1_000;
 /** The retry delay if the nodes that store a cached image are unreachable but have not been marked as down yet. */
 const cacheRetryMs = 5_000;
 
@@ -65,7 +65,7 @@ const cacheRetryMs = 5_000;
 export class ImageManager {
   readonly #engine: Engine;
   readonly #clock: Pick<Clock, "now">;
-  readonly #puller: Puller;
+  readonly #puller: ImagePuller;
   readonly #storedImages: StoredImagePuller | undefined;
   readonly #cache: ImageCache | undefined;
   readonly #inspections = new Map<string, Promise<string | undefined>>();
@@ -86,7 +86,7 @@ export class ImageManager {
     this.#engine = engine;
     this.#clock = clock;
     const onNewImage = (id: string): void => void this.pulled.set(id, clock.now());
-    this.#puller = new Puller(engine, onNewImage);
+    this.#puller = new ImagePuller(engine, onNewImage);
     this.#storedImages = store && new StoredImagePuller(engine, store, onNewImage);
     this.#cache = cache && this.#storedImages && new ImageCache(engine, this.#storedImages, cache);
   }
@@ -103,7 +103,7 @@ export class ImageManager {
   async ensure(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"] = () => {}): Promise<void> {
     const context = { task, signal, onStatus };
     const image = task.spec.ContainerSpec.Image;
-    const pushedImage = getPushedImage(task);
+    const pushedImage = getPushedImageDigest(task);
     if (pushedImage === undefined) await rejectStoredImage(this.#engine, image);
     const id = await this.#inspect(this.getEngineName(task));
     if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
@@ -130,7 +130,7 @@ export class ImageManager {
   #needsRefresh(task: TaskItem): boolean {
     if (task.spec.ContainerSpec.Image.includes("@")) return false;
     const policy = task.serviceLabels[pullLabel];
-    return policy === undefined ? this.#getLastCheckOutcome(task) !== "succeeded" : policy === "always";
+    return policy === undefined ? this.#getLastTagCheckOutcome(task) !== "succeeded" : policy === "always";
   }
 
   /**
@@ -153,10 +153,10 @@ export class ImageManager {
           stallMs: backoffDelay(stallMs, stallCount),
           onProgress: (progress) => onStatus({ ...retry, progress }),
         });
-        return this.#recordCheck(task, false);
+        return this.#recordTagCheck(task, false);
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
-        if (isRateLimit(error)) continue;
+        if (isRateLimitError(error)) continue;
         if (cached === "unreachable" && !(error instanceof PullTimeoutError)) {
           retry = { warning: `waiting for the image cache or the registry: ${getErrorMessage(error)}` };
           onStatus(retry);
@@ -196,7 +196,7 @@ export class ImageManager {
     // It is normal for a pull to fail if the image was built or loaded on the node. The name of such an image usually
     // includes no registry, so the engine tries to pull it from Docker Hub.
     const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
-    const useShortTimeout = isLocalBuild || this.#getLastCheckOutcome(task) === "failed";
+    const useShortTimeout = isLocalBuild || this.#getLastTagCheckOutcome(task) === "failed";
     try {
       const backoff = this.#puller.backoffFor(task);
       if (backoff !== undefined) throw new EngineError("refused", backoff.reason);
@@ -212,26 +212,26 @@ export class ImageManager {
       // unavailable.
       if (isEngineError(error, "away")) await this.#engine.ping();
       if (!isLocalBuild) {
-        this.#recordCheck(task, true);
+        this.#recordTagCheck(task, true);
         const cached = digest === undefined ? `${image} (ID ${id})` : `${image}@${digest}`;
         return onStatus({ warning: describeFallback(task, cached, error) });
       }
     }
-    this.#recordCheck(task, false);
+    this.#recordTagCheck(task, false);
     onStatus({});
   }
 
   /** Returns the outcome of the last pull for the same service and task spec. */
-  #getLastCheckOutcome({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
+  #getLastTagCheckOutcome({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
     const check = this.#tagChecks.get(serviceId);
     if (check === undefined || !isSame(check.spec, spec)) return undefined;
     return check.hasFailed ? "failed" : "succeeded";
   }
 
-  #recordCheck({ serviceId, spec }: TaskItem, hasFailed: boolean): void {
+  #recordTagCheck({ serviceId, spec }: TaskItem, hasFailed: boolean): void {
     this.#tagChecks.delete(serviceId);
     const [oldest] = this.#tagChecks.keys();
-    if (oldest !== undefined && this.#tagChecks.size >= maxRecordedChecks) this.#tagChecks.delete(oldest);
+    if (oldest !== undefined && this.#tagChecks.size >= maxRecordedTagChecks) this.#tagChecks.delete(oldest);
     this.#tagChecks.set(serviceId, { spec, hasFailed });
   }
 }
@@ -239,12 +239,12 @@ export class ImageManager {
 /**
  * Returns the digest of the task's image if the image was pushed to the cluster's image store instead of a registry.
  */
-function getPushedImage({ storedImage, isImageCached }: TaskItem): string | undefined {
+function getPushedImageDigest({ storedImage, isImageCached }: TaskItem): string | undefined {
   return isImageCached === true ? undefined : storedImage;
 }
 
 function getPrimaryName(task: TaskItem): string {
-  const [image, digest] = [task.spec.ContainerSpec.Image, getPushedImage(task)];
+  const [image, digest] = [task.spec.ContainerSpec.Image, getPushedImageDigest(task)];
   return digest === undefined ? image : getEngineImageName(image, digest);
 }
 

@@ -14,7 +14,7 @@ interface PullOptions extends Waiter {
  * Runs at most one pull at a time for each combination of image and credentials, and tracks the registries' rate
  * limits.
  */
-export class Puller {
+export class ImagePuller {
   readonly #engine: Engine;
   readonly #onNewImage: (id: string) => void;
   readonly #runningPulls = new Map<string, { readonly pull: SharedPull; readonly spec: TaskSpec }>();

@@ -26,7 +26,7 @@ export class RateLimits {
 
   recordFailure(key: string, error: unknown): void {
     // Do not extend an active backoff, because concurrent pulls may all hit the same rate limit.
-    if (!isRateLimit(error) || this.active(key) !== undefined) return;
+    if (!isRateLimitError(error) || this.active(key) !== undefined) return;
     const now = performance.now();
     for (const [other, { until }] of this.#backoffs) if (now > until + backoffMs.max) this.#backoffs.delete(other);
     const previousMs = this.#backoffs.get(key)?.delayMs;
@@ -43,6 +43,6 @@ export class RateLimits {
  * Detects a rate limit from the error message. The message is the only source, because the engine does not pass on the
  * registry's status code or Retry-After header.
  */
-export function isRateLimit(error: unknown): boolean {
+export function isRateLimitError(error: unknown): boolean {
   return /toomanyrequests|too many requests|(?:HTTP|status(?: code)?:?) 429\b/i.test(getErrorMessage(error));
 }

@@ -20,7 +20,7 @@ export interface StoredImageReference {
  * How long a pull may go without progress. The limit doubles after each stalled pull, because some engines report no
  * progress while they extract a large layer.
  */
-const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
+const stallTimeoutRangeMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 const retryMs = { first: 250, max: 10_000 } as const;
 
 /**
@@ -55,7 +55,7 @@ export class StoredImagePuller {
     };
     for (let attempt = 0, stallCount = 0; ; attempt += 1) {
       try {
-        return await this.pullOnce(reference, waiter, backoffDelay(stallMs, stallCount));
+        return await this.pullOnce(reference, waiter, backoffDelay(stallTimeoutRangeMs, stallCount));
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         const reason = getErrorMessage(error);
@@ -71,7 +71,11 @@ export class StoredImagePuller {
   }
 
   /** Makes one attempt to pull the image, or joins an attempt that is already in progress. */
-  pullOnce(reference: StoredImageReference, waiter: Waiter, stallTimeoutMs: number = stallMs.first): Promise<void> {
+  pullOnce(
+    reference: StoredImageReference,
+    waiter: Waiter,
+    stallTimeoutMs: number = stallTimeoutRangeMs.first,
+  ): Promise<void> {
     const name = getEngineImageName(reference.image, reference.digest);
     const running = this.#runningPulls.get(name);
     if (running !== undefined && !running.isOver) return running.join(waiter);

@@ -61,7 +61,7 @@ export class ConnectedContainerWatcher {
 }
 
 /** Returns true if the task represents the given standalone container and the task is not being removed. */
-export function isTaskOf({ id, spec, desiredState }: TaskItem, container: StandaloneContainer): boolean {
+export function isTaskForContainer({ id, spec, desiredState }: TaskItem, container: StandaloneContainer): boolean {
   if (spec.Runtime !== "attachment" || desiredState !== "running") return false;
   return id === container.taskId || getConnectedContainerId(spec) === container.id;
 }
@@ -77,7 +77,7 @@ export interface AwaitedChange {
   readonly portCount: number;
 }
 
-export function hasChange(
+export function includesAwaitedChange(
   { attachments, ports }: TaskItem,
   { targets, portCount }: AwaitedChange,
   assignments: Assignments,

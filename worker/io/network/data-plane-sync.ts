@@ -39,7 +39,9 @@ export class DataPlaneSync {
   readonly topics: Topics = {
     [drainRequestTopic]: (body) => {
       const tasks = new Set((body as DrainRequest).taskIds); // The cast is safe because the leader serialized the same type.
-      return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#waitUntilTasksUnused(tasks, signal));
+      return withTimeout(drainTimeoutMs, this.#options.signal, (signal) =>
+        this.#waitUntilTasksLeaveLoadBalancers(tasks, signal),
+      );
     },
   };
 
@@ -72,7 +74,7 @@ export class DataPlaneSync {
    * Resolves when no load balancer on this node sends traffic to the tasks. The drain request may arrive before the
    * assignments that remove the tasks from the load balancers.
    */
-  async #waitUntilTasksUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
+  async #waitUntilTasksLeaveLoadBalancers(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
     while (this.#desired === undefined || hasBackend(this.#desired.assignments, tasks))
       await abortable(this.#progress.promise, signal);
     const { version } = this.#desired;

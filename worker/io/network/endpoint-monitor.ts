@@ -18,7 +18,7 @@ export type ReadSandbox = (namespace: string) => Promise<SandboxState | undefine
 
 export interface EndpointMonitorOptions {
   readonly executor: Pick<Executor, "records" | "advance">;
-  readonly actions: Pick<ContainerActions, "reconnect" | "restoreLatePorts" | "networks">;
+  readonly actions: Pick<ContainerActions, "reconnect" | "reconnectGatewayNetwork" | "networks">;
   readonly dataplane: Pick<DataPlane, "getContainerNetworking">;
   readonly readSandbox: ReadSandbox | undefined;
   /** The procfs mount point, normally "/proc". */
@@ -41,7 +41,7 @@ const fullCheckIntervalMs = 30_000;
 const maxFailures = { inside: 2, outside: 4, reconnect: 3 } as const;
 
 /** A container's state at the last check that found all its endpoints working. */
-interface HealthyState {
+interface LastHealthyState {
   readonly routes: string;
   readonly at: MonotonicTime;
   readonly hasDefaultRoute: boolean;
@@ -61,7 +61,7 @@ interface RunningTask {
  */
 export class EndpointMonitor {
   readonly #options: EndpointMonitorOptions;
-  readonly #healthyStates = new WeakMap<TaskRecord, HealthyState>();
+  readonly #healthyStates = new WeakMap<TaskRecord, LastHealthyState>();
   readonly #failures = new WeakMap<TaskRecord, number>();
 
   constructor(options: EndpointMonitorOptions) {
@@ -113,7 +113,7 @@ export class EndpointMonitor {
     const disconnectedNetworks = requiredNetworks.filter((name) => !connectedNetworks.includes(name));
     if (disconnectedNetworks.length > 0)
       return await this.#reconnect(record, running, { networking, disconnectedNetworks });
-    await actions.restoreLatePorts(task, running.id, connectedNetworks);
+    await actions.reconnectGatewayNetwork(task, running.id, connectedNetworks);
 
     const managedNetworks = [
       ...requiredNetworks,

@@ -11,7 +11,7 @@ import type { skein } from "../../../proto/gen/skein.js";
 import { dispatcher } from "../../../proto/rpc.ts";
 import type { AssignmentPart } from "../../assignment-set.ts";
 import { parseAssignmentPart } from "./assignment-part.ts";
-import { replyTo, type Topics } from "./reply.ts";
+import { handleLeaderRequest, type Topics } from "./reply.ts";
 
 /** Receives the leader's messages. */
 export interface LeaderListener {
@@ -136,7 +136,7 @@ export class LeaderStream {
    * Sends a hello message that reports that this node cannot run tasks. The leader acknowledges the report with a
    * welcome message.
    */
-  helloNotReady(reason: string): void {
+  sendNotReadyHello(reason: string): void {
     this.#send({ hello: { unable: reason } });
   }
 
@@ -215,7 +215,7 @@ export class LeaderStream {
       this.#hasReceivedWelcome = true;
       this.#spreadMs = welcome.spreadMs ?? 0;
       this.#scheduleHeartbeat(welcome.heartbeatMs ?? 0);
-      if (welcome.acceptsFragments) this.#startFragments();
+      if (welcome.acceptsFragments) this.#enableFragmentation();
       this.#listener.onWelcome();
     } else if (heartbeat != null) {
       this.#spreadMs = heartbeat.spreadMs ?? 0;
@@ -228,13 +228,13 @@ export class LeaderStream {
     else if (logCancel != null) this.#listener.onLogCancel(logCancel.id ?? "");
     else if (tunnelRequest != null) this.#listener.onTunnelRequest(tunnelRequest.id ?? "", this.#client);
     else if (message.question != null) {
-      void replyTo(message.question, this.#listener.topics).then((reply) => this.#reply(reply));
+      void handleLeaderRequest(message.question, this.#listener.topics).then((reply) => this.#reply(reply));
     } else if (managers != null) {
       this.#listener.onManagers((managers.managers ?? []).flatMap(({ address }) => (address ? [address] : [])));
     }
   }
 
-  #startFragments(): void {
+  #enableFragmentation(): void {
     this.#sender = new FragmentSender({ write: (fragment, done) => this.#send({ fragment }, done) });
     if (this.#inventory !== undefined) this.#queue({ inventory: { shelves: [...this.#inventory] } });
     this.#inventory = undefined;
@@ -299,6 +299,6 @@ function toStreamEnd(error: grpc.ServiceError): StreamEnd {
   if (error.code === grpc.status.UNAUTHENTICATED) return { kind: "failed", reason, isCertificateRejected: true };
   if (error.code !== grpc.status.FAILED_PRECONDITION) return { kind: "failed", reason };
   const [address] = error.metadata.get("leader-address");
-  const isKnown = typeof address === "string" && address !== "";
-  return { kind: "refused", reason, ...(isKnown && { leaderAddress: address }) };
+  const hasLeaderAddress = typeof address === "string" && address !== "";
+  return { kind: "refused", reason, ...(hasLeaderAddress && { leaderAddress: address }) };
 }

@@ -18,7 +18,7 @@ export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>
 const maxReplyBytes = limits.workerMessageBytesMax - 1_024;
 
 /** Never rejects. Errors are returned in the reply. */
-export async function replyTo(
+export async function handleLeaderRequest(
   request: skein.v1.Question.$Properties,
   topics: Topics,
 ): Promise<skein.v1.Reply.$Properties> {

@@ -51,7 +51,7 @@ export interface SessionOptions {
  * An attempt to open a session with one manager. The attempt becomes the current session when the manager sends its
  * welcome message.
  */
-interface Attempt {
+interface SessionAttempt {
   readonly address: string;
   readonly client: grpc.Client;
   readonly stream: LeaderStream;
@@ -73,7 +73,7 @@ const maxSleepMs = 60_000;
  *   Short-lived intermediate states are therefore never reported.
  */
 const flushDelayMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
-type FlushKind = keyof typeof flushDelayMs;
+type ReportBatchKind = keyof typeof flushDelayMs;
 
 /**
  * Maintains this node's session with the leader, and searches for a new leader when the session is lost. If the leader
@@ -85,13 +85,13 @@ export class Session {
   readonly #search: LeaderSearch;
   readonly #outbox = new Outbox();
   #commitSignal = Promise.withResolvers<void>();
-  readonly #attempts = new Map<string, Attempt>();
+  readonly #attempts = new Map<string, SessionAttempt>();
   /**
    * Open connections to followers that have rejected a session. These connections can be reused without another
    * handshake.
    */
   readonly #idleClients = new Map<string, grpc.Client>();
-  #currentAttempt: Attempt | undefined;
+  #currentAttempt: SessionAttempt | undefined;
   /**
    * The assignment reader of the current or previous session. It holds the items that were received during an
    * interrupted transfer.
@@ -101,7 +101,7 @@ export class Session {
   /** The description last sent to the leader, as JSON. */
   #sentDescription = "";
   /** The kinds of report batches that are currently waiting for their timer (see `flushDelayMs`). */
-  readonly #pendingFlushes = new Set<FlushKind>();
+  readonly #pendingFlushes = new Set<ReportBatchKind>();
   /**
    * Workers spread their reconnection attempts randomly over this many milliseconds. The value comes from the leader of
    * the previous session.
@@ -205,7 +205,7 @@ export class Session {
     const isStarted = report.isStarted === true;
     if (starting > 0 && (isStarted || report.state === "running")) this.#flushSoon(starting === 1 ? "together" : "all");
     else if (isStarted) this.#flushSoon("started");
-    else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
+    else this.#flushSoon(isReportAwaitedByManagers(report) ? "awaited" : "all");
   }
 
   /** Waits until the leader has committed the task's last report. Returns immediately if there is no session. */
@@ -254,20 +254,20 @@ export class Session {
     const { credentials, dataPathAddress, assignments, bucketDigests } = this.#options;
     const client = this.#idleClients.get(address) ?? createLeaderClient(address, credentials());
     this.#idleClients.delete(address);
-    const localAssignments = this.#reader?.withPartialSet(assignments()) ?? assignments();
+    const localAssignments = this.#reader?.withPartiallyReceivedItems(assignments()) ?? assignments();
     const listener = this.#createListener(() => attempt, new AssignmentReader(localAssignments));
     const stream = new LeaderStream({ address, client, timeoutMs, listener });
     const description = this.#suspension === undefined ? this.#lastDescription?.description : undefined;
-    const attempt: Attempt = { address, client, stream, description, abortController: new AbortController() };
+    const attempt: SessionAttempt = { address, client, stream, description, abortController: new AbortController() };
     this.#attempts.set(address, attempt);
     if (description === undefined)
-      stream.helloNotReady(assertPresent(this.#suspension, "the reason why the node cannot run tasks").reason);
+      stream.sendNotReadyHello(assertPresent(this.#suspension, "the reason why the node cannot run tasks").reason);
     else stream.hello(description, dataPathAddress, bucketDigests(localAssignments));
     void stream.ended.then((end) => this.#onAttemptEnded(attempt, end));
   }
 
   #onAttemptEnded(
-    attempt: Attempt,
+    attempt: SessionAttempt,
     { kind, reason, leaderAddress, isCertificateRejected: isStranger }: StreamEnd,
   ): void {
     const { address, client } = attempt;
@@ -290,7 +290,7 @@ export class Session {
     this.#wake();
   }
 
-  #cancelAttempts(attempts: readonly Attempt[], reason: string): void {
+  #cancelAttempts(attempts: readonly SessionAttempt[], reason: string): void {
     for (const { address, stream } of attempts) {
       this.#attempts.delete(address);
       this.#search.markCanceled(address, performance.now());
@@ -299,7 +299,7 @@ export class Session {
     if (this.#currentAttempt !== undefined && attempts.includes(this.#currentAttempt)) this.#currentAttempt = undefined;
   }
 
-  #createListener(attempt: () => Attempt, reader: AssignmentReader): LeaderListener {
+  #createListener(attempt: () => SessionAttempt, reader: AssignmentReader): LeaderListener {
     const { logs, tunnels, topics = {}, onManagers, onAssignments, assignments } = this.#options;
     return {
       ...logs,
@@ -323,7 +323,7 @@ export class Session {
     };
   }
 
-  #onWelcome(attempt: Attempt, reader: AssignmentReader): void {
+  #onWelcome(attempt: SessionAttempt, reader: AssignmentReader): void {
     const { log, currentReports } = this.#options;
     const { address, description, abortController } = attempt;
     if (description === undefined) {
@@ -410,7 +410,7 @@ export class Session {
     return description;
   }
 
-  #flushSoon(kind: FlushKind): void {
+  #flushSoon(kind: ReportBatchKind): void {
     if (this.#pendingFlushes.has(kind)) return;
     this.#pendingFlushes.add(kind);
     setTimeout(() => {
@@ -419,8 +419,8 @@ export class Session {
     }, flushDelayMs[kind]);
   }
 
-  #flush(kind: FlushKind): void {
-    const isDue = kind === "all" ? (): boolean => true : isAwaited;
+  #flush(kind: ReportBatchKind): void {
+    const isDue = kind === "all" ? (): boolean => true : isReportAwaitedByManagers;
     while (this.#currentAttempt !== undefined) {
       const message = this.#outbox.next(limits.reportsPerMessageMax, isDue);
       if (message === undefined) return;
@@ -433,6 +433,6 @@ export class Session {
  * Returns true if the managers are waiting for this report. They wait for a task to run, to terminate, or to become
  * ready to replace another task. They also wait for a container to start, so that they can publish its DNS records.
  */
-function isAwaited({ state, isStarted }: TaskReport): boolean {
+function isReportAwaitedByManagers({ state, isStarted }: TaskReport): boolean {
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;
 }

@@ -41,7 +41,7 @@ export class Journal {
    * returned.
    */
   async load(): Promise<Entries> {
-    const content = (await unlessMissing(readFile(this.#path))) ?? Buffer.alloc(0);
+    const content = (await ignoreMissingFile(readFile(this.#path))) ?? Buffer.alloc(0);
     let changes: Changes[number][] = [];
     for (const { text, start, end } of splitLines(content)) {
       if (text === commitLine) {
@@ -67,7 +67,7 @@ export class Journal {
   /** Resolves when these entries are on disk. The values must not be modified afterwards. */
   async save(entries: Entries): Promise<void> {
     const length = this.#length;
-    const size = (await unlessMissing(stat(this.#path)))?.size ?? 0;
+    const size = (await ignoreMissingFile(stat(this.#path)))?.size ?? 0;
     if (length === undefined || size < length) return await this.#rewrite(entries);
     const { lines, changes } = diffEntries(this.#storedEntries, entries);
     if (lines.length === 0) return;
@@ -85,7 +85,7 @@ export class Journal {
   }
 
   async #append(lines: readonly string[], at: number): Promise<number> {
-    const content = formatSave(lines);
+    const content = formatCommittedBatch(lines);
     const file = await open(this.#path, "a");
     try {
       await file.truncate(at); // Removes leftovers from a crash or a failed write.
@@ -99,7 +99,7 @@ export class Journal {
 
   async #rewrite(entries: Entries): Promise<void> {
     const { lines, changes } = diffEntries(new Map(), entries);
-    const content = formatSave(lines);
+    const content = formatCommittedBatch(lines);
     // Clear the cached state of the file first, because after a failure the path may refer to either the old or the new
     // file.
     this.#reset();
@@ -144,7 +144,7 @@ function diffEntries(
   return { lines, changes };
 }
 
-function formatSave(lines: readonly string[]): string {
+function formatCommittedBatch(lines: readonly string[]): string {
   return [...lines, commitLine, ""].join("\n");
 }
 
@@ -167,7 +167,7 @@ function parseLine(text: string): readonly [string, ...unknown[]] | undefined {
 }
 
 /** Resolves with undefined if the file does not exist. */
-export async function unlessMissing<Result>(work: Promise<Result>): Promise<Result | undefined> {
+export async function ignoreMissingFile<Result>(work: Promise<Result>): Promise<Result | undefined> {
   try {
     return await work;
   } catch (error) {

@@ -10,7 +10,7 @@ import { Journal } from "./journal.ts";
 export class ProxyFileStore {
   readonly #directory: string;
   readonly #journal: Journal;
-  #mayExist = true;
+  #directoryMayExist = true;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -23,13 +23,13 @@ export class ProxyFileStore {
 
   async save(files: readonly ProxyFileItem[]): Promise<void> {
     if (files.length > 0) {
-      this.#mayExist = true;
+      this.#directoryMayExist = true;
       await mkdir(this.#directory, { recursive: true, mode: 0o700 });
       await this.#journal.save(new Map(files.map((file) => [file.id, file])));
-    } else if (this.#mayExist) {
+    } else if (this.#directoryMayExist) {
       await this.#journal.remove();
       await rm(this.#directory, { recursive: true, force: true });
-      this.#mayExist = false;
+      this.#directoryMayExist = false;
     }
   }
 }

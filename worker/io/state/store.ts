@@ -7,7 +7,7 @@ import { replaceFile } from "../../../base/io/replace-file.ts";
 import { isProxyItem } from "../../../model/http/proxy-items.ts";
 import { withoutSecret } from "../../../model/network/encryption.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
-import { Journal, unlessMissing } from "./journal.ts";
+import { ignoreMissingFile, Journal } from "./journal.ts";
 import { ProxyFileStore } from "./proxy-files.ts";
 
 /** The part of a worker's state that must be saved across restarts, because it cannot be recovered from the engine. */
@@ -71,7 +71,7 @@ export class StateStore {
    */
   #reference: string | undefined;
   #isClosing = false;
-  #isCompacted = false;
+  #isStateInSingleFile = false;
 
   /** `proxyFileDirectory` must be on a memory-backed file system. If it is omitted, the proxy's keys are not stored. */
   constructor(stateDir: string, nodeId: NodeId, proxyFileDirectory?: string) {
@@ -85,7 +85,7 @@ export class StateStore {
   /** Loads the saved state, which is empty on a new node. */
   async load(): Promise<SavedState> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    const text = await unlessMissing(readFile(this.#path, "utf8"));
+    const text = await ignoreMissingFile(readFile(this.#path, "utf8"));
     if (text === undefined) return emptyState;
     const file = parseStateFile(text);
     if (file?.version !== 1 || file.nodeId !== this.#nodeId) return emptyState;
@@ -116,7 +116,7 @@ export class StateStore {
     try {
       await this.save();
     } catch (error) {
-      if (this.#isCompacted) throw error; // The state itself was saved. Only saving the proxy's keys failed.
+      if (this.#isStateInSingleFile) throw error; // The state itself was saved. Only saving the proxy's keys failed.
       // Fall back to the journal, because a nearly full disk may still have enough space to append the last changes.
       this.#isClosing = false;
       if (this.#reference !== undefined) await this.save();
@@ -150,7 +150,7 @@ export class StateStore {
     if (this.#isClosing && getTotalConfigBytes(state.assignments) <= fileBytesMax) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
       await this.#journal.remove();
-      this.#isCompacted = true;
+      this.#isStateInSingleFile = true;
       return;
     }
     // Write the journal first. The state in worker.json remains valid until that file is changed to refer to the

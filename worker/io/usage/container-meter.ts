@@ -1,5 +1,5 @@
 import { readdirSync, readlinkSync } from "node:fs";
-import { matchNumber, type Reading, readKernelFile, sumTraffic, ticksPerSecond } from "./kernel-files.ts";
+import { matchNumber, readKernelFile, sumTraffic, ticksPerSecond, type UsageReading } from "./kernel-files.ts";
 
 /** The procfs and sysfs mount points, normally "/proc" and "/sys". */
 export interface KernelMounts {
@@ -12,7 +12,7 @@ export interface ContainerMeter {
   /** The container's start time, in seconds since boot. */
   readonly startedAt: number;
   /** Returns undefined once the container has exited. */
-  read(): Reading | undefined;
+  read(): UsageReading | undefined;
   oomKills(): number;
 }
 

@@ -26,7 +26,7 @@ const checksPerEngineRequest = 20;
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   #engineDirectory: string | undefined;
-  #checks = 0;
+  #checkCount = 0;
   #exhaustedDirectories: readonly string[] = [];
 
   constructor(options: DiskMonitorOptions) {
@@ -48,11 +48,11 @@ export class DiskMonitor {
 
   async check(): Promise<void> {
     const { stateDir, engineDirectory, onChange, log } = this.#options;
-    if (this.#engineDirectory === undefined || this.#checks % checksPerEngineRequest === 0) {
+    if (this.#engineDirectory === undefined || this.#checkCount % checksPerEngineRequest === 0) {
       // While the engine is down, keep using its last known directory.
       this.#engineDirectory = await engineDirectory().catch(() => this.#engineDirectory);
     }
-    this.#checks += 1;
+    this.#checkCount += 1;
     const exhaustedDirectories: string[] = [];
     for (const directory of new Set([this.#engineDirectory ?? stateDir, stateDir])) {
       if (await this.#isExhausted(directory)) exhaustedDirectories.push(directory);
@@ -72,8 +72,9 @@ export class DiskMonitor {
     } catch (error) {
       // If a disk cannot be measured, treat it as usable. For example, skeind may run in a container that has no access
       // to the engine's directory.
-      const isFirst = this.#checks === 1;
-      if (isFirst) log("debug", "failed to measure free disk space", { directory, reason: getErrorMessage(error) });
+      const isFirstCheck = this.#checkCount === 1;
+      if (isFirstCheck)
+        log("debug", "failed to measure free disk space", { directory, reason: getErrorMessage(error) });
       return false;
     }
   }

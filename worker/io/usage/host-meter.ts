@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import type { KernelMounts } from "./container-meter.ts";
-import { matchNumber, type Reading, readKernelFile, sumTraffic, ticksPerSecond } from "./kernel-files.ts";
+import { matchNumber, readKernelFile, sumTraffic, ticksPerSecond, type UsageReading } from "./kernel-files.ts";
 
 /** Reads the resource usage of the whole host. */
-export function readHostUsage(directories: KernelMounts): Reading {
+export function readHostUsage(directories: KernelMounts): UsageReading {
   const { proc } = directories;
   const [line = ""] = readKernelFile(`${proc}/stat`).split("\n", 1);
   const [, user = 0, nice = 0, system = 0, , , irq = 0, softIrq = 0] = line.split(/ +/).map(Number);
@@ -31,6 +31,6 @@ function readHostTraffic({ proc, sys }: KernelMounts): ReturnType<typeof sumTraf
     (name) => !name.startsWith("veth") && existsSync(`${sys}/class/net/${name}/device`),
   );
   if (nicTraffic.received > 0) return nicTraffic;
-  const uplink = /^(\S+)\t0{8}\t/m.exec(readKernelFile(`${proc}/net/route`))?.[1];
-  return sumTraffic(interfaces, (name) => name === uplink);
+  const defaultRouteInterface = /^(\S+)\t0{8}\t/m.exec(readKernelFile(`${proc}/net/route`))?.[1];
+  return sumTraffic(interfaces, (name) => name === defaultRouteInterface);
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Counters } from "../../../model/usage/usage.ts";
 
 /** The counters and memory usage at one point in time. */
-export interface Reading {
+export interface UsageReading {
   readonly counters: Counters;
   readonly memory: number;
 }
@@ -29,10 +29,13 @@ export function matchNumber(text: string, pattern: RegExp): number {
 }
 
 /** Sums the byte counters of the selected interfaces in a `net/dev` file. */
-export function sumTraffic(text: string, isChosen: (name: string) => boolean): Pick<Counters, "received" | "sent"> {
+export function sumTraffic(
+  text: string,
+  isInterfaceIncluded: (name: string) => boolean,
+): Pick<Counters, "received" | "sent"> {
   const traffic = { received: 0, sent: 0 };
   for (const match of text.matchAll(/^ *(\S+): *(\d+)(?: +\d+){7} +(\d+)/gm)) {
-    if (!isChosen(match[1] ?? "")) continue;
+    if (!isInterfaceIncluded(match[1] ?? "")) continue;
     traffic.received += Number(match[2]);
     traffic.sent += Number(match[3]);
   }

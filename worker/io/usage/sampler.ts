@@ -3,7 +3,7 @@ import type { Counters, Usage } from "../../../model/usage/usage.ts";
 import type { TaskRecord } from "../executor/task-record.ts";
 import { type ContainerMeter, createContainerMeter, type KernelMounts } from "./container-meter.ts";
 import { readHostUsage } from "./host-meter.ts";
-import { matchNumber, type Reading, readKernelFile } from "./kernel-files.ts";
+import { matchNumber, readKernelFile, type UsageReading } from "./kernel-files.ts";
 
 export interface RunningTask {
   readonly task: string;
@@ -20,7 +20,7 @@ export function listRunningTasks(records: Iterable<TaskRecord>): readonly Runnin
   );
 }
 
-interface TaskReading extends RunningTask, Reading {
+interface TaskReading extends RunningTask, UsageReading {
   readonly meter: ContainerMeter;
 }
 
@@ -28,7 +28,7 @@ interface TaskReading extends RunningTask, Reading {
 export interface Snapshot {
   /** The host's uptime in seconds. Unlike the wall clock, the uptime is not affected by clock changes. */
   readonly uptime: number;
-  readonly machine: Reading;
+  readonly machine: UsageReading;
   readonly tasks: ReadonlyMap<string, TaskReading>;
 }
 
@@ -83,7 +83,7 @@ export function computeIntervalUsage(before: Snapshot, after: Snapshot): Interva
   return { machine: computeUsage(before.machine.counters, after.machine, seconds), tasks };
 }
 
-function computeUsage(before: Counters, { counters, memory }: Reading, seconds: number): Usage {
+function computeUsage(before: Counters, { counters, memory }: UsageReading, seconds: number): Usage {
   // Negative differences are treated as 0. A counter decreases when an interface or a disk is removed.
   const rate = (name: keyof Counters): number =>
     seconds > 0 ? Math.max(0, counters[name] - before[name]) / seconds : 0;

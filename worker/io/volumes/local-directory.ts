@@ -8,9 +8,9 @@ import type { Engine, EngineVolume } from "../../engine/engine.ts";
  * a volume's files only through this module.
  */
 
-declare const checked: unique symbol;
+declare const validatedBrand: unique symbol;
 /** The canonical path of a volume's mount point, as checked by `requireLocalVolume`. */
-export type VolumeDirectory = string & { readonly [checked]: true };
+export type VolumeDirectory = string & { readonly [validatedBrand]: true };
 
 export interface LocalVolume extends EngineVolume {
   readonly directory: VolumeDirectory;

@@ -5,12 +5,12 @@ import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { label } from "../../naming.ts";
-import { formatVolume, getRequestedVolume, isDeviceReference, matchesRequest } from "../../volume-options.ts";
+import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "../../volume-options.ts";
 import type { Log } from "../log.ts";
 import { isMounted } from "./mount-point.ts";
 
 /** The task whose volumes are checked, and the plan for its container. */
-interface VolumeCheck {
+interface VolumeCheckRequest {
   readonly plan: ContainerPlan;
   readonly task: TaskItem;
   readonly hostname: string;
@@ -37,20 +37,24 @@ export class VolumeManager {
    * volume holds no data, this method removes it, so that the engine recreates it. Throws PRECONDITION if such a volume
    * must be kept. Throws VolumeInUseError if the volume can be removed only after the previous task has stopped.
    */
-  async reconcile({ plan, task, hostname, assignments }: VolumeCheck): Promise<void> {
-    if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
+  async reconcile({ plan, task, hostname, assignments }: VolumeCheckRequest): Promise<void> {
+    if (task.volumeStoreId !== undefined) await this.#checkPinnedTaskVolumes({ plan, task, hostname });
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
       const requestedVolume = getRequestedVolume(mount);
       const found = requestedVolume === undefined ? undefined : await this.#engine.volume(name);
       if (requestedVolume === undefined || found === undefined || matchesRequest(found, requestedVolume)) continue;
       const mismatchMessage = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requestedVolume)}`;
-      if (!isDeviceReference(found))
+      if (!refersToExternalStorage(found))
         throw preconditionError(
           `${mismatchMessage}. The volume may hold data, so it was not recreated: ${formatHint(name)}`,
         );
       const users = found.users.filter((user) => !isFinished(user, assignments));
-      if (users.length > 0 && task.desiredState === "ready" && users.every((user) => isPredecessor(user, plan))) {
+      if (
+        users.length > 0 &&
+        task.desiredState === "ready" &&
+        users.every((user) => belongsToReplacedTask(user, plan))
+      ) {
         throw new VolumeInUseError(mismatchMessage);
       }
       if (users.length > 0) {
@@ -68,7 +72,7 @@ export class VolumeManager {
    * Checks the volumes of a task that is pinned to this node because the node stores its data. Throws PRECONDITION if
    * the task would start without that data, or could corrupt the data.
    */
-  async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
+  async #checkPinnedTaskVolumes({ plan, task, hostname }: Omit<VolumeCheckRequest, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
       throw preconditionError(
         `the Docker data directory on node ${hostname} is not the directory that contains the task's volume data`,
@@ -114,15 +118,15 @@ function formatHint(name: string): string {
 function isFinished({ state, labels }: VolumeUser, assignments: Assignments): boolean {
   if (state === "running" || !(label.managed in labels) || !(label.taskId in labels)) return false;
   const item = assignments.get(`task/${labels[label.taskId]}`);
-  const isDesired = item?.kind === "task" && item.desiredState !== "shutdown" && item.desiredState !== "remove";
-  return state === "exited" || !isDesired;
+  const isTaskStillWanted = item?.kind === "task" && item.desiredState !== "shutdown" && item.desiredState !== "remove";
+  return state === "exited" || !isTaskStillWanted;
 }
 
 /**
  * Returns true if the container belongs to the task that is being replaced. That task has the same service as the new
  * task, and the same slot or node.
  */
-function isPredecessor({ labels }: VolumeUser, plan: ContainerPlan): boolean {
+function belongsToReplacedTask({ labels }: VolumeUser, plan: ContainerPlan): boolean {
   const isSameService = labels[label.serviceId] === plan.labels[label.serviceId];
   return isSameService && withoutTaskId(labels[label.taskName]) === withoutTaskId(plan.labels[label.taskName]);
 }

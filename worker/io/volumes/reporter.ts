@@ -70,8 +70,8 @@ export class VolumeReporter {
         }
       } catch (error) {
         const reason = getErrorMessage(error);
-        const isNew = !signal.aborted && !isEngineError(error, "away") && reason !== lastLoggedReason;
-        if (isNew) log("warn", "failed to list volumes", { reason });
+        const shouldLogError = !signal.aborted && !isEngineError(error, "away") && reason !== lastLoggedReason;
+        if (shouldLogError) log("warn", "failed to list volumes", { reason });
         lastLoggedReason = reason;
       }
       this.#inventory = undefined;
@@ -120,8 +120,8 @@ interface UsageRequest {
 /** If there are too many volumes, the volumes with data are reported first. */
 function buildInventory(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
   const rank = ({ content }: ReportedVolume): number => Number(content === "empty" || content === "remote");
-  const byName = all.toSorted((left, right) => (left.name < right.name ? -1 : 1));
-  if (all.length <= maxVolumesPerNode) return { storeId, volumes: byName };
-  const volumes = byName.sort((left, right) => rank(left) - rank(right)).slice(0, maxVolumesPerNode);
+  const sortedVolumes = all.toSorted((left, right) => (left.name < right.name ? -1 : 1));
+  if (all.length <= maxVolumesPerNode) return { storeId, volumes: sortedVolumes };
+  const volumes = sortedVolumes.sort((left, right) => rank(left) - rank(right)).slice(0, maxVolumesPerNode);
   return { storeId, volumes, isPartial: true };
 }

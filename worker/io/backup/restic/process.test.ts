@@ -11,8 +11,8 @@ test("does not close a command's input when skeind is killed, even if the comman
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const command = "trap '' INT; read -r line; echo $$ > pid; echo $line; cat; touch ended";
   const script = `
-    import { runSupervised } from ${JSON.stringify(`${import.meta.dirname}/process.ts`)};
-    await runSupervised({
+    import { runSupervisedProcess } from ${JSON.stringify(`${import.meta.dirname}/process.ts`)};
+    await runSupervisedProcess({
       argv: ["sh", "-c", ${JSON.stringify(command)}],
       env: { PATH: process.env.PATH },
       cwd: ${JSON.stringify(directory)},

@@ -46,7 +46,7 @@ const holdInputOpenScript = [
  * Runs a command and returns its exit code. The command is stopped if skeind exits. Throws the signal's abort reason,
  * or the error from `produce`.
  */
-export async function runSupervised(request: ProcessRequest): Promise<number> {
+export async function runSupervisedProcess(request: ProcessRequest): Promise<number> {
   const { argv, env, cwd, input, output, signal } = request;
   signal.throwIfAborted();
   const script = [stopWithParentScript, ...(input ? [holdInputOpenScript] : []), 'exec "$@" 3<&-'].join("\n");

@@ -127,7 +127,7 @@ export class Repository {
     produce: (write: Write, signal: AbortSignal) => Promise<void>,
   ): Promise<BackupResult> {
     const command = { args: ["--stdin", `--stdin-filename=${fileName}`], input: produce, signal: this.#options.signal };
-    return this.whenUnlocked(() =>
+    return this.retryWhileLocked(() =>
       this.#backUp(
         command,
         tags,
@@ -140,7 +140,7 @@ export class Repository {
   async commit(ids: readonly string[]): Promise<void> {
     // Without snapshot IDs, `restic tag` would tag every snapshot in the repository.
     if (ids.length === 0) throw new Error("the backup has no snapshots");
-    await this.whenUnlocked(() => this.#run(["tag", `--add=${completeTag}`, ...ids.map(checkId)]));
+    await this.retryWhileLocked(() => this.#run(["tag", `--add=${completeTag}`, ...ids.map(requireValidSnapshotId)]));
     // Verify the result, because `restic tag` ignores IDs that do not exist.
     const completeSnapshots = (await this.list([completeTag])) ?? [];
     const missingId = ids.find(
@@ -150,7 +150,9 @@ export class Repository {
   }
 
   async forget(ids: readonly string[]): Promise<void> {
-    await this.whenUnlocked(() => this.#run(ids.length === 0 ? ["prune"] : ["forget", "--prune", ...ids.map(checkId)]));
+    await this.retryWhileLocked(() =>
+      this.#run(ids.length === 0 ? ["prune"] : ["forget", "--prune", ...ids.map(requireValidSnapshotId)]),
+    );
   }
 
   /** Restores the snapshot's files into a volume's mount point. */
@@ -158,7 +160,7 @@ export class Repository {
     const { restic, signal } = this.#options;
     const sparseFlags = restic.minorVersion >= 15 ? ["--sparse"] : [];
     await restic.run({
-      args: ["restore", "--json", "--no-lock", ...sparseFlags, `--target=${directory}`, checkId(id)],
+      args: ["restore", "--json", "--no-lock", ...sparseFlags, `--target=${directory}`, requireValidSnapshotId(id)],
       volume: directory,
       onMessage: ({ bytes_restored: bytes, total_bytes: total }) => bytes === undefined || onProgress(bytes, total),
       signal,
@@ -167,11 +169,15 @@ export class Repository {
 
   /** Writes one file of a snapshot to `output`, and ends `output` only if the file was read completely. */
   async dump(id: string, fileName: string, output: Writable, signal: AbortSignal): Promise<void> {
-    await this.#options.restic.run({ args: ["dump", "--no-lock", checkId(id), `/${fileName}`], output, signal });
+    await this.#options.restic.run({
+      args: ["dump", "--no-lock", requireValidSnapshotId(id), `/${fileName}`],
+      output,
+      signal,
+    });
   }
 
   /** Runs `work`, and retries for as long as it fails because the repository is locked. */
-  async whenUnlocked<Result>(work: () => Promise<Result>): Promise<Result> {
+  async retryWhileLocked<Result>(work: () => Promise<Result>): Promise<Result> {
     const { restic, clock, signal, onWait } = this.#options;
     for (let attempt = 0; ; attempt += 1) {
       try {
@@ -220,7 +226,7 @@ export class Repository {
   }
 }
 
-function checkId(id: string): string {
+function requireValidSnapshotId(id: string): string {
   if (!/^[0-9a-f]{8,64}$/.test(id)) throw new Error(`invalid snapshot ID ${JSON.stringify(id)}`);
   return id;
 }

@@ -9,7 +9,7 @@ import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/t
 import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings } from "./access.ts";
 import { formatErrorLine, parseMessage, ResticError, type ResticMessage } from "./output.ts";
-import { runSupervised, type Write } from "./process.ts";
+import { runSupervisedProcess, type Write } from "./process.ts";
 
 export interface ResticOptions {
   /** A directory on a memory-backed file system, for credential files. */
@@ -43,7 +43,7 @@ const errorLinesMax = 8;
  * between two system calls. Unlike `confineToVolume`, this script uses no PID namespace, because repository locks
  * identify their owner by its PID.
  */
-const confineScript = `set -e
+const volumeConfinementScript = `set -e
 mount --no-mtab --bind "$1" "$1"
 mount --no-mtab -o remount,bind,nosymfollow,nodev "$1"
 case $(findmnt --noheadings --output VFS-OPTIONS --mountpoint "$1") in
@@ -110,8 +110,8 @@ export class Restic {
     // Confining restic to the volume needs a mount, which requires root. skeind always runs as root, but unit tests may
     // not.
     const isConfined = volume !== undefined && process.getuid?.() === 0;
-    const confinementArgs = isConfined ? ["unshare", "--mount", "sh", "-c", confineScript, "sh", volume] : [];
-    const exitCode = await runSupervised({
+    const confinementArgs = isConfined ? ["unshare", "--mount", "sh", "-c", volumeConfinementScript, "sh", volume] : [];
+    const exitCode = await runSupervisedProcess({
       argv: [...confinementArgs, "restic", "--cleanup-cache", ...this.#settings.flags, ...args],
       env: this.#settings.env,
       cwd: volume === undefined ? "/" : dirname(volume),

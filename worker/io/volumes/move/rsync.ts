@@ -134,7 +134,7 @@ export async function receiveVolume(
   const result = await exit;
   signal.throwIfAborted();
   // These errors would also occur in the final pass, so fail the move now, before the task is stopped.
-  const isPermanent = /No space|quota|not supported|not permitted/.test(result.errors);
-  if (result.code !== 0 && (isFinal === true || isPermanent || !hasSkippedFiles(result)))
+  const isPermanentError = /No space|quota|not supported|not permitted/.test(result.errors);
+  if (result.code !== 0 && (isFinal === true || isPermanentError || !hasSkippedFiles(result)))
     throw createExitError("rsync", result);
 }

@@ -174,9 +174,9 @@ export class MoveTarget {
  * could buffer gigabytes, and the final flush would take a long time.
  */
 async function flushUntil(done: AbortSignal, directory: LocalVolume["directory"], signal: AbortSignal): Promise<void> {
-  for (let isLast = false; !isLast; ) {
+  for (let isLastFlush = false; !isLastFlush; ) {
     await wait(flushIntervalMs, done).catch(() => undefined); // The wait rejects only when the `done` signal aborts, so ignore the error.
-    isLast = done.aborted;
+    isLastFlush = done.aborted;
     await flushVolume(directory, signal);
   }
 }
