@@ -284,18 +284,21 @@ test.each([
   ["web:1", "docker.io/library/web:2", "two"],
   ["one.example/web:1", "two.example/web:1", "one"],
   ["localhost/web:1", "web:1", "one"],
-])("uses the newest credentials for the image's registry after a rollback (images %s and %s)", (previous, image, expected) => {
-  const harness = new TestLeader();
-  const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
-  harness.mustRun({ kind: "createService", spec: imaged(previous), registryAuth: "one" });
-  const update = (rollback: boolean, registryAuth?: string): string | undefined => {
-    const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
-    const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;
-    harness.mustRun({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
-    return harness.state.serviceByName("web")?.registryAuth;
-  };
-  expect([update(false, "two"), update(true), update(true)]).toEqual(["two", expected, "two"]);
-});
+])(
+  "uses the newest credentials for the image's registry after a rollback (images %s and %s)",
+  (previous, image, expected) => {
+    const harness = new TestLeader();
+    const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
+    harness.mustRun({ kind: "createService", spec: imaged(previous), registryAuth: "one" });
+    const update = (rollback: boolean, registryAuth?: string): string | undefined => {
+      const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
+      const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;
+      harness.mustRun({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
+      return harness.state.serviceByName("web")?.registryAuth;
+    };
+    expect([update(false, "two"), update(true), update(true)]).toEqual(["two", expected, "two"]);
+  },
+);
 
 test("allows only label changes in a secret update", () => {
   const harness = new TestLeader();

@@ -28,7 +28,10 @@ function service(id: string, stack: string, name: string, more: Partial<ServiceS
  */
 export function edgeCaseCluster(): Change[] {
   const nodes = [
-    sample.node("n1", "m1", { manager: { raftId: 1 } as never, spec: { Labels: {}, Role: "manager", Availability: "active" } }),
+    sample.node("n1", "m1", {
+      manager: { raftId: 1 } as never,
+      spec: { Labels: {}, Role: "manager", Availability: "active" },
+    }),
     sample.node("n2", "ip-10-181-204-117.eu-central-1.compute.internal.example.com"),
     sample.node("n3", "w3", {
       status: {

@@ -85,7 +85,9 @@ export class PlannedCluster {
     return {
       overview: "/",
       ...listPages,
-      ...Object.fromEntries(["summary", "tasks", "use", "history", "compose", "edit"].map((tab) => [tab, `${web}/${tab}`])),
+      ...Object.fromEntries(
+        ["summary", "tasks", "use", "history", "compose", "edit"].map((tab) => [tab, `${web}/${tab}`]),
+      ),
       runs: `${this.pathOf("shop_backup")}/runs`,
       stack: "/stacks/shop",
       volume: "/volumes/shop_data",

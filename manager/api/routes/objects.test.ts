@@ -90,9 +90,12 @@ describe("services", () => {
     ["nobody", 404, "service nobody not found"],
     ["old", 404, "service old not found"],
     ["gone1aaaaaaaaaaaaaaaaaaaa", 404, "service gone1aaaaaaaaaaaaaaaaaaaa not found"],
-  ])("returns an error when a service reference is ambiguous or matches no service: %s", async (key, status, message) => {
-    expect(await endpoint.get(`/services/${key}`)).toMatchObject({ status, value: { message } });
-  });
+  ])(
+    "returns an error when a service reference is ambiguous or matches no service: %s",
+    async (key, status, message) => {
+      expect(await endpoint.get(`/services/${key}`)).toMatchObject({ status, value: { message } });
+    },
+  );
 
   test("the explain route reports whether each node can run the next task", async () => {
     expect(await endpoint.get("/v1.41/skein/v1/services/web/explain")).toEqual(

@@ -38,6 +38,9 @@ test("applies the limit after the port filter", async () => {
   expect((await list({ publish: ["8080", "8053/udp"] }, "&limit=1")).value).toMatchObject([{ Id: "overlay" }]);
 });
 
-test.each(["8080:80", "http", "90-80", "70000"])("passes the invalid port %s to Docker Engine, which reports the error", async (port) => {
-  expect(await list({ publish: [port] })).toMatchObject({ status: 400, value: { message: "from the engine" } });
-});
+test.each(["8080:80", "http", "90-80", "70000"])(
+  "passes the invalid port %s to Docker Engine, which reports the error",
+  async (port) => {
+    expect(await list({ publish: [port] })).toMatchObject({ status: 400, value: { message: "from the engine" } });
+  },
+);

@@ -56,7 +56,7 @@ test("does not record environment variable values or the contents of secrets and
   expect(JSON.stringify(audited(harness))).not.toMatch(/hush|aHVzaA/);
 });
 
-test("names an audit entry after the command's effect, such as \"service start\"", () => {
+test('names an audit entry after the command\'s effect, such as "service start"', () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   const { id } = serviceIn(harness);

@@ -104,20 +104,23 @@ function checkOutcome(simulation: Simulation, id: string): void {
 }
 
 describe.each(Object.entries(operations))("%s", (_name, operation) => {
-  test.each(Object.entries(faults))("ends with exactly one task and complete data when %s at any step", (_fault, fault) => {
-    let steps = 0;
-    for (let isFinished = false; !isFinished; steps += 1) {
-      const simulation = new Simulation().deploy(...operation.options);
-      const id = operation.start(simulation);
-      simulation.onStep = () => checkInvariants(simulation);
-      for (let step = 0; step < steps && !isFinished; step += 1) isFinished = !simulation.step();
-      fault.inject(simulation, operation.node);
-      simulation.wait(minuteMs);
-      const { state, error } = simulation.getRun(id);
-      if (!fault.canFail || isFinished) expect({ steps, state, error }).toEqual({ steps, state: "complete" });
-      simulation.setStatus("w1", "ready");
-      checkOutcome(simulation.wait(minuteMs), id);
-    }
-    expect(steps).toBeGreaterThan(5);
-  });
+  test.each(Object.entries(faults))(
+    "ends with exactly one task and complete data when %s at any step",
+    (_fault, fault) => {
+      let steps = 0;
+      for (let isFinished = false; !isFinished; steps += 1) {
+        const simulation = new Simulation().deploy(...operation.options);
+        const id = operation.start(simulation);
+        simulation.onStep = () => checkInvariants(simulation);
+        for (let step = 0; step < steps && !isFinished; step += 1) isFinished = !simulation.step();
+        fault.inject(simulation, operation.node);
+        simulation.wait(minuteMs);
+        const { state, error } = simulation.getRun(id);
+        if (!fault.canFail || isFinished) expect({ steps, state, error }).toEqual({ steps, state: "complete" });
+        simulation.setStatus("w1", "ready");
+        checkOutcome(simulation.wait(minuteMs), id);
+      }
+      expect(steps).toBeGreaterThan(5);
+    },
+  );
 });

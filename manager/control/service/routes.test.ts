@@ -92,31 +92,37 @@ describe("hosts", () => {
     expect(update("b", `${inStack("mall")} ${route("a.test", "path=/b")}`)).toMatch(/^400 .*is in use/);
   });
 
-  test.each(["", inStack("bank")])("rejects a rollback when another service has taken the previous route host (%s)", (stack) => {
-    create("web", route("a.test"));
-    update("web", route("b.test"));
-    create("other", `${stack} ${route("a.test")}`);
-    expect(update("web", "", true)).toMatch(/^400 .*in use/);
-    expect(submit({ kind: "rollBackService", id: getService("web").id, revision: 1 })).toMatch(/^400 .*in use/);
-  });
+  test.each(["", inStack("bank")])(
+    "rejects a rollback when another service has taken the previous route host (%s)",
+    (stack) => {
+      create("web", route("a.test"));
+      update("web", route("b.test"));
+      create("other", `${stack} ${route("a.test")}`);
+      expect(update("web", "", true)).toMatch(/^400 .*in use/);
+      expect(submit({ kind: "rollBackService", id: getService("web").id, revision: 1 })).toMatch(/^400 .*in use/);
+    },
+  );
 
-  test.each(["", inStack("bank")])("pauses an automatic rollback when another service has taken the previous route host (%s)", (stack) => {
-    create("web", route("a.test"));
-    scenario.run("work");
-    update("web", `image=web:2 onfail=rollback order=start-first ${route("b.test")}`);
-    create("other", `${stack} ${route("a.test")}`);
-    const { id } = getService("web");
-    scenario.fail(
-      assertPresent(
-        [...scenario.world.state.tasksOfService(id)].find(({ specVersion }) => specVersion === 2),
-        "the new task",
-      ),
-    );
-    expect(getService("web").updateStatus).toMatchObject({
-      state: "paused",
-      message: expect.stringMatching(/failed to roll back.*in use/),
-    });
-  });
+  test.each(["", inStack("bank")])(
+    "pauses an automatic rollback when another service has taken the previous route host (%s)",
+    (stack) => {
+      create("web", route("a.test"));
+      scenario.run("work");
+      update("web", `image=web:2 onfail=rollback order=start-first ${route("b.test")}`);
+      create("other", `${stack} ${route("a.test")}`);
+      const { id } = getService("web");
+      scenario.fail(
+        assertPresent(
+          [...scenario.world.state.tasksOfService(id)].find(({ specVersion }) => specVersion === 2),
+          "the new task",
+        ),
+      );
+      expect(getService("web").updateStatus).toMatchObject({
+        state: "paused",
+        message: expect.stringMatching(/failed to roll back.*in use/),
+      });
+    },
+  );
 
   test("lets a stack deploy swap the route hosts of two services", () => {
     scenario.run("network blue");

@@ -26,11 +26,14 @@ test.each(files)("%s", (file) => {
   expect(got).toBe(want);
 });
 
-test.each(files)("gives the same result when reconciliation is incremental and each plan is first undone: %s", (file) => {
-  const want = readFileSync(new URL(file, directory), "utf8");
-  expect(replay(want, { fullReconcileMaxTasks: 0 })).toBe(want);
-  expect(replay(want, { fullReconcileMaxTasks: 0, rehearse: true })).toBe(want);
-});
+test.each(files)(
+  "gives the same result when reconciliation is incremental and each plan is first undone: %s",
+  (file) => {
+    const want = readFileSync(new URL(file, directory), "utf8");
+    expect(replay(want, { fullReconcileMaxTasks: 0 })).toBe(want);
+    expect(replay(want, { fullReconcileMaxTasks: 0, rehearse: true })).toBe(want);
+  },
+);
 
 test.each(files)("computes the same assignments incrementally and from scratch: %s", (file) => {
   const script = new ScenarioRunner({});

@@ -9,12 +9,12 @@ import type { NodeApi } from "../../../cli/machine/node-api.ts";
 import { importObjects } from "../../../cli/takeover/import.ts";
 import { createPlan, ports } from "../../../cli/takeover/plan.ts";
 import {
-  getBackSteps,
   getFinishSteps,
   getStartSteps,
-  readSwarm,
-  recordSkein,
-  recordSwarm,
+  getSwitchBackSteps,
+  readSwarmSnapshot,
+  saveSkeinState,
+  saveSwarmState,
 } from "../../../cli/takeover/steps.ts";
 import { runSteps, type Takeover } from "../../../cli/takeover/takeover.ts";
 import { repositoryRoot } from "../../../deploy/lab/plan.ts";
@@ -134,11 +134,11 @@ afterAll(async () => {
 });
 
 async function start(): Promise<void> {
-  const snapshot = await readSwarm(takeover);
+  const snapshot = await readSwarmSnapshot(takeover);
   const plan = createPlan(snapshot, { discardsAnonymousVolumes: false });
   await importObjects(takeover, snapshot, plan, (spec) => skein.post("/services/create", spec));
   await expectServedBy(swarm);
-  await recordSwarm(takeover, plan, false);
+  await saveSwarmState(takeover, plan, false);
   await runSteps(takeover, getStartSteps(takeover));
 }
 
@@ -149,8 +149,8 @@ it("moves a published port from Swarm's routing mesh to Skein's routing mesh", a
 });
 
 it("returns the port to Swarm's routing mesh", async () => {
-  await recordSkein(takeover);
-  await runSteps(takeover, getBackSteps(takeover));
+  await saveSkeinState(takeover);
+  await runSteps(takeover, getSwitchBackSteps(takeover));
   await expectServedBy(swarm);
 });
 

@@ -38,7 +38,7 @@ test("keeps a container's networks when the client disconnects during `docker st
   expect(endpoint.node.detached).toEqual([]);
 });
 
-test("waits until the leader has committed the container's \"stopped\" report before reserving ports", async () => {
+test('waits until the leader has committed the container\'s "stopped" report before reserving ports', async () => {
   const Networks = { blue: { DriverOpts: { "skein.request": "{}" } } };
   endpoint.engine.replyTo = () => ({ status: 200, value: { Id: "box", Name: "/box", NetworkSettings: { Networks } } });
   const steps: string[] = [];
