@@ -51,8 +51,8 @@ const reservedNames: ReadonlySet<string> = new Set([
 
 /**
  * Returns the network configuration for a task's container. It consists of the networks, in the user's order, and the
- * DNS server. The default route uses the first non-internal network, or the gateway network if all networks are
- * internal. As in Docker, a task with no networks and no published ports uses the engine's default bridge. As in Swarm,
+ * DNS server. The default route uses the first non-internal network, or the gateway network if the task has no such
+ * network. As in Docker, a task with no networks and no published ports uses the engine's default bridge. As in Swarm,
  * networks with built-in engine drivers come first and provide the default route.
  */
 export function getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {

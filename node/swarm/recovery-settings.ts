@@ -45,8 +45,8 @@ export async function prepareSettings(
 }
 
 /**
- * Throws if a flag would change an immutable setting. A setting is immutable if running containers or other nodes
- * depend on it.
+ * Throws if a flag would change an immutable setting. These settings cannot change because running containers and other
+ * nodes depend on them.
  */
 function requireUnchanged<Value>(flag: string, requested: Value | undefined, current: Value): void {
   if (requested === undefined || isSame(requested, current)) return;

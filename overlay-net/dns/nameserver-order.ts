@@ -133,8 +133,8 @@ export class QueryScheduler {
 
   /** Call this once when the query finishes, regardless of the outcome. */
   end(now: number): void {
-    // If no server responded, do not mark any server as slow, because the likely cause is this host's own network
-    // connection.
+    // If no server responded, do not mark any server as slow or unresponsive, because the likely cause is this host's
+    // own network connection.
     if (!this.#attempts.some(({ outcome }) => outcome === "answer" || outcome === "denial")) return;
     for (const { server, sentAt = now, outcome } of this.#attempts) {
       if (outcome === undefined && now - sentAt >= thresholds.lateMs)

@@ -111,7 +111,7 @@ export class AgedCluster {
     );
     const installed = this.#logged(name, "installed a snapshot");
     await this.#stop(name);
-    // The follower must fall more than 500 entries behind, because the Raft log keeps the last 500 entries after a
+    // The follower must fall more than 500 entries behind, because the Raft log keeps the 500 entries that precede a
     // snapshot.
     await this.#churn(600, 10);
     const taken = this.#logged(leader.name, "took a snapshot");

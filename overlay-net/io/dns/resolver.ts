@@ -39,8 +39,8 @@ export interface Listener {
 }
 
 /**
- * The DNS server for this node's tasks. It identifies each client by address, and resolves only the names on that
- * client's networks.
+ * The DNS server for this node's tasks. It identifies each client by address. A client can resolve a cluster name only
+ * if the name is on one of that client's networks.
  */
 export class Resolver {
   readonly #options: ResolverOptions;

@@ -15,8 +15,8 @@ const maxConcurrency = 4;
 /** The debounce delay for adding new tasks to the rules. */
 const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
- * The debounce delay grows by this value for each local container, because each container's rules are written
- * separately. The result is capped at the maximum delay.
+ * The minimum debounce delay is this value multiplied by the number of local containers, because each container's rules
+ * are written separately. The result is capped at the maximum delay.
  */
 const debounceMsPerSandbox = 200;
 /** How long to wait for the Docker Engine to create a container's network namespace after the driver's Join call. */
