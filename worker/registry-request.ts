@@ -62,8 +62,8 @@ function isWellFormedDigest(text: string): boolean {
 }
 
 /**
- * Parses a Range header. The returned `end` offset is exclusive. Returns undefined if the header is malformed or has
- * multiple ranges. The whole blob is then sent, as RFC 9110 allows.
+ * Parses a Range header. The returned `end` offset is exclusive. Returns undefined if the header is missing, is
+ * malformed or has multiple ranges. The whole blob is then sent, as RFC 9110 allows.
  */
 export function parseRange(
   header: string | undefined,

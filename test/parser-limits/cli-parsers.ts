@@ -185,8 +185,8 @@ export const stressCases: readonly StressCase[] = [
   ...toStressCases(argumentParsers, argumentLength),
   ...toStressCases(files, 100_000),
   ...toStressCases(responseParsers, 100_000),
-  // The tests try inputs of up to ten times this length, which is a tenth of the file size limit. Longer inputs would
-  // be too slow: the YAML parser needs seconds for a million repetitions of certain characters.
+  // The tests try inputs of up to ten times this length. The longest input is then a tenth of the file size limit.
+  // Longer inputs would be too slow: the YAML parser needs seconds for a million repetitions of certain characters.
   { name: "a compose file", length: 10_000, parse: (input) => compose(input), expectedError: CliError },
   ...expansionCases,
 ];

@@ -104,8 +104,8 @@ export interface WorkerOptions {
 }
 
 /**
- * How long `docker stop` and similar commands wait for the leader to commit the container's new state. If there is no
- * leader, the commands still succeed after this time.
+ * How long `docker stop` and similar commands wait for the leader to commit the container's new state. The commands
+ * also succeed if there is no leader.
  */
 const reportWaitMs = 3_000;
 

@@ -47,7 +47,7 @@ async function onHost(script: string): Promise<void> {
 }
 
 /**
- * Waits until the container responds on its published port. Then checks that the container can reach another service's
+ * Waits until the container responds on its published port. Then checks that the container can reach its own service's
  * virtual IP by name.
  */
 async function expectServing(name: Name, container: string): Promise<void> {

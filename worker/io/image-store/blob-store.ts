@@ -124,7 +124,7 @@ export class BlobStore {
    * A reader therefore never receives a complete blob with the wrong content. Throws NOT_FOUND or PRECONDITION.
    *
    * If `isBufferReused` is set, all chunks share one buffer, so each chunk is valid only until the next chunk is
-   * requested.
+   * requested. Reading a large blob then does not allocate memory for each chunk.
    */
   async *read(digest: string, { isBufferReused = false } = {}): AsyncGenerator<Buffer> {
     const file = await this.#open(digest);

@@ -45,7 +45,7 @@ export class ImageCleaner {
       try {
         await this.clean();
       } catch (error) {
-        // The error is not fatal, because the cleanup runs again in a minute. Log each distinct error only once.
+        // The error is not fatal, because the cleanup runs again in a minute. Do not log the same error twice in a row.
         const isNewError = getErrorMessage(error) !== lastError && !isEngineError(error, "away");
         lastError = getErrorMessage(error);
         if (isNewError) this.#options.log("warn", "failed to remove unused images", { reason: lastError });
