@@ -60,8 +60,8 @@ export function getSlotVolumes(view: View, service: Service, slot: number, nodeI
 }
 
 /**
- * Whether this slot's task may keep running on its drained node. This is allowed while the node still has volumes that
- * are waiting to be moved.
+ * Whether a task of this slot may start or keep running on its drained node. This is allowed if the slot's volumes are
+ * going to be moved off that node.
  */
 export function staysDuringDrain(service: Service, task: Task, node: Node): boolean {
   if (node.spec.Availability !== "drain" || isImmediateDrain(node) || !hasNodeVolumes(task.spec)) return false;

@@ -40,8 +40,8 @@ export interface RestoredNode {
   readonly Hostname: string;
   readonly WasManager: boolean;
   /**
-   * Whether the restored manager replaces a node from the backup. In that case, the manager has that node's hostname
-   * and inherits its labels.
+   * Whether the restored manager replaces this node. In that case, the manager has this node's hostname and inherits
+   * its labels.
    */
   readonly IsReplaced: boolean;
 }

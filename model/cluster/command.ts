@@ -31,8 +31,8 @@ import type { VolumeInventory } from "./volume.ts";
 
 /*
  * A request to the leader. It comes either from a user through the API, or from a node that is joining or renewing its
- * certificate. The specs in a command are already parsed, but still refer to networks and secrets by name. As in
- * Docker, the server resolves these names to IDs later.
+ * certificate. The specs in a command are already parsed. Wherever Docker resolves network and secret names to IDs on
+ * the server, the specs may still contain the unresolved names.
  */
 
 export type Command = CommandKind & {

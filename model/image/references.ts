@@ -8,7 +8,7 @@ export interface ImageReference {
   readonly service: string;
   /**
    * True if the service's current spec uses the image. False if the image is used only by a previous revision or by a
-   * task that is still running.
+   * task that has not stopped yet.
    */
   readonly isCurrent: boolean;
   /** Set if the image is not in the current spec, but is used by a task that has not stopped yet. */

@@ -10,7 +10,9 @@ export const followLabel = "skein.follow";
 
 const intervalMs = { min: 10_000, max: 7 * 24 * 3_600_000 } as const;
 
-/** Returns the interval between checks of the image tag, or undefined if the `skein.follow` label is not set. */
+/**
+ * Returns the interval between checks of the image tag, or undefined if the `skein.follow` label is missing or invalid.
+ */
 export function parseFollowInterval(labels: Labels): number | undefined {
   const ms = parseDurationMs(labels[followLabel]);
   return ms !== undefined && ms >= intervalMs.min && ms <= intervalMs.max ? ms : undefined;

@@ -2,7 +2,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
 
 /*
- * A channel is an authenticated byte stream from a node or manager to a named handler on another node. Workers have no
+ * A channel is an authenticated byte stream from a node or manager to a named handler on a target node. Workers have no
  * listening port, so both ends connect to the leader, and the leader relays the data.
  */
 

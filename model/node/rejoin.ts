@@ -19,7 +19,10 @@ export function findNodesByHostname(nodes: Iterable<Node>, hostname: string): re
   return candidates.filter((node) => !candidates.some((other) => isRejoinOf(other, node)));
 }
 
-/** Returns the node entries that are outdated because their host has rejoined under a new node ID. */
+/**
+ * Returns the node entries that are outdated because their hostname now refers to a different entry, for example after
+ * the host has rejoined under a new node ID.
+ */
 export function findSupersededNodes(nodes: Iterable<Node>): ReadonlySet<Node> {
   const groups = [...Map.groupBy(nodes, getHostname)].filter(
     ([name, nodesWithHostname]) => name !== "" && nodesWithHostname.length > 1,

@@ -13,7 +13,7 @@ import type { Value } from "./value.ts";
 export type ExpandableTask = TemplateTask & Pick<TaskItem, "spec" | "genericResources">;
 /** Expands one string. The first argument names the field in errors. */
 type Expander = (field: string, text: string) => string;
-/** Returns the value of a secret. `field` is the name of the environment variable that uses the secret. */
+/** Returns the value of a secret. `field` identifies the environment variable that uses it, such as "Env TOKEN". */
 export type SecretReader = (secret: SecretReference, field: string) => string;
 
 /**

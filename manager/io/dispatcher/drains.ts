@@ -28,10 +28,7 @@ interface PendingDrain {
 
 /** How often to check for timeouts and for nodes that have reconnected or gone down. */
 const retryMs = 250;
-/**
- * The maximum number of tasks in one drain request. When this limit is reached, no further drains are added to the
- * request.
- */
+/** No more drains are added to a request once it contains this many tasks. The last drain may exceed the limit. */
 const tasksPerRequest = 2_000;
 
 /**

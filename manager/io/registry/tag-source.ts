@@ -40,8 +40,8 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
   const owner = current && getImageOwner(current, stack);
   if (owner === undefined || owner.source !== undefined) return undefined;
   const tag = normalizeTag(spec.TaskTemplate.ContainerSpec.Image);
-  // Use a tag that belongs to no stack only if the tag was explicitly shared with this stack. A deployer can put any
-  // name in front of a digest, and that must not give the deployer access to another image.
+  // Use a tag that belongs to no stack only if this stack deployed the current image while the image had that tag. A
+  // deployer can put any name in front of a digest, and that must not give the deployer access to another image.
   const shared = owner.sharedTags?.includes(tag) === true ? resolveStoredTag(view, "", tag) : undefined;
   const image = resolveStoredTag(view, stack, tag) ?? shared;
   if (image === undefined) {

@@ -23,8 +23,8 @@ export function move(
   evaluations: readonly TaskEvaluation[],
   context: ReconcileContext,
 ): MoveResult | undefined {
-  // Include tasks marked `away`, because they may still be running. Their node was down and has not reported their
-  // status since it returned.
+  // Include tasks marked `away`, because they may still be running. Their node went down and has not reported their
+  // status since then.
   const displacedTasks = evaluations
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
     .map(({ task }) => task);

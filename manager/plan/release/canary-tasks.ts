@@ -18,8 +18,9 @@ import { setPhase, setStatus } from "./status.ts";
  */
 
 /**
- * Handles canary tasks after the canary phase has ended. If the update was promoted, the tasks become replicas.
- * Otherwise they are stopped.
+ * Handles the canary tasks that no waiting update needs. If their update was promoted, the running tasks become
+ * replicas. All other such tasks are stopped, for example because the canary failed, the spec changed again, or the
+ * service was stopped.
  */
 export function promoteOrStopCanaries(tasks: readonly Task[], service: Service): readonly Action[] {
   const { state = "", hold } = service.updateStatus ?? {};
