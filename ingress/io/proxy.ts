@@ -48,7 +48,7 @@ export class IngressProxy {
    */
   #countersBeforeReload: ReadonlyMap<string, RouteCounters> = new Map();
   /**
-   * The most recently read counters. A reload copies them to `#earlierCounters`, so they are preserved even if the
+   * The most recently read counters. A reload copies them to `#countersBeforeReload`, so they are preserved even if the
    * worker has died.
    */
   #latestCounters: ReadonlyMap<string, RouteCounters> = new Map();

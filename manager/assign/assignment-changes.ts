@@ -245,7 +245,7 @@ function serviceFingerprint(service: Service | undefined): string {
 
 /**
  * Returns a fingerprint of the service's registry credentials. The fingerprint also covers the credentials of the
- * previous spec while an update waits for its release command or canary. The existing replicas still use those
+ * previous spec while an update waits for its release command or canary. The existing replicas may still use those
  * credentials during that time.
  */
 function authFingerprint(service: Service | undefined): string | undefined {

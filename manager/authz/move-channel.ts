@@ -4,8 +4,8 @@ import { isMoveActive } from "../../model/volume/move.ts";
 import type { DataRequest } from "../../model/volume/move-protocol.ts";
 
 /**
- * Authorizes the data transfer of a volume move. The sender, the receiver and the volumes must all match an active
- * move.
+ * Authorizes the data transfer of a volume move. Only the source of an active move may send data, only to that move's
+ * destination, and only for that move's volumes.
  */
 export const authorizeMoveData: ChannelAuthorizer = (view, { from, to, body }) => {
   const request: Partial<Record<keyof DataRequest, unknown>> = typeof body === "object" && body !== null ? body : {};

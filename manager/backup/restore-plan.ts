@@ -152,7 +152,7 @@ function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefi
 
 /** Checks whether a replica whose data is unavailable can be restored to this node. Returns the reason if it cannot. */
 export function findNodeObstacle(view: View, replica: Replica, node: Node): string | undefined {
-  // Reject only nodes that are down. Right after a leader change, every node's state is "unknown", and that must not
+  // Do not require the state "ready". Right after a leader change, every node's state is "unknown", and that must not
   // fail the restore.
   if (node.status.state === "down") return "it is down";
   if (node.spec.Availability !== "active") return `its availability is ${node.spec.Availability}`;

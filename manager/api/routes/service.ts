@@ -102,8 +102,8 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
       registryAuthFrom,
       rollback,
       ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
-      // Retry a failed release command or canary only if the client sent one of these registry auth fields. `service
-      // scale` sends neither field, so scaling never runs the release command.
+      // Request a retry of a failed release command or canary if the client sent one of these registry auth fields.
+      // `service scale` sends neither field, so scaling never runs the release command.
       ...(updateStatus?.hold !== undefined && {
         retriesHold: call.query.has("registryAuthFrom") || "x-registry-auth" in call.headers,
       }),

@@ -14,8 +14,8 @@ import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";
 
 /**
- * How long a node may hold a poll open. This is also the interval at which the progress of a manually started backup is
- * stored.
+ * How long a node may hold a poll open. This is also the interval at which the progress of a manually started run, such
+ * as a backup or restore, is stored.
  */
 const pollWaitMs = 2_000;
 const pollDelayMs = 250;
@@ -106,7 +106,7 @@ class StepPoller {
   }
 
   /**
-   * Whether to store the job's progress. The progress of a scheduled backup is not stored, because no client is waiting
+   * Whether to store the job's progress. The progress of a scheduled run is not stored, because no client is waiting
    * for it and each update costs a Raft entry.
    */
   #shouldStoreProgress({ state, message }: JobReport): boolean {

@@ -47,8 +47,8 @@ export function recordChange(
 const repeatIntervalMs = 3_600_000;
 
 /**
- * Whether the same action was recorded recently. Repeated actions are not recorded again. A client can open thousands
- * of port-forward connections, and recording them all would push other entries out of the audit log.
+ * Whether the same action was recorded recently. A repeated port forward is not recorded again. A client can open
+ * thousands of port-forward connections, and recording them all would push other entries out of the audit log.
  */
 function wasRecordedRecently(draft: Draft, { by, from, asked, details }: AuditedChange, now: Instant): boolean {
   const isSame = (other: AuditedChange): boolean =>

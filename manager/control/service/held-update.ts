@@ -31,8 +31,8 @@ import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 
 /*
- * User commands for updates that are on hold. Such an update leaves the replicas unchanged until its release command
- * has succeeded or its canary tasks are promoted. See model/release/hold.ts.
+ * User commands for updates that are on hold. Such an update leaves the replicas unchanged while it waits for its
+ * release command, or for the promotion of its canary tasks. See model/release/hold.ts.
  */
 
 /**
@@ -47,7 +47,10 @@ export function getInitialUpdateStatus(draft: Draft, spec: ServiceSpec, now: Ins
 
 interface UpdateOptions {
   readonly now: Instant;
-  /** True if the user submitted the same spec again in order to retry a failed release command or canary. */
+  /**
+   * Whether the user requested this spec again, for example with a stack deploy. If so, a failed release command or
+   * canary is retried.
+   */
   readonly isRetry: boolean;
 }
 
@@ -131,7 +134,7 @@ export function getRetryStatus(
 
 /**
  * Rejects a forced restart while an update is on hold. A restart would replace the old tasks, but those tasks must keep
- * running until the update is promoted.
+ * running for as long as the update is on hold.
  */
 function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
   const { ForceUpdate } = spec.TaskTemplate;
