@@ -36,8 +36,9 @@ interface SharedLogin {
 const maxSessionsPerLogin = 8;
 
 /**
- * Runs commands on one host with the system's ssh client. All commands share one login. The login is opened on first
- * use, and is reopened if the connection is lost. An idle connection does not prevent the CLI from exiting.
+ * Runs commands on one host with the system's ssh client. Up to `maxSessionsPerLogin` concurrent commands share one
+ * login. A login is opened on first use, and is reopened if the connection is lost. An idle connection does not prevent
+ * the CLI from exiting.
  */
 export class SshConnection {
   readonly address: SshAddress;

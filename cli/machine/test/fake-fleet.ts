@@ -68,7 +68,7 @@ export class FakeFleet {
 
   /**
    * Names that start with "m" are managers, and m1 is the leader. Names that start with "w" are workers. All other
-   * servers are not in the cluster.
+   * servers do not have Skein installed.
    */
   constructor(names: string) {
     this.servers = names.split(" ").map((name, index) => {
