@@ -31,7 +31,8 @@ export function isBuildOutdated(root: string): boolean {
 function hasChangedSince(path: string, time: number): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return false;
-  if (stats.mtimeMs > time) return true;
+  // The build's timestamp has a precision of one millisecond, while the timestamps of source files are more precise.
+  if (Math.floor(stats.mtimeMs) > Math.round(time)) return true;
   return stats.isDirectory() && readdirSync(path).some((name) => hasChangedSince(join(path, name), time));
 }
 
