@@ -28,7 +28,7 @@ export function rebalance(input: {
   const requirements = buildRequirements(group, { liveOn: (id) => counts.get(id) ?? 0 });
   const hostBins = [...filterEligibleHosts(requirements, input.hosts)]
     .sort(byLoad)
-    .map((host, rank) => toHostBin(host, { ask: requirements, rank, failures }));
+    .map((host, rank) => toNodeCapacityBin(host, { ask: requirements, rank, failures }));
   const tree = buildTree(getLabels(group.spec.Placement?.Preferences ?? []), hostBins, 0);
   const targets = distributeEvenly(tree, tree.count);
   const changes = hostBins.map((place) => ({ place, by: (targets.get(place) ?? 0) - place.count }));
@@ -62,7 +62,7 @@ function byLoad(left: Host, right: Host): number {
   return left.load.wanted - right.load.wanted || (left.node.id < right.node.id ? -1 : 1);
 }
 
-function toHostBin(
+function toNodeCapacityBin(
   host: Host,
   { ask: requirements, rank, failures }: { ask: Requirements; rank: number; failures: ReadonlyMap<NodeId, number> },
 ): HostBin {

@@ -128,7 +128,7 @@ async function buildImage(
     const architecture = platform?.split("/")[1] ?? image.Architecture;
     if (image.Architecture !== architecture) {
       throw new CliError(
-        `failed to build ${subject}: Docker built the image for ${image.Architecture}; install Docker Buildx, and use a base image that exists for ${platform}`,
+        `failed to build ${subject}: Docker built it for the wrong architecture (${image.Architecture}); install Docker Buildx, and use a base image that exists for ${platform}`,
       );
     }
     images.push(image);

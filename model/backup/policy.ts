@@ -52,7 +52,7 @@ export const defaultMaxDowntimeMs = 5 * minuteMs;
  * The upper limit for durations in backup labels. Nodes use these durations in timers, and a timer overflows above 24
  * days.
  */
-const durationMsMax = 7 * 24 * hourMs;
+const maxDurationMs = 7 * 24 * hourMs;
 /**
  * The replica count is limited because each replica has its own backup runs, which take up space in the cluster state.
  */
@@ -85,8 +85,8 @@ export function parseBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
     target,
     ...parseCommands(labels),
     sources: parseSources(spec),
-    maxDowntimeMs: parseDuration(labels, backupLabel.maxDowntime, durationMsMax) ?? defaultMaxDowntimeMs,
-    timeoutMs: parseDuration(labels, backupLabel.timeout, durationMsMax) ?? defaultRunTimeoutMs,
+    maxDowntimeMs: parseDuration(labels, backupLabel.maxDowntime, maxDurationMs) ?? defaultMaxDowntimeMs,
+    timeoutMs: parseDuration(labels, backupLabel.timeout, maxDurationMs) ?? defaultRunTimeoutMs,
     ...(schedule && { schedule }),
     ...(verify && { verify }),
     ...(keep !== undefined && { keep: parseRetention(keep, `label ${backupLabel.keep}`) }),

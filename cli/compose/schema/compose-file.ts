@@ -153,7 +153,7 @@ const pullPolicy: Parser<string | undefined> = (value, location) => {
   // Accept "build" without a warning, because a service with a build section is built on every deploy anyway.
   if (policy === "build") return undefined;
   if (!/^(?:|never|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
-    fail(location, `must be always or missing, not "${policy}"`);
+    fail(location, `must be "always" or "missing", not "${policy}"`);
   }
   const explanation =
     'each node resolves an image tag once per version of the service, or on every task start if the policy is "always"';

@@ -52,7 +52,7 @@ export const networkMode: Parser<string | undefined> = (value, location) => {
   if (mode === "" || mode === "default") return undefined;
   const [kind] = mode.split(":");
   if (kind !== "service" && kind !== "container") {
-    return fail(location, `must be host or none, not "${mode}": list other networks under networks`);
+    return fail(location, `must be "host" or "none", not "${mode}": list other networks under the "networks" key`);
   }
   const reason = "a task cannot share the network namespace of another task, which may run on another node";
   return fail(

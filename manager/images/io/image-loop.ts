@@ -93,7 +93,7 @@ export class ImageLoop {
   async #runPass(): Promise<void> {
     const { log, signal } = this.#port;
     try {
-      await this.#place();
+      await this.#updateBlobPlacement();
       if (this.#isCollectionDue) await this.#collect();
       if (!signal.aborted) this.#collectionTimer ??= setTimeout(() => this.#onCollectionDue(), collectIntervalMs);
     } catch (error) {
@@ -113,7 +113,7 @@ export class ImageLoop {
    * Updates the placement of images if needed. The submitted command recomputes the placement from the latest state, so
    * it cannot overwrite a concurrent push or removal.
    */
-  async #place(): Promise<void> {
+  async #updateBlobPlacement(): Promise<void> {
     const { view, leaderId, submit, signal } = this.#port;
     this.#targets = new Set([...view().images()].flatMap(({ targets }) => targets));
     for (const nodeId of this.#targets) this.#startPoll(nodeId);

@@ -64,13 +64,13 @@ export function reconcileGlobalJob(input: JobInput): JobResult {
   const result = mergeResults([reconcileJobSlots(input, keptSlots), { actions, wakeAt: never }]);
   // A job run does not wait for nodes that have failed. If such a node returns and its task is still running, the task
   // continues.
-  const requiredSlots = keptSlots.filter(({ nodeId }) => isNodeExpected(eligibleNodes.get(nodeId ?? ""), input));
+  const requiredSlots = keptSlots.filter(({ nodeId }) => isNodeStillRetained(eligibleNodes.get(nodeId ?? ""), input));
   return requiredSlots.length === 0 || startActions.length > 0
     ? result
     : { ...result, ...getRunOutcome(requiredSlots) };
 }
 
-function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boolean {
+function isNodeStillRetained(node: Node | undefined, { service, now }: JobInput): boolean {
   return node !== undefined && isNodeRetained(service, node, now);
 }
 

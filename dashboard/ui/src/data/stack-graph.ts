@@ -63,7 +63,7 @@ export function buildStackGraph(
 }
 
 /** Sorts services breadth-first by shared networks, starting from the services with published ports. */
-export function sortFromPublishedPorts(rows: readonly ServiceRow[]): readonly ServiceRow[] {
+export function sortByDistanceFromPublishedPorts(rows: readonly ServiceRow[]): readonly ServiceRow[] {
   const reachedRows = new Set(rows.filter(({ service }) => service.ports.length > 0));
   // Set iteration also visits the items added during the loop.
   for (const { service } of reachedRows) {

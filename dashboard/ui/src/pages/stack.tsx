@@ -19,7 +19,7 @@ import { getServiceRows, getStackNames, type ServiceRow } from "../data/derive.t
 import { useCluster } from "../data/live.ts";
 import { getStackPath } from "../data/navigation.ts";
 import { usePermission } from "../data/permission.ts";
-import { sortFromPublishedPorts } from "../data/stack-graph.ts";
+import { sortByDistanceFromPublishedPorts } from "../data/stack-graph.ts";
 import { useOperation } from "../data/use-operation.ts";
 
 /** The first tab has the path "map", so that existing links keep working. */
@@ -94,7 +94,7 @@ function StackServices({ name, rows }: { readonly name: string; readonly rows: r
         />
       </Card>
       <ServiceTable rows={rows} isOneStack />
-      <StackMap stack={name} rows={sortFromPublishedPorts(rows)} />
+      <StackMap stack={name} rows={sortByDistanceFromPublishedPorts(rows)} />
     </>
   );
 }

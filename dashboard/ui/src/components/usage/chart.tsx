@@ -20,13 +20,13 @@ export interface Threshold {
 const thresholdColors = { Capacity: "soft", Limit: "bad", Reservation: "second" } as const;
 
 const powersOfTwo = Array.from({ length: 56 }, (_, power) => 2 ** power);
-const fractionTicks = [0.001, 0.01, 0.1, 1, 10, 100, 1_000].flatMap((item) => [item, item * 2, item * 5]);
+const decimalTickSteps = [0.001, 0.01, 0.1, 1, 10, 100, 1_000].flatMap((item) => [item, item * 2, item * 5]);
 /**
  * The formatting and scale of each unit. `least` is the smallest allowed maximum of the y-axis. It keeps tiny values
  * from filling the chart.
  */
 const units = {
-  cores: { text: formatPercent, least: 0.01, ticks: fractionTicks },
+  cores: { text: formatPercent, least: 0.01, ticks: decimalTickSteps },
   bytes: { text: formatBytes, least: 2 ** 20, ticks: powersOfTwo },
   rate: { text: (count: number) => `${formatBytes(count)}/s`, least: 1_024, ticks: powersOfTwo },
 };

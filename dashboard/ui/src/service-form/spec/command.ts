@@ -190,7 +190,7 @@ function formatFile({ name, File: { Name, UID, GID, Mode } }: FileReference): st
 }
 
 function formatMount({ BindOptions: bind, VolumeOptions: volume, TmpfsOptions: tmpfs, ...mount }: Mount): string {
-  const recursion =
+  const bindRecursiveOption =
     (bind?.NonRecursive && "disabled") ||
     (bind?.ReadOnlyNonRecursive && "writable") ||
     (bind?.ReadOnlyForceRecursive && "readonly");
@@ -201,7 +201,7 @@ function formatMount({ BindOptions: bind, VolumeOptions: volume, TmpfsOptions: t
     ["readonly", mount.ReadOnly],
     ["consistency", mount.Consistency],
     ["bind-propagation", bind?.Propagation],
-    ["bind-recursive", recursion],
+    ["bind-recursive", bindRecursiveOption],
     ["bind-create-src", bind?.CreateMountpoint],
     ["volume-nocopy", volume?.NoCopy],
     ["volume-subpath", volume?.Subpath],
