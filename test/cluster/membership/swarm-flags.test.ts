@@ -106,6 +106,7 @@ const flags: Readonly<Record<string, FlagCase>> = {
   encrypt: { ...swarmField("false", ["Spec", "Labels", "skein.encrypt"], "false"), ...keepsEncryption },
   "encryption-port": { ...swarmField("4800", ["Spec", "Labels", "skein.encryption-port"], "4800"), ...keepsEncryption },
   "image-cache": swarmField("false", ["Spec", "Labels", "skein.image-cache"], "false"),
+  name: swarmField("production", ["Spec", "Labels", "skein.name"], "production"),
   "rotate-encryption-keys": swarmField(undefined, ["Spec", "Labels", "skein.encryption-generation"], "1"),
 };
 /**

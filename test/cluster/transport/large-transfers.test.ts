@@ -295,9 +295,10 @@ test("multi-byte characters stay intact when the engine splits a long log line",
   await serveLog(Array.from({ length: 10 }, (_, at) => bytes.subarray(at * 16_384, (at + 1) * 16_384)));
   expect(digest((await cli("service", "logs", "--raw", "web")).stdout)).toBe(digest(bytes));
   await openDashboard();
-  const { followLogs } = await importFromDashboard("log-stream.ts");
+  const { readLogs } = await importFromDashboard("log-stream.ts");
+  const query = { path: "/services/web", stream: "all", follow: true, tail: 500 };
   let output = "";
-  for await (const lines of followLogs("/services/web", AbortSignal.timeout(20_000))) {
+  for await (const lines of readLogs(query, AbortSignal.timeout(20_000))) {
     for (const part of lines) output += part.text;
     if (output.length >= line.length) break;
   }
