@@ -102,7 +102,7 @@ export interface LiveTask {
   readonly desired: DesiredState;
   readonly at: Instant;
   readonly error?: string | undefined;
-  /** The task's node is down, so the task's state is unknown. */
+  /** True if the task's node is down, in which case the task's state is unknown. */
   readonly isAway: boolean;
 }
 

@@ -97,8 +97,8 @@ export interface Task extends Meta {
     readonly Network: AttachedNetwork;
     readonly Addresses?: readonly string[];
     /**
-     * Skein extension. IPv6 addresses are not included in `Addresses`, because reverse proxies connect to every address
-     * in that list.
+     * The IPv6 addresses. They are listed separately because reverse proxies connect to every address in `Addresses`.
+     * Skein extension.
      */
     readonly IPv6Addresses?: readonly string[];
   }[];
@@ -376,8 +376,8 @@ export interface Outage {
   /** The other managers that currently do not count towards quorum, each with the reason. */
   readonly UnhealthyManagers?: readonly string[];
   /**
-   * Set if the leader simulated a drain. Older leaders always simulate a node failure, even if the request asks for a
-   * drain.
+   * Set if the leader simulated a drain. A leader that runs an older version always simulates a node failure, even if
+   * the request asks for a drain.
    */
   readonly Drain?: true;
   readonly Services: readonly ServiceOutage[];

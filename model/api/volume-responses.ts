@@ -58,7 +58,7 @@ export interface ServiceMove {
   readonly StoppedAt?: string;
   readonly EndedAt?: string;
   readonly Error?: string;
-  /** Present from the time the source node has measured the volumes until the move ends. Sizes are in bytes. */
+  /** Present after the source node has measured the volumes, and removed when the move ends. Sizes are in bytes. */
   readonly Progress?: {
     readonly Size: number;
     /** The number of the current copy pass. It is 0 while the target node is being prepared. */

@@ -51,8 +51,8 @@ export interface BackupStatus {
   readonly Volumes?: readonly string[];
   readonly NextRunAt?: string;
   /**
-   * The time of the last successful backup. If the service has several replicas, the replica with the oldest backup
-   * determines this time.
+   * The time of the last successful backup. If the service has several replicas, this is the earliest such time among
+   * them.
    */
   readonly LastGoodAt?: string;
   readonly LastVerifiedAt?: string;

@@ -166,7 +166,10 @@ export interface JobReport {
   /** The bytes that were added to the repository. */
   readonly addedBytes?: number;
   readonly pausedMs?: number;
-  /** The snapshots that a `volumes`, `dump` or `state` job has stored, one for each volume. Each ID has 8 to 64 digits. */
+  /**
+   * The IDs of the snapshots that a `volumes`, `dump` or `state` job has stored. There is one snapshot for each volume,
+   * and each ID has 8 to 64 digits.
+   */
   readonly snapshotIds?: readonly string[];
   /** The volumes in which an `install` job has saved the data from before the restore. */
   readonly previousVolumes?: readonly string[];

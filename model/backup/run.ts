@@ -90,8 +90,8 @@ export interface BackupSchedule {
 
 export interface SlotStatus {
   /**
-   * The time when backups were first required for the replica. Until a backup succeeds, the alert for outdated backups
-   * measures the age from this time.
+   * The time when backups were first required for the replica. If no backup has succeeded yet, the alert for outdated
+   * backups uses this time instead.
    */
   readonly since: Instant;
   readonly lastGoodAt?: Instant;

@@ -112,7 +112,8 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
 }
 
 /**
- * If a backup's timestamp is more than this far in the future, the leader's clock was wrong when the backup was made.
+ * How far in the future a backup's timestamp may be. A later timestamp means that the leader's clock was wrong when the
+ * backup was made.
  */
 const clockToleranceMs = 10 * 60_000;
 

@@ -28,8 +28,8 @@ export interface RestoreResult {
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
   /**
-   * Whether a manager in the backup had the same address as the restored manager. If so, the other nodes reconnect
-   * automatically.
+   * Whether the restored manager has the same address as one of the managers in the backup. If so, the other nodes
+   * reconnect automatically.
    */
   readonly IsKnownAddress: boolean;
   readonly OtherNodes: readonly RestoredNode[];

@@ -30,8 +30,8 @@ export interface Cluster {
   readonly meshPool: string;
   readonly encryption?: ClusterEncryption;
   /**
-   * Set when the certificate lifetime is shortened. The value is the expiry time of the last certificate that was
-   * issued with the old, longer lifetime.
+   * Set when the certificate lifetime is shortened. By this time, all certificates that were issued with the previous,
+   * longer lifetime will have expired.
    */
   readonly olderCertificatesUntil?: Instant;
   /**
@@ -40,9 +40,9 @@ export interface Cluster {
    */
   readonly unlockKeys?: readonly string[];
   /**
-   * The newest unlock key that was shown to a user. Managers encrypt their state only with a key that a user has seen,
-   * because otherwise nobody could unlock the managers after a power failure. The value is empty after autolock is
-   * disabled.
+   * The newest unlock key that was shown to a user. Managers start to encrypt their state with a key only after it has
+   * been shown. Otherwise, a power failure could leave them locked with a key that no user has. The value is empty
+   * after autolock is disabled.
    */
   readonly toldUnlockKey?: string;
   /**
@@ -74,8 +74,8 @@ export interface RootCa {
 
 export interface NextRoot extends RootCa {
   /**
-   * The new root CA's certificate, cross-signed by the current root CA. Nodes and clients that trust only the current
-   * root CA need this certificate.
+   * The new root CA's certificate, cross-signed by the current root CA. It is needed by nodes and clients that do not
+   * trust the new root CA yet.
    */
   readonly crossSigned: string;
 }
@@ -120,7 +120,7 @@ export interface ExternalCa {
   readonly URL: string;
   readonly Options?: Labels;
   /**
-   * The root certificate under which the external CA issues certificates. Defaults to the swarm's current root
+   * The root CA certificate that the external CA's certificates chain to. Defaults to the swarm's current root
    * certificate.
    */
   readonly CACert?: string;

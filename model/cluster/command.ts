@@ -31,8 +31,8 @@ import type { VolumeInventory } from "./volume.ts";
 
 /*
  * A request to the leader. It comes either from a user through the API, or from a node that is joining or renewing its
- * certificate. The specs in a command are already parsed. Wherever Docker resolves network and secret names to IDs on
- * the server, the specs may still contain the unresolved names.
+ * certificate. The specs in a command are already parsed. They may still refer to networks and secrets by name in the
+ * fields where Docker resolves names on the server.
  */
 
 export type Command = CommandKind & {
@@ -70,8 +70,8 @@ type CommandKind =
       /** See `createService`. */
       readonly storedImage?: string;
       /**
-       * If true, a failed release command or canary is retried even though the spec is unchanged. Deploying a compose
-       * file always retries them.
+       * If true, a failed release command or canary update is retried even if the spec is unchanged. Deploying a
+       * compose file always triggers this retry.
        */
       readonly retriesHold?: boolean;
     }
@@ -122,9 +122,9 @@ type CommandKind =
       readonly nodeId: NodeId;
       /** The container's networks in order, each with the container's DNS aliases on that network. */
       readonly networks: readonly NetworkAttachmentConfig[];
-      /** Only older nodes send this field. On those nodes, a stopped container keeps its ports reserved. */
+      /** Sent only by nodes that run an older version. On such a node, a stopped container keeps its ports reserved. */
       readonly ports: readonly PortConfig[];
-      /** Newer nodes send this field instead of `ports`. */
+      /** Nodes that run a newer version send this field instead of `ports`. */
       readonly bindings?: readonly PortBinding[];
       /**
        * "start": the container is about to start. "stopped": the container is not running, so the check for conflicts
@@ -161,8 +161,8 @@ type CommandKind =
     }
   | {
       /**
-       * Marks offline nodes as having completed the CA rotation. They get a certificate from the current root CA when
-       * they reconnect.
+       * Marks offline nodes as having completed the CA rotation. They get a new certificate from the current root CA
+       * when they reconnect.
        */
       readonly kind: "expectOnRoot";
       readonly nodes: readonly NodeId[];
@@ -216,7 +216,7 @@ type CommandKind =
   | { readonly kind: "createJoinToken"; readonly role: Role; readonly labels: Labels; readonly lifetimeMs?: number }
   /** Authorizes a forwarded connection and adds it to the audit log. Changes nothing else. */
   | { readonly kind: "forwardPort"; readonly id: ServiceId; readonly taskId: TaskId; readonly port: number }
-  /** Adds a backup to the audit log. Changes nothing else. */
+  /** Records in the audit log that a backup was taken. Changes nothing else. */
   | { readonly kind: "noteBackup"; readonly recipients: readonly string[] }
   /** Applied to the cluster state from a backup before the restored manager starts. */
   | {

@@ -32,8 +32,8 @@ export interface Volume extends ReportedVolume {
    */
   readonly isChosen?: boolean;
   /**
-   * Set if a volume move or a restore has replaced this copy of the volume, or if a move is still writing the copy.
-   * `isStale` is then set too. Tasks that mount the volume are not placed on this node.
+   * Set if a volume move or a restore has replaced this copy of the volume, or if a move is still writing to it. In
+   * both cases, `isStale` is also set, and tasks that mount the volume are not placed on this node.
    */
   readonly supersededAt?: Instant;
   /**
@@ -61,8 +61,8 @@ export function clearAbandonmentFields(copy: Volume): Volume {
 }
 
 /**
- * Returns the fields that mark a volume copy as abandoned. `reservedBy` is omitted, because a reservation applies to a
- * specific node ID.
+ * Returns the fields that mark a volume copy as abandoned. `reservedBy` is left out, because a reservation is valid
+ * only for the node ID that it was made for.
  */
 export function getAbandonmentFields({ isStale, supersededAt, expiresAt, fingerprint }: Volume): Partial<Volume> {
   return {

@@ -19,7 +19,7 @@ export interface SiteCertificate {
   /** The ACME order that is in progress. After a leader change, the new leader continues this order. */
   readonly order?: PendingOrder;
   /**
-   * The requests from the last week that count against the CA's rate limits. Each request is recorded in the cluster
+   * The requests in the past week that count towards the CA's rate limits. Each request is recorded in the cluster
    * state before it is sent.
    */
   readonly attempts?: readonly Attempt[];
@@ -38,8 +38,8 @@ export interface PendingOrder {
   /** The private key of the future certificate, in PEM format. It is never returned by the API. */
   readonly key: string;
   /**
-   * The URL of the ACME order. It is absent until the CA's response has been stored, so the order may exist at the CA
-   * even if this field is absent.
+   * The URL of the ACME order. It is set once the CA's response has been stored. The order may already exist at the CA
+   * before then.
    */
   readonly url?: string;
   /** The kinds of attempts that are already recorded for this order. */
@@ -48,7 +48,7 @@ export interface PendingOrder {
 
 /**
  * The kinds of rate-limited requests. A "validation" attempt is removed from the list when it succeeds. A "renewal" is
- * a request for a name that already received a certificate from this CA.
+ * a request for a hostname for which this CA has already issued a certificate.
  */
 export type AttemptKind = "order" | "validation" | "issuance" | "renewal";
 

@@ -97,7 +97,7 @@ export interface AcmeAccount {
   /** The private key in PEM format. */
   readonly key: string;
   /**
-   * The JWK thumbprint (RFC 7638) of the account key. The thumbprint is not secret. It is all that a node needs to
+   * The JWK thumbprint (RFC 7638) of the account key. The thumbprint is not secret. A node needs only the thumbprint to
    * respond to HTTP-01 challenges.
    */
   readonly thumbprint: string;

@@ -24,9 +24,9 @@ export function listRequiredCertificates(
 
 /**
  * Returns the certificate to use for one host of a route, or undefined if Skein does not issue certificates for the
- * route. `routes` lists all routes of the service. If one of these routes has a matching wildcard, the function prefers
- * the wildcard certificate. It returns the host's own certificate instead if the wildcard certificate cannot be
- * ordered, or if only the host's certificate has been issued so far.
+ * route. `routes` lists all routes of the service. If one of them has a wildcard that covers the host, the wildcard
+ * certificate is preferred. The host's own certificate is used instead in two cases: the wildcard certificate cannot be
+ * ordered, or only the host's certificate has been issued so far.
  */
 export function findRequiredCertificate(
   view: CertificateView,

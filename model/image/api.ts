@@ -81,8 +81,8 @@ export interface ImageSummary {
 export interface RemoveImageResponse {
   readonly Untagged: readonly string[];
   /**
-   * The digest of the deleted image. Absent if the image was kept because another tag or a service's history still
-   * refers to it.
+   * The digest of the deleted image. Absent if the image was kept, which happens if another tag or a service's history
+   * still refers to it.
    */
   readonly Deleted?: string;
 }

@@ -10,8 +10,8 @@ export type ImageCommand =
   | { readonly kind: "discardLayers"; readonly stack: string; readonly diffIds: readonly string[] }
   | {
       /**
-       * Adds an untagged image. The leader then has the image's blobs copied from the `seeds` nodes to the nodes that
-       * must store the image.
+       * Adds an untagged image. The leader then arranges for the image's blobs to be copied from the nodes in `seeds`
+       * to the nodes that must store the image.
        */
       readonly kind: "stageImage";
       readonly stack: string;

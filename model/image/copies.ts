@@ -7,8 +7,8 @@ import type { StoredImage } from "./image.ts";
 export const copyCount = 2;
 
 /**
- * Whether the images on this node can be counted as available copies. This is also true in the `unknown` state. All
- * nodes are briefly in that state after a leader change, and a leader change must not trigger image transfers.
+ * Whether the images on this node are considered available. A node in the `unknown` state qualifies, because all nodes
+ * are briefly in that state after a leader change, and a leader change must not trigger image transfers.
  */
 export function isImageStoreAvailable(node: Node | undefined): boolean {
   return (

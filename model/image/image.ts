@@ -29,7 +29,7 @@ export interface StoredImage extends ImageContent {
    * replaces it as a target.
    */
   readonly failures?: readonly CopyFailure[];
-  /** Set if none of the users who pushed the image is allowed to deploy privileged services. */
+  /** Set if the image was pushed only by users who may not deploy privileged services. */
   readonly isUnprivileged?: true;
 }
 
@@ -72,13 +72,13 @@ export interface ImageOwner {
   /** Normalized names, such as "app:v2". */
   readonly tags: readonly string[];
   /**
-   * The last time that the stack pushed the image, started using the image, or moved one of the image's tags to another
-   * image.
+   * The time of the stack's latest activity on the image: pushing it, starting to use it, or moving one of its tags to
+   * another image.
    */
   readonly at: Instant;
   /**
-   * The shared tags that this stack's services used to deploy the image. A shared tag is a tag that belongs to no
-   * stack. The services are allowed to track these tags with `skein.follow`.
+   * The shared tags (tags that belong to no stack) through which this stack's services have deployed the image. The
+   * services are allowed to track these tags with `skein.follow`.
    */
   readonly sharedTags?: readonly string[];
   /**

@@ -17,7 +17,7 @@ export const imageLimits = {
 export const unusedImageGraceMs = 3_600_000;
 
 /**
- * How long the layers of an incomplete push are kept. The first layer must still exist when a push over a slow link
- * finishes.
+ * How long the layers of an incomplete push are kept. The period is long so that the first layer does not expire before
+ * a slow push has finished.
  */
 export const uploadGraceMs = 6 * 3_600_000;

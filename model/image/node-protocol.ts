@@ -26,8 +26,8 @@ export interface ImageCopy {
   /** `complete`: every blob is verified and flushed to disk. `failed`: the last attempt failed, and the node retries. */
   readonly state: "complete" | "fetching" | "failed";
   /**
-   * The number of blobs that the node has. Set if the state is `complete`. The count reveals an outdated report,
-   * because a cached image gains blobs when a platform is added to it.
+   * The number of blobs that the node has. Set if the state is `complete`. The count is used to detect an outdated
+   * report, because a cached image gets more blobs when a platform is added.
    */
   readonly blobCount?: number;
   /** The error message, if the state is `failed`. */

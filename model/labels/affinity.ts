@@ -9,7 +9,7 @@ export interface Affinity {
   readonly needs: readonly AffinityTerm[];
   /** Soft preferences, used to rank the eligible nodes. */
   readonly prefers: readonly AffinityTerm[];
-  /** If true, nodes are ranked first by the fraction of their resources that is reserved, and then by task count. */
+  /** If true, nodes are ranked by the reserved fraction of their resources. The task count is used to break ties. */
   readonly byReserved: boolean;
 }
 

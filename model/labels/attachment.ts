@@ -19,13 +19,14 @@ export const defaultRouteOption = "skein.default-route";
  */
 export const connectedOption = "skein.connected";
 /**
- * Driver option that marks a replacement for an endpoint that a running task has lost. In that case, the task's network
- * namespace already has nftables rules.
+ * Driver option that marks an endpoint that was recreated after a running task lost its original endpoint. In that
+ * case, the task's network namespace already has nftables rules.
  */
 export const reconnectedOption = "skein.reconnected";
 /**
  * Label that holds the ID of a standalone container. It is set in the spec of the task that represents the container.
- * The label is needed because a container has no Skein labels if it was connected to a network after it was created.
+ * The label is needed for containers that are connected to a network after their creation, because they have no Skein
+ * labels of their own.
  */
 export const containerLabel = "skein.container";
 

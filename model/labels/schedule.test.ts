@@ -18,7 +18,7 @@ describe("cron steps with a start value", () => {
     ["0 0 1 feb/5 *", ["2026-02-01T00:00", "2026-07-01T00:00", "2026-12-01T00:00"]],
     ["0 0 * * MON/2", ["2026-01-02T00:00", "2026-01-05T00:00", "2026-01-07T00:00"]],
     ["0 0 * * 7/2", ["2026-01-04T00:00", "2026-01-11T00:00", "2026-01-18T00:00"]],
-  ])("repeats a cron step from its start value up to the field's maximum: %s", (expression, expected) => {
+  ])("expands a cron step from its start value to the maximum of the field: %s", (expression, expected) => {
     validateSchedule({ "skein.schedule": expression }, true);
     expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 3)).toEqual(expected);
   });

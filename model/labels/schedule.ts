@@ -71,8 +71,8 @@ export function getNextRun(schedule: Cron, after: Instant): Instant | undefined 
 }
 
 /**
- * Iterates over the scheduled run times, starting at `first`. In the result, `last` is the latest run time between
- * `since` (exclusive) and `now`. `next` is the first run time after `now`.
+ * Iterates over the scheduled run times, starting at `first`. Returns two times: `last` is the latest run time that is
+ * after `since` and not after `now`, and `next` is the earliest run time after `now`.
  */
 export function scanDueTimes(
   schedule: Schedule,
@@ -111,7 +111,7 @@ const maxCronFieldValues: readonly number[] = [59, 23, 31, 12, 6];
 function withExplicitRanges(expression: string): string {
   const fields = expression.split(/\s+/).map((field, index) =>
     field.replace(/(?<=^|,)(\d+|[a-z]{3})(?=\/)/gi, (start) => {
-      // Sunday can also be written as 7.
+      // In the day-of-week field, the start can exceed the usual maximum of 6, because Sunday can also be written as 7.
       const end = Math.max(maxCronFieldValues[index] ?? 0, Number(start) || 0);
       return `${start}-${end}`;
     }),

@@ -52,7 +52,9 @@ export type NodeLossPolicy =
   | { readonly kind: "replace"; readonly afterMs: number }
   /** Do not replace the task until the node returns or is removed. */
   | { readonly kind: "keep" }
-  /** Like `keep`, but a replica's new task also never starts until its previous task is confirmed to have stopped. */
+  /**
+   * Like `keep`. In addition, a new task starts only after the replica's previous task is confirmed to have stopped.
+   */
   | { readonly kind: "fence" };
 
 export function parseNodeLossPolicy(labels: Labels): NodeLossPolicy {

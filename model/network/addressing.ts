@@ -50,7 +50,9 @@ export function getIpamConfigs({ IPAM }: NetworkSpec, family: IpFamily): Network
   return IPAM.Config.filter(({ Subnet = "" }) => getFamily(Subnet) === family);
 }
 
-/** Specifying an IPv6 subnet also enables IPv6, because `docker stack deploy` cannot send EnableIPv6. */
+/**
+ * Whether the spec requests IPv6. An IPv6 subnet implies IPv6, because `docker stack deploy` cannot send EnableIPv6.
+ */
 export function requestsIpv6(spec: NetworkSpec): boolean {
   return spec.EnableIPv6 || getIpamConfigs(spec, 6).length > 0;
 }

@@ -32,7 +32,10 @@ export interface ProbeStep {
   readonly managers: readonly (Destination & { readonly id: string })[];
   /** The destination for the egress check. Defaults to the node's nameservers. */
   readonly egress?: Destination;
-  /** Set if the leader accepts `neighbourTable` results. Older leaders reject replies that contain them. */
+  /**
+   * Set if the leader accepts `neighbourTable` results. A leader that runs an older version rejects replies that
+   * contain them.
+   */
   readonly neighbourTables?: true;
   /** Set if the leader accepts `conntrackTable` results. */
   readonly conntrackTable?: true;

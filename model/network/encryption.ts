@@ -50,8 +50,8 @@ export interface NodeEncryption {
 export interface PeerEncryption {
   readonly publicKey: string;
   /**
-   * The generation of the node's key. It is omitted while the node is not ready, so that a key rotation does not wait
-   * for that node.
+   * The generation of the node's key. It is omitted while the node is not ready, so that the node does not delay a key
+   * rotation.
    */
   readonly generation?: number;
   /** If the node is behind NAT, the public address from which it connects to the managers. */

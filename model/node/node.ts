@@ -27,8 +27,8 @@ export interface Node {
    */
   readonly fullLogDirectory?: string;
   /**
-   * The node's unique index, counted from 1. It determines the node's /24 mesh subnet, which starts at the first
-   * address of the mesh pool plus index × 256.
+   * The node's unique index, starting at 1. It determines the node's /24 mesh subnet: the subnet's address is the mesh
+   * pool's address plus index × 256.
    */
   readonly slice: number;
   /** Absent if all of the node's certificates were issued by an older version. */
@@ -83,8 +83,8 @@ export function isDownOrLocked({ status }: Pick<Node, "status">): boolean {
 
 export interface NodeStatus {
   /**
-   * `disconnected` means that the node is a manager that is waiting for its unlock key, while its worker component
-   * still has a session. The node keeps its tasks but receives no new tasks.
+   * `disconnected` applies only to a manager that is waiting for its unlock key. Its worker component still has a
+   * session, so the node keeps its tasks, but it receives no new tasks.
    */
   readonly state: "unknown" | "down" | "ready" | "disconnected";
   readonly message: string;
@@ -113,13 +113,13 @@ export interface NodeDescription {
    */
   readonly networks?: readonly string[];
   /**
-   * The smallest of the node's interface MTU and the path MTUs to the other nodes. Older versions do not measure this
+   * The minimum of the node's interface MTU and its path MTUs to the other nodes. Older versions do not measure this
    * value.
    */
   readonly pathMtu?: number;
   /**
-   * The host's local IPv4 address. Set if the host is behind 1:1 NAT, and therefore does not have the data path address
-   * on an interface.
+   * The host's local IPv4 address. Set if the host is behind 1:1 NAT, in which case none of its interfaces has the data
+   * path address.
    */
   readonly localAddress?: string;
   /**
@@ -167,7 +167,7 @@ export interface NodeDescription {
 /** The initial `pathMtu` value. A node reports this value until it has measured a lower MTU. */
 export const pathMtuMax = 65_535;
 
-/** Returns undefined only if the node is known to run an older version. */
+/** Returns the node's path MTU, or undefined if the node is known to run an older version that does not measure it. */
 export function getPathMtu({ description }: Pick<Node, "description">): number | undefined {
   return description === undefined ? pathMtuMax : description.pathMtu;
 }

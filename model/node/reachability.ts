@@ -28,9 +28,11 @@ export function getNatSourceAddresses(node: Node): readonly string[] {
 
 /**
  * Returns the reason why the node is unreachable on the data plane. Returns undefined if the node is reachable, or if
- * its version does not send probes. A node behind NAT is considered reachable only if a manager responded to its
- * probes, because a worker that responded may be behind the same router. Any other node is considered reachable until
- * its probes fail.
+ * its version does not send probes.
+ *
+ * A node behind NAT is considered reachable only if a manager responded to its probes. A worker's response proves
+ * nothing, because the worker may be behind the same router. A node without NAT is considered reachable until its
+ * probes fail.
  */
 export function getUnreachableReason(node: Node): string | undefined {
   const reachability = node.description?.meshReach;

@@ -14,8 +14,8 @@ export function findNodesByHostname(nodes: Iterable<Node>, hostname: string): re
   const nodesWithHostname = [...nodes].filter((node) => getHostname(node) === hostname);
   const liveNodes = nodesWithHostname.filter(({ status }) => status.state !== "down");
   const candidates = liveNodes.length > 0 ? liveNodes : nodesWithHostname;
-  // When a host has rejoined, the "down" state does not reliably identify its old node entry. If the host left without
-  // reaching a manager, the old entry is not down yet. If the host failed after rejoining, both entries are down.
+  // The "down" state is not enough to tell a host's old node entry from its new entry. If the host left without
+  // notifying a manager, the old entry is not down yet. If the host failed after rejoining, both entries are down.
   return candidates.filter((node) => !candidates.some((other) => isRejoinOf(other, node)));
 }
 

@@ -11,7 +11,10 @@ const task = (overrides: Loose): Loose => ({
 const container = (overrides: Loose): Loose => task({ ContainerSpec: { Image: "busybox", ...overrides } });
 const file = (Name: string): Loose => ({ Name, UID: "0", GID: "0", Mode: 292 });
 
-/** Specs that are invalid because a node would have to either ignore part of the spec or reject every task. */
+/**
+ * Specs that must be rejected. If they were accepted, a node would have to ignore part of the spec or reject every
+ * task.
+ */
 const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string])[] = [
   [
     "a template with an unknown field",

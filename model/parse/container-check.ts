@@ -109,8 +109,8 @@ function validateConfigs(spec: ContainerSpec): void {
 const maxFileMode = 0o7777;
 
 /**
- * Docker Swarm runs these checks only on the node, so an invalid value there makes every task fail. Skein runs them
- * when the spec is submitted. Clients send "" if the UID or GID is not set.
+ * Docker Swarm runs these checks only on the node, so in Swarm an invalid value makes every task fail. Skein runs the
+ * checks when the spec is submitted. Clients send "" if the UID or GID is not set.
  */
 function validateFile(kind: "secret" | "config", name: string, file: FileTarget): void {
   const { UID, GID, Mode } = file;

@@ -55,7 +55,7 @@ function isCapability(text: string): boolean {
   return name === "ALL" || capabilities.has(name.replace(/^CAP_/, ""));
 }
 
-/** Older engines and kernels may not support the last three capabilities. */
+/** The known Linux capabilities. The last three may be unsupported by older Docker Engines and kernels. */
 const capabilities: ReadonlySet<string> = new Set([
   ...["AUDIT_CONTROL", "AUDIT_READ", "AUDIT_WRITE", "BLOCK_SUSPEND", "CHOWN", "DAC_OVERRIDE", "DAC_READ_SEARCH"],
   ...["FOWNER", "FSETID", "IPC_LOCK", "IPC_OWNER", "KILL", "LEASE", "LINUX_IMMUTABLE", "MAC_ADMIN", "MAC_OVERRIDE"],

@@ -28,7 +28,7 @@ type Fields<Value> = { readonly [Key in keyof Value]-?: Field<Exclude<Value[Key]
 interface ObjectOptions<Value> {
   /** Default values for required fields that the user omits. */
   readonly defaults: Pick<Value, RequiredKeys<Value>>;
-  /** Maps each Docker field that Skein does not support to the error for a request that sets the field. */
+  /** The Docker fields that Skein does not support, each with the error to return if a request sets it. */
   readonly unsupported?: Readonly<Record<string, string>>;
 }
 

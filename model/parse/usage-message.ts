@@ -34,8 +34,8 @@ const amount: Field<number> = {
 
 const instant: Field<number> = {
   ...amount,
-  // Cap the value at the maximum safe integer. Above that limit, incrementing the number of a time step may leave the
-  // number unchanged.
+  // Cap the value at the maximum safe integer. Time steps are numbered, and adding 1 to a larger number may have no
+  // effect.
   read: (value, path) => Math.min(amount.read(value, path) ?? 0, Number.MAX_SAFE_INTEGER),
 };
 

@@ -47,8 +47,7 @@ export type CacheStep =
 export type CacheResponse =
   | { readonly action: "useEngine" }
   /**
-   * The image is in the image store. The worker's assignment for the image is up to date when the assignment lists
-   * `blobCount` blobs.
+   * The image is already in the image store. The worker can use it once the image's assignment lists `blobCount` blobs.
    */
   | { readonly action: "useStore"; readonly blobCount: number }
   /** Another task is downloading the image. The worker must repeat its `claim` request. */
@@ -63,7 +62,10 @@ export const imageCacheTimeouts = {
   pollMs: 5_000,
   renewMs: 2_000,
   leaseMs: 20_000,
-  /** After a failed download, how long the stack's tasks bypass the cache and pull through their Docker Engines. */
+  /**
+   * How long the stack's tasks bypass the cache after a failed download. During this time, their Docker Engines pull
+   * the image directly.
+   */
   failureMs: 30_000,
 } as const;
 

@@ -45,8 +45,8 @@ export function selectManifests(root: ManifestDocument, platforms: readonly Imag
 }
 
 /**
- * Returns the metadata of the image with this digest. `documents` contains either a single manifest, or an index and
- * some of the manifests that it lists. A single manifest does not specify a platform, so `defaultPlatform` is used for
+ * Returns the metadata of the image with this digest. `documents` contains either a single manifest, or an index
+ * together with some of its manifests. A single manifest does not specify a platform, so `defaultPlatform` is used for
  * it.
  */
 export function describeImage(

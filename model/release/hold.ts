@@ -10,8 +10,8 @@ import type { Task } from "../task/task.ts";
  * `Service.spec` is the new spec, and the replicas keep running `Service.previousSpec`. A service without
  * `previousSpec` is being deployed for the first time, and has no replicas yet.
  *
- * This object is stored in the update status. The stored update state is always `paused`, so that an older leader does
- * not replace any tasks. An older leader discards this object when it handles an update or a rollback.
+ * This object is stored in the update status. The stored update state is always `paused`, so that a leader that runs an
+ * older version does not replace any tasks. Such a leader discards this object when it handles an update or a rollback.
  */
 
 export interface UpdateHold {
@@ -25,7 +25,7 @@ export interface UpdateHold {
 }
 
 export type HoldPhase =
-  /** The release command has not been allowed to start yet. */
+  /** The release command is waiting for permission to start. */
   | "release_pending"
   | "release_running"
   /** The node that runs the release command is down. */

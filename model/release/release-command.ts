@@ -76,8 +76,8 @@ export function hasSameReleaseCommand(left: ServiceSpec, right: ServiceSpec): bo
 
 /** Returns the spec of the task that runs the release command. `spec` is the spec of the service's new tasks. */
 export function buildReleaseTaskSpec(spec: TaskSpec, { args, entrypoint }: ReleaseCommand): TaskSpec {
-  // Drop the resource reservations and the per-node replica limit. The old tasks are still running, so with these
-  // settings no node might be able to run this task.
+  // Drop the resource reservations and the per-node replica limit. The old tasks are still running, so these settings
+  // could prevent this task from being scheduled on any node.
   const { Reservations: _, ...Resources } = spec.Resources ?? {};
   const { MaxReplicas: __, ...Placement } = spec.Placement ?? {};
   return {

@@ -60,9 +60,9 @@ export function isNewDigest(service: Service, digest: string): boolean {
 }
 
 /**
- * Whether the digest was rolled back. This always returns true for the digest of the last automatic update, because
- * some rollbacks are not recorded. For example, a user may redeploy the previous image, or an older leader may roll the
- * update back.
+ * Whether the digest was rolled back. The digest of the last automatic update is always treated as rolled back, because
+ * some rollbacks are not recorded. For example, a user may redeploy the previous image, or a leader that runs an older
+ * version may roll the update back.
  */
 function wasRolledBack({ follow }: Service, digest: string): boolean {
   return follow?.rolledBack?.includes(digest) === true || follow?.update?.to.endsWith(`@${digest}`) === true;
@@ -88,7 +88,8 @@ export function recordTagCheck(
     if (skipped?.digest !== digest) return { ...rest, skipped: { digest, since: now } };
     return failure === undefined ? follow : { ...rest, skipped };
   }
-  // A user has deployed the tag's current digest manually, so remove the outdated record of the last automatic update.
+  // Remove the record of the last automatic update if it is outdated. This is the case if a user has manually deployed
+  // the tag's current digest.
   if (rest.update?.to.endsWith(`@${digest}`) === false) return omit(rest, ["update"]);
   return failure === undefined && skipped === undefined ? follow : rest;
 }

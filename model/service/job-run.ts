@@ -38,10 +38,7 @@ export function findActiveRun(runs: JobRuns): JobRun | undefined {
   return runs.history.findLast((run) => run.outcome === "running");
 }
 
-/**
- * Returns the last finished run. If the last run that actually started has failed, returns that failed run even if
- * later runs were skipped.
- */
+/** Returns the last finished run. As an exception, a failed run is returned if it was followed only by skipped runs. */
 export function findLastRun({ history }: JobRuns): JobRun | undefined {
   const finishedRuns = history.filter(({ outcome }) => outcome !== "running");
   const lastAttempt = finishedRuns.findLast(({ outcome }) => outcome !== "skipped");

@@ -2,9 +2,9 @@ import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 /**
- * Returns the service with the registry credentials to use after a rollback to the target spec `to`. The newest
- * credentials are preferred because they are the most likely to still be valid. If the target spec's image is in a
- * different registry, the credentials that were sent with that image are used instead.
+ * Returns the service with the registry credentials to use after a rollback to the spec `to`. The newest credentials
+ * are preferred, because they are the most likely to be valid. If the image of `to` is in a different registry, the
+ * credentials that were sent with that image are used instead.
  */
 export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
   const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withRegistryBoundAuth(service);

@@ -36,7 +36,7 @@ test("keeps ten revisions in addition to the current revision", () => {
   expect(numbers(texts.reduce(updated, first))).toEqual([6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]);
 });
 
-test("keeps only as many large revisions as fit in the size limit", () => {
+test("drops old revisions when the history exceeds its size limit", () => {
   const size = limits.revisionBytesMax / 4;
   const texts = Array.from({ length: 8 }, (_, index) => String(index).repeat(size));
   const service = texts.reduce(updated, first);

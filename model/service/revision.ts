@@ -63,8 +63,8 @@ export function getRollbackTarget(service: Service): Target | undefined {
 }
 
 /**
- * Returns the service's revision fields after an update. The update creates a new revision, unless it changes only the
- * fields that `withoutUnversionedFields` removes.
+ * Returns the service's revision fields after an update. No new revision is created if the update changes only
+ * unversioned fields (see `withoutUnversionedFields`).
  */
 export function reviseForUpdate(service: Service, to: Target, origin: Origin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);

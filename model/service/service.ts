@@ -32,8 +32,9 @@ export interface Service {
   readonly endpoint: ServiceEndpoint;
   readonly updateStatus?: UpdateStatus;
   /**
-   * The last automatic rollback. The record is kept until a user dismisses it or updates the service's tasks again. It
-   * is not part of `updateStatus`, because scaling resets that field. Read it with `getAutomaticRollback`.
+   * The last automatic rollback. The record is kept until a user dismisses it or makes another change that replaces the
+   * service's tasks. It is not part of `updateStatus`, because scaling resets that field. Read it with
+   * `getAutomaticRollback`.
    */
   readonly automaticRollback?: AutomaticRollback;
   /** Incremented for each job run. A run is started by a service update or by the job's schedule. */
@@ -106,7 +107,10 @@ export interface UpdateStatus {
   readonly failure?: UpdateFailure;
   /** Set while the update waits for its release command or for the promotion of its canary tasks. */
   readonly hold?: UpdateHold;
-  /** Set during or after an automatic rollback if a failed release command or canary caused that rollback. */
+  /**
+   * Set if a failed release command or canary update caused an automatic rollback. The field is present during and
+   * after that rollback.
+   */
   readonly failedHold?: UpdateHold;
 }
 

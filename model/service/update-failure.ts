@@ -43,7 +43,7 @@ export function getUpdateFailure({ updateStatus }: Service): UpdateFailure | und
 
 /** Returns the last automatic rollback if it should still be shown to users. */
 export function getAutomaticRollback({ automaticRollback, specVersion }: Service): AutomaticRollback | undefined {
-  // Check that the rollback record is still current, because an older leader does not remove the record on the next
-  // update.
+  // Check that the rollback record is still current. A leader that runs an older version does not remove the record
+  // when the service is updated again.
   return automaticRollback?.restoredSpecVersion === specVersion ? automaticRollback : undefined;
 }

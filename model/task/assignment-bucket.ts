@@ -15,8 +15,8 @@ export interface AssignmentBucket {
 /** Returns the name of the item's shared bucket, or undefined if the item is specific to one node. */
 export function getSharedBucket(item: AssignmentItem): string | undefined {
   const group = getBucketGroup(item);
-  // Items are sharded into 36 buckets by the last character of their key, and that character is random. In a large
-  // group, a change to one item therefore invalidates only 1/36 of the items. A small group uses only a few buckets.
+  // Items are sharded into 36 buckets by the last character of their key, which is random. In a large group, a change
+  // to one item therefore causes only 1/36 of the items to be resent. A small group uses only a few buckets.
   return group && `${group}/${getItemKey(item).at(-1)}`;
 }
 

@@ -12,7 +12,7 @@ export interface DrainRequest {
 
 /** How long the leader waits for all nodes to confirm that their load balancers no longer use a stopping task. */
 export const drainTimeoutMs = 5_000;
-/** Older nodes do not confirm a drain, so the leader waits this fixed time for them instead. */
+/** Nodes that run an older version do not confirm a drain, so the leader waits for this fixed time instead. */
 export const olderNodeDrainDelayMs = 2_000;
 
 /** The topic of a ProxyDrainRequest. The node replies with the IDs of the tasks that still have requests in progress. */

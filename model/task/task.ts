@@ -33,8 +33,8 @@ export interface Task {
   /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
   /**
-   * The predecessor task, which must stop before this task is promoted to `running`. This task no longer waits if the
-   * predecessor's node is gone, or if that node fails to stop the predecessor.
+   * The predecessor task, which must stop before this task is promoted to `running`. The wait ends early if the
+   * predecessor's node is gone or fails to stop the predecessor.
    */
   readonly startAfterTask?: TaskId;
   /** The time when the managers asked the task to stop. */
@@ -55,8 +55,8 @@ export interface Task {
    */
   readonly movedTo?: NodeId;
   /**
-   * Set on a replica's newest task if the replica was stopped for a volume move or a backup run (see `SlotHold`). The
-   * replica gets a new task when that operation allows it to start again.
+   * Set on a replica's newest task if the replica was stopped for a volume move or a backup run (see `SlotHold`). A new
+   * task is created once the move or backup run no longer needs the replica to be stopped.
    */
   readonly wasHeld?: boolean;
   /** The restart attempt number and the last error, after repeated failures. */
@@ -121,8 +121,8 @@ export interface TaskStatus {
    */
   readonly blocked?: BlockedReason;
   /**
-   * Describes an image pull problem that does not fail the task. Either the pull is being retried, or the task uses the
-   * node's cached image.
+   * Describes an image pull problem that is not fatal for the task. Either the pull is being retried, or the task uses
+   * the node's cached image.
    */
   readonly imageWarning?: string;
   readonly containerId?: string;

@@ -91,8 +91,8 @@ export function getStepNumber(span: Span, at: Instant): number {
 }
 
 /**
- * Returns the range of time steps in the span (an hour or a day) that ends at `now`. The range includes the current,
- * incomplete step.
+ * Returns the range of time steps for the hour or day that ends at `now`. The range includes the current, incomplete
+ * step.
  */
 function getStepRange(span: Span, now: Instant): [from: number, to: number] {
   const step = getStepNumber(span, now);

@@ -10,7 +10,7 @@ export interface VolumeMove {
   /** The names of the volumes. */
   readonly volumes: readonly string[];
   readonly from: NodeId;
-  /** The target node. Absent only for a move that a node drain requested but that could not start. */
+  /** The target node. Absent only if the move was triggered by a node drain and could not start. */
   readonly to?: NodeId;
   /**
    * During `copying`, the task keeps running. During `switching`, the task is stopped and the remaining changes are
@@ -60,7 +60,7 @@ export type MoveCommand =
   /** Records why a volume move could not start when a node was drained. */
   | { readonly kind: "noteBlockedMove"; readonly id: ServiceId; readonly slot: number; readonly error: string }
   /**
-   * Records the result of deleting a volume copy. If `moveId` is set, the copy held the data of that failed move.
+   * Records the result of deleting a volume copy. If `moveId` is set, the copy was left behind by that failed move.
    * Otherwise it was an old copy that had expired.
    */
   | { readonly kind: "releaseVolume"; readonly id: string; readonly moveId?: string; readonly outcome: RemovalOutcome };
