@@ -71,7 +71,7 @@ test("leaks no file descriptor when a client disconnects early", async () => {
     try {
       return readlinkSync(`/proc/self/fd/${fd}`);
     } catch {
-      return ""; // Excludes the file descriptor that was opened to list the directory.
+      return ""; // The file descriptor that was used to list the directory is already closed, so ignore it.
     }
   });
   expect(files.filter((path) => path.startsWith(directory))).toEqual([]);

@@ -325,7 +325,7 @@ describe("logs", () => {
   });
 });
 
-test("wraps a long node name on a card, but not elsewhere", async () => {
+test("wraps a long node name on a card, but keeps it on one line in the task list", async () => {
   cluster.write(edgeCaseCluster());
   for (const [path, lines] of Object.entries({ "/": 2, "/services/paused/tasks": 1 })) {
     await open(path);

@@ -36,7 +36,7 @@ export function addRoutes(cluster: MemoryCluster): void {
     put("certificate", { ...certificate(routes.api.host), failure }),
   ]);
   let elapsedSeconds = 0;
-  // Each call advances the clock, so that the leader never reuses a sample.
+  // Advance the clock on each call, so that the leader always takes a new sample.
   manager.now = () => {
     elapsedSeconds += 2;
     return sample.at + 1_000 * elapsedSeconds;

@@ -10,7 +10,7 @@ interface TabsProps {
 
 export function Tabs({ base, current, names }: TabsProps): ReactNode {
   const bar = useRef<HTMLElement>(null);
-  // On a phone, the bar scrolls sideways, and the current tab can be out of view.
+  // Scroll the current tab into view. On a phone, the tab bar scrolls sideways and the tab could be hidden.
   useLayoutEffect(() => {
     const element = bar.current;
     if (element === null) return;

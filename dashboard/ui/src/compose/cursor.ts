@@ -22,8 +22,8 @@ export function getCursorContext(text: string): Cursor | undefined {
       path.unshift(name);
       column = indent.length + dash.length;
     }
-    // Treat a list item's dash as one column deeper than it is, because YAML allows the dash at the same indentation as
-    // the parent key.
+    // Add one to the column of a list item's dash, because YAML allows the dash to have the same indentation as its
+    // parent key.
     if (dash !== "" && indent.length + 1 < column) {
       path.unshift(0);
       column = indent.length + 1;

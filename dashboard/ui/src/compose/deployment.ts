@@ -29,8 +29,8 @@ const initialState: DeployState = {
 };
 
 /**
- * The state of the deploy in this browser tab. The deploy continues while the user navigates. It is never persisted,
- * because compose files may contain passwords.
+ * The state of the current deploy in this browser tab. The deploy continues if the user opens another page. The state
+ * is never persisted, because compose files may contain passwords.
  */
 class Deployment {
   #state = initialState;

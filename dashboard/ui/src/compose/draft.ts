@@ -68,7 +68,8 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
   const stack = draft.stack || compose.name;
   const plan = checkStack(loaded, stack || "stack", (path) => toBase64(read(path) ?? throwMissingFile(path)));
   if (!stack) throw new CliError("A stack name is required. Enter it in the Stack field.");
-  // The plan would not reveal the limit: another stack is hidden, so all of its objects would appear as new.
+  // Reject a stack that the user may not access. Otherwise the plan would list all of the stack's objects as new,
+  // because the API hides them from this user.
   const allowedStacks = live.snapshot().caller?.stacks;
   if (allowedStacks?.includes(stack) === false)
     throw new CliError(

@@ -30,7 +30,7 @@ export function useEvents(serviceId?: string): readonly SwarmEvent[] {
         });
       }
     };
-    void followStream(read, () => undefined, controller.signal); // The app shell already reports a lost connection.
+    void followStream(read, () => undefined, controller.signal); // Ignore connection errors here, because the app shell already reports them.
     return () => controller.abort();
   }, [serviceId]);
   return events;

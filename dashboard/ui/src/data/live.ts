@@ -26,7 +26,7 @@ export interface Cluster {
   readonly disconnectedSince: number | undefined;
   /** The error from the most recent connection. */
   readonly failure: string;
-  /** The cluster's clock minus this browser's. */
+  /** The cluster's time minus the browser's time. */
   readonly clockOffset: number;
 }
 

@@ -67,7 +67,10 @@ export function compareByTime(left: Pick<LogLine, "at">, right: Pick<LogLine, "a
   return Number(left.at > right.at) - Number(left.at < right.at);
 }
 
-/** Whether a manager wrote the line to report missing logs. An error has no timestamp. */
+/**
+ * Whether the line is a manager's message about missing logs. Such a message is either a warning or an error, and
+ * errors have no timestamp.
+ */
 export function isManagerMessage({ at, isWarning }: LogLine): boolean {
   return isWarning || at === "";
 }
@@ -112,7 +115,7 @@ function createLineReader(): (chunk: Uint8Array) => readonly Frame[] {
 function splitLines(bytes: Uint8Array): Frames {
   const used = bytes.lastIndexOf(10) + 1;
   if (used === 0 && bytes.length > maxLineBytes) {
-    // Cut before the last UTF-8 character, which may be incomplete.
+    // Split the line before its last UTF-8 character, because that character may be incomplete.
     const end = Math.max(
       bytes.findLastIndex((byte) => byte >> 6 !== 0b10),
       maxLineBytes - 4,

@@ -2,8 +2,9 @@ import { type AccessRole, type Caller, hasRequiredRole } from "../../../../model
 import { useClusterSelector } from "./live.ts";
 
 /**
- * Whether the caller has at least this role for objects in this stack. Pass "" for objects outside any stack, which
- * callers who are limited to certain stacks cannot change. If `stack` is undefined, only the role is checked.
+ * Whether the caller has at least this role for objects in this stack. Pass "" for objects that belong to no stack.
+ * Callers who are limited to certain stacks cannot change such objects. If `stack` is undefined, only the role is
+ * checked.
  */
 export function hasPermission(caller: Caller | undefined, role: AccessRole, stack?: string): boolean {
   return (

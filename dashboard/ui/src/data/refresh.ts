@@ -41,7 +41,7 @@ export async function sendChange(path: string, { knownWarnings = [], ...options 
 interface RefreshOptions<Data> {
   /** The data is also refetched when this value changes. */
   readonly version?: string;
-  /** Whether the data describes an operation in progress, which is then polled more often. */
+  /** Returns whether the data describes an operation in progress. If so, the data is polled more often. */
   readonly isActive?: (data: Data) => boolean;
 }
 

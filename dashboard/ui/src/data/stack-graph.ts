@@ -48,7 +48,7 @@ export function buildStackGraph(
     key: `volume ${name}`,
     name,
     note: "volume",
-    // A template expands to a different volume for each task.
+    // Do not link a templated name, because it expands to a different volume for each task.
     ...(!name.includes("{{") && { href: getVolumePath(name) }),
     users: findUsers("volumes", name),
   }));

@@ -31,8 +31,8 @@ class SharedClock {
   };
 
   /**
-   * Returns the cluster's time as of the latest tick. If `at` is less than one tick after that time, returns `at`
-   * instead. Otherwise, an event that happened since the tick would appear to be in the future.
+   * Returns the cluster's time as of the latest tick, or `at` if it is later by less than one tick. This keeps an event
+   * that happened after the latest tick from being shown as in the future.
    */
   nowAtLeast(at: number): number {
     const now = this.#now + this.#offset;

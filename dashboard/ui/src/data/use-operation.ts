@@ -12,15 +12,16 @@ interface Operation {
 }
 
 /**
- * Tracks a cancellable change to the cluster. Leaving the page also cancels it. The name appears in the notice after a
- * cancellation, or after a failure that the component can no longer show.
+ * Tracks a cancellable change to the cluster. Leaving the page cancels the change. `name` is used in the notice that
+ * reports a cancellation, or a failure that occurs after the component has unmounted.
  */
 export function useOperation(name: string): Operation {
   const running = useRef<{ readonly controller: AbortController; readonly path: string }>(undefined);
   const isMounted = useRef(false);
   const [error, setError] = useState("");
   const [isBusy, setBusy] = useState(false);
-  // An unmount alone does not cancel, because an operation's first change often removes the button that started it.
+  // On unmount, cancel the operation only if the user has left the page. An operation often removes the button that
+  // started it, and must keep running in that case.
   useEffect(() => {
     isMounted.current = true;
     return () => {
@@ -51,7 +52,10 @@ export function useOperation(name: string): Operation {
   return { start, cancel: () => running.current?.controller.abort(), isBusy, error };
 }
 
-/** The browser cannot determine whether a manager committed a request before the connection was closed. */
+/**
+ * Describes a cancelled operation. The outcome can be uncertain, because a manager may have committed a request before
+ * the connection was closed.
+ */
 function describeCancellation(name: string, signal: AbortSignal): string {
   const outcome = hasAppliedChanges(signal)
     ? "Some of its changes had already been applied and were not undone."

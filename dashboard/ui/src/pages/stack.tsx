@@ -45,7 +45,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
   return (
     <>
       <PageHeader title={name} parents={[["Stacks", "/stacks"]]} status={<StackHealth rows={rows} />}>
-        {/* The compose tab has its own button. */}
+        {/* Hide this button on the compose tab, which has its own edit button. */}
         {mayDeploy && rows.length > 0 && tab !== "compose" && (
           <button type="button" className="primary" aria-busy={editing.isBusy} onClick={() => void editing.start(edit)}>
             <Pencil /> Edit and deploy

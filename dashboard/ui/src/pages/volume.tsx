@@ -23,7 +23,8 @@ export function VolumePage({
 }): ReactNode {
   const { tables } = useCluster();
   const [selectedId, setSelectedId] = useState("");
-  // A move, a restore and a node failure all change the tasks, which the live stream reports sooner than the next poll.
+  // Refetch when the tasks change. Moves, restores and node failures all change the tasks, and the live stream reports
+  // that before the next poll would.
   const version = getTasksVersion(
     [...tables.task.values()].filter(({ service }) => tables.service.get(service)?.volumes.includes(name)),
   );

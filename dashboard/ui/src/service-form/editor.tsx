@@ -71,7 +71,7 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
           <Link className="button" href={path}>
             Cancel
           </Link>
-          {/* The click clears the server's errors, which would otherwise block a second attempt. */}
+          {/* Clear the server's errors on click. Otherwise they would prevent the form from being submitted again. */}
           <button type="submit" className="primary" disabled={isBusy} onClick={submission.edit}>
             {isBusy && step.kind === "editing" ? "Checking…" : service === undefined ? "Review" : "Review changes"}
           </button>
@@ -91,7 +91,9 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
   );
 }
 
-/** Returns the form for a new service, in the stack that the URL names or that the user is limited to. */
+/**
+ * Returns the form for a new service. The stack is preselected if the URL names a stack or the user is limited to one.
+ */
 function useBlankForm(): FormState {
   const requestedStack = new URLSearchParams(useSearch()).get("stack") ?? "";
   const allowedStacks = useClusterSelector(({ caller }) => caller?.stacks);

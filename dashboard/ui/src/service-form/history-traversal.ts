@@ -1,8 +1,8 @@
 let intercept: ((event: PopStateEvent) => void) | undefined;
 
 /**
- * Must be called before the router is mounted. Browsers call the window's listeners in the order in which they were
- * added, so a page that loads later could not keep a press of the Back button from reaching the router.
+ * Must be called before the router is mounted. Browsers call `popstate` listeners in the order in which they were
+ * added, so a listener that is added later could not intercept the Back button before the router handles it.
  */
 export function watchHistoryTraversal(): void {
   addEventListener("popstate", (event) => intercept?.(event));

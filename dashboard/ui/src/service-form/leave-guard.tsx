@@ -3,7 +3,7 @@ import { Dialog } from "../components/ui/dialog.tsx";
 import { interceptHistoryTraversal } from "./history-traversal.ts";
 
 /**
- * Asks for confirmation before the user leaves the page, for as long as it is rendered. The router cannot block a
+ * While this component is rendered, the user must confirm before leaving the page. The router cannot block a
  * navigation, so this component intercepts the History API.
  */
 export function LeaveGuard(): ReactNode {

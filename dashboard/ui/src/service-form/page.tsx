@@ -22,7 +22,8 @@ export function ServiceFormPage({ id }: { readonly id?: string }): ReactNode {
 }
 
 function ExistingService({ id }: { readonly id: string }): ReactNode {
-  // The route passes a different value after the service has been removed, which must not discard the user's input.
+  // Keep the initial ID. The route passes a different value if the service is removed, and that must not discard the
+  // user's input.
   const [initialId] = useState(id);
   // The request omits `insertDefaults`, because saving would otherwise write the defaults into the spec.
   const { data: service, error, isNotFound } = useFetch<Service>(`/services/${encodeURIComponent(initialId)}`);

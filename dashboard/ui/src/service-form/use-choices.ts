@@ -8,7 +8,7 @@ import type { Catalog, NamedObject } from "./spec/lists.ts";
 
 /** The objects and settings that the server would accept from this user. */
 export interface Choices {
-  /** Also names the networks that the service already uses. */
+  /** The objects that the user may attach, and the networks that the service already uses. */
   readonly catalog: Catalog;
   readonly attachableNetworks: readonly NamedObject[];
   /** Whether the user may use settings that give root access to a node, such as bind mounts. */

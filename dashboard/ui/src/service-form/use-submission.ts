@@ -59,7 +59,7 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
     const request = await prepareRequest(api, base, spec, withApplicablePull(merged, base));
     signal.throwIfAborted();
     const { lookupError, image } = request;
-    // The user asked for the latest digest, which only a successful lookup can provide.
+    // Report a failed lookup as an error if the user asked for the latest digest.
     if (lookupError !== undefined && request.spec === spec)
       setStep({ kind: "editing", errors: { image: `failed to look up the digest of ${image}: ${lookupError}` } });
     else setStep({ kind: "reviewing", request });
@@ -96,7 +96,7 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
   };
 }
 
-/** The option to pull the latest digest is hidden once the user has changed the image. */
+/** Turns off `pullsLatest` if the user has changed the image, because the form hides that option in this case. */
 function withApplicablePull({ form, imageOptions }: Draft, base: ServiceSpec): ImageOptions {
   return { ...imageOptions, pullsLatest: imageOptions.pullsLatest && form.values["image"] === imageField.read(base) };
 }

@@ -55,7 +55,7 @@ describe("logs", () => {
     cluster.endpoint.manager.logRecords = [createLine(1), createLine(2, "second", hostile), createLine(90)];
   });
 
-  test("request the selected task, stream and preset, and keep these filters after a reload", async () => {
+  test("are filtered by the selected task, stream and time range, and keep these filters after a reload", async () => {
     await open("/services/web/logs");
     await user.waitForText("3 lines");
     await select("Task", "second");
@@ -74,7 +74,7 @@ describe("logs", () => {
     expect(await user.findAxeViolations()).toEqual([]);
   });
 
-  test("fetch a custom range once, interpreted in the user's time zone, and hide later lines if an older leader ignores the end time", async () => {
+  test("are fetched once for a custom range in the local time zone, and omit later lines if the leader ignores the end time", async () => {
     const session = await page.context().newCDPSession(page);
     await session.send("Emulation.setTimezoneOverride", { timezoneId: "Asia/Tokyo" });
     await open("/services/web/logs");
@@ -112,7 +112,7 @@ describe("logs", () => {
     expect(getLastRequest()).toMatchObject({ since: `${start / 1_000}.000`, follow: false, tail: "all" });
   });
 
-  test("report on the page and in the file that a download is incomplete", async () => {
+  test("show a warning on the page and in the downloaded file when a download is incomplete", async () => {
     await open("/services/web/logs?q=line");
     await user.waitForText("2 lines");
     const { manager } = cluster.endpoint;
@@ -127,7 +127,7 @@ describe("logs", () => {
 describe("the audit log", () => {
   const readChanges = (): Promise<string[]> => page.locator("tbody td:nth-child(3)").allTextContents();
 
-  /** The entries that the tests search for are the oldest entries in a full audit log. */
+  /** Fill the audit log. The tests search for its oldest entries. */
   beforeEach(() => {
     const now = cluster.endpoint.manager.now();
     const changes: readonly (Pick<AuditedChange, "by" | "asked"> & Partial<AuditedChange>)[] = [

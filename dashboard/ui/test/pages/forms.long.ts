@@ -97,7 +97,7 @@ test("creates a service in a stack, and escapes HTML in user-supplied text", asy
   });
 });
 
-test("sends no update if nothing was edited, and keeps the tasks and the digest when only the replica count changes", async () => {
+test("sends no update for an unedited form, and keeps the tasks and the image digest when only the replica count changes", async () => {
   const before = getService();
   setRegistryResponse(200, { Descriptor: { digest: newDigest } });
   await open("/services/shop_web/edit");
@@ -114,7 +114,7 @@ test("sends no update if nothing was edited, and keeps the tasks and the digest 
   expect(getService().specVersion).toBe(before.specVersion);
 });
 
-test("pins a changed tag to its own digest, which the next deploy reverts", async () => {
+test("pins an edited image tag to its digest, and the next stack deploy reverts the edit", async () => {
   setRegistryResponse(200, { Descriptor: { digest: newDigest } });
   await open("/services/shop_web/edit");
   await field("Image").fill("shop/web:1.5");
@@ -182,7 +182,7 @@ test("keeps a concurrent change, and asks before overwriting a conflicting chang
   expect([getService().spec.Mode.Replicated?.Replicas, getContainer().Env]).toEqual([5, ["WORKERS=4", "THEIRS=1"]]);
 });
 
-test("applies an edit after a rollout and the autoscaler have changed the version", async () => {
+test("applies an edit even if a rollout and the autoscaler have changed the service version in the meantime", async () => {
   await updateWeb("--label-add", "skein.autoscale=2..9", "--env-add", "A=1");
   await open("/services/shop_web/edit");
   expect(await field("Replicas").isDisabled()).toBe(true);
@@ -224,7 +224,7 @@ test("shows local and server errors next to their fields, and keeps the input", 
   expect(getService().spec.EndpointSpec?.Ports).toMatchObject([{ PublishedPort: 443, TargetPort: 80 }]);
 });
 
-test("asks before a link, the Back button or a reload discards changes", async () => {
+test("asks for confirmation before unsaved changes are lost through a link, the Back button or a reload", async () => {
   await open("/services");
   await page.getByRole("heading", { name: "Services" }).waitFor();
   await page.evaluate(`history.pushState(null, "", "/services/shop_web/edit")`);
@@ -247,7 +247,7 @@ test("asks before a link, the Back button or a reload discards changes", async (
   await page.waitForURL("**/nodes");
 });
 
-test("offers a deployer only their stack, its objects and unprivileged options", async () => {
+test("limits the choices of a deployer to their own stack, the objects of that stack and unprivileged options", async () => {
   await planned.skein("network", "create", "--label", "com.docker.stack.namespace=blog", "blog_default");
   await planned.skein("network", "create", "shared");
   cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };

@@ -88,7 +88,7 @@ test("activates a drained node when no node can run a task", async () => {
   expect(planned.rows.node(asId("m1"))?.spec.Availability).toBe("active");
 });
 
-test("shows a read-only user links instead of actions, and shows a stack's deployer only that stack's problems", async () => {
+test("shows links instead of actions to a read-only user, and hides the problems of other stacks from a deployer", async () => {
   failUpdate("blog", "pause", "blog");
   const taskId = failUpdate("web", "pause");
   cluster.endpoint.caller = { name: "visitor", role: "view" };

@@ -70,7 +70,7 @@ async function createFile(kind: string, name: string, ...flags: readonly string[
 }
 
 describe("secrets and configs", () => {
-  test("creates a typed secret, and keeps its value out of URLs, the command and browser storage", async () => {
+  test("creates a secret from typed text, and keeps its value out of URLs, the CLI command and browser storage", async () => {
     const urls: string[] = [];
     page.on("request", (request) => urls.push(request.url()));
     await open("/secrets");
@@ -98,7 +98,7 @@ describe("secrets and configs", () => {
     for (const value of ["s3cret", Data]) expect([...urls, stored, await page.content()].join()).not.toContain(value);
   });
 
-  test("stores the generated value that it reveals, and discards the form when the dialog closes", async () => {
+  test("stores the same generated value that the user was shown, and discards the form when the dialog closes", async () => {
     const generate = async (): Promise<string> => {
       await user.press("Create secret");
       expect(await field("Name").inputValue()).toBe("");
@@ -177,8 +177,8 @@ describe("secrets and configs", () => {
     ]);
     for (let slot = 0; slot < 4; slot++) planned.play("work", "wait 60000");
     await region("Rotation in progress").waitFor({ state: "detached" });
-    // An unrelated update must not be listed as part of the rotation, but a service that returns to an older version
-    // must be.
+    // The rotation status must ignore an unrelated update, but must list a service that is rolled back to an older
+    // version of the secret.
     await planned.skein("service", "update", "--detach", "--env-add=A=1", "shop_web");
     await planned.skein("service", "rollback", "--detach", "shop_db");
     const progress = region("Rotation incomplete").getByRole("listitem");
@@ -217,7 +217,7 @@ describe("secrets and configs", () => {
     expect([...planned.rows.secrets()]).toHaveLength(2);
   });
 
-  test("shows a config as text, and starts its rotation from the current content", async () => {
+  test("displays a config as plain text, and prefills the rotation form with its current content", async () => {
     await createFile("config", "page");
     planned.play("rm shop_proxy", "work"); // Remove this service, because it publishes port 443, which HTTP routes need.
     const route = ["host=a.test", "port=80", "tls=off", "maintenance=config:page"];

@@ -109,7 +109,7 @@ describe("the summary", () => {
     expect(await events.getByText("Service created").count()).toBe(1);
   });
 
-  test("keeps the URLs of the other tabs, with a name or an ID", async () => {
+  test("does not break the URLs of the other tabs, whether they use a service name or an ID", async () => {
     await open(`${planned.pathOf("shop_web")}/settings`);
     await user.waitForText('"TaskTemplate"');
     await user.visit("/services/shop_web/tasks");
@@ -174,7 +174,7 @@ describe("a held canary update", () => {
     planned.play("update web image=web:2", "work");
   });
 
-  test("shows both revisions with their traffic, and is promoted", async () => {
+  test("shows both revisions with their traffic, and can be promoted", async () => {
     const { manager } = cluster.endpoint;
     const node = assertPresent(planned.rows.node(asId("w1")), "w1");
     const tasks = [...planned.rows.tasks()];
@@ -219,14 +219,14 @@ describe("a held canary update", () => {
     await page.getByRole("row", { name: "shop" }).getByText("awaiting promotion").waitFor();
   });
 
-  test("is rolled back", async () => {
+  test("can be rolled back", async () => {
     await open("/services/web");
     await user.press("Roll back", getCard("Canary update"));
     await user.press("Roll back", page.getByRole("dialog"));
     await expect.poll(() => getService("web").spec.TaskTemplate.ContainerSpec.Image).toBe("web:1");
   });
 
-  test("closes the confirmation and requires a forced promotion when the canary task fails", async () => {
+  test("closes the promotion dialog and requires a forced promotion when the canary task fails", async () => {
     await open("/services/web");
     await user.press("Promote", getCard("Canary update"));
     planned.play("report web.1b=failed:1");

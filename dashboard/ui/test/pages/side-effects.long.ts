@@ -5,7 +5,7 @@ import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
 import { StorageCluster } from "../storage-cluster.ts";
 
-/* Tests that an action reports the effects that a user would not expect, and handles changes by other clients. */
+/* Tests that actions warn about unexpected side effects and handle concurrent changes by other clients. */
 
 setUpDashboardTests();
 

@@ -158,7 +158,7 @@ describe("volumes", () => {
     expect([findTaskNode(), readData("w2")]).toEqual(["w2", expect.any(Number)]);
   });
 
-  test("abandons a copy, and chooses the copy of another node", async () => {
+  test("marks a volume copy as abandoned, and selects the copy on another node", async () => {
     storage.deploy("shop");
     storage.deploy("blog");
     storage.simulation.node("w2").volumes.set("shop_data", 1);
@@ -325,7 +325,7 @@ describe("certificates", () => {
 });
 
 describe("ingress settings", () => {
-  test("rejects an invalid proxy, and saves only the changed settings", async () => {
+  test("rejects an invalid trusted proxy address, and saves only the changed settings", async () => {
     await open("/routes");
     await user.press("Edit settings");
     await field("ACME email").fill("ops@example.com");

@@ -82,7 +82,7 @@ function listOptionalPaths(value: unknown, path: readonly string[] = []): readon
   ]);
 }
 
-/** The full spec without a random set of its fields. */
+/** Generates variants of the full spec with random fields removed. */
 const partialSpecs = fc
   .subarray([...listOptionalPaths(fullSpec)], { maxLength: 25 })
   .map((paths) => parseServiceSpec(paths.reduce(withoutValueAt<ServiceSpec>, fullSpec)));
@@ -95,7 +95,7 @@ const plain = parseServiceSpec({
 
 const container = "/TaskTemplate/ContainerSpec";
 
-/** Each edit, and a pattern for the only paths that it may change. */
+/** Pairs each edit with a pattern that matches the spec paths that the edit is allowed to change. */
 const edits: readonly (readonly [allowed: string, edit: Edit])[] = [
   [`${container}/Image|/Labels/com.docker.stack.image`, set({ image: "nginx:1.28" })],
   ["/Mode/Replicated/Replicas", set({ replicas: "0" })],
@@ -173,14 +173,14 @@ describe("saving the form", () => {
     expect(getValueAt(save(spec, set({ replicas: "4" })), ["Future"])).toBe(1);
   });
 
-  test("drops the digest when the tag changes, but keeps it when the same tag is only written differently", () => {
+  test("drops the digest when the tag changes, but keeps it for an equivalent spelling of the same tag", () => {
     const getImage = (image: string): string => save(fullSpec, set({ image })).TaskTemplate.ContainerSpec.Image;
     expect(toForm(fullSpec).values["image"]).toBe("nginx:1.27");
     expect(getImage("nginx:1.28")).toBe("nginx:1.28");
     expect(getImage(" library/nginx:1.27")).toBe(`docker.io/library/nginx:1.27@${digest}`);
   });
 
-  test("updates one task at a time when the edit creates the update policy", () => {
+  test("defaults to updating one task at a time when an edit adds an update policy", () => {
     expect(save(plain, set({ "update-order": "start-first" })).UpdateConfig).toEqual({
       Parallelism: 1,
       Order: "start-first",

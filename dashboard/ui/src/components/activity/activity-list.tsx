@@ -26,7 +26,7 @@ interface ActivityListProps {
   readonly empty: ReactNode;
 }
 
-/** Lists audit log entries or events below their filters. */
+/** Shows a list of audit log entries or events, with the filter controls above it. */
 export function ActivityList({ entries, isAudit, empty }: ActivityListProps): ReactNode {
   const { filters, isFiltered, setFilters, clearFilters } = useUrlFilters(activityFilterNames);
   if (entries.length === 0) return empty;
@@ -130,7 +130,7 @@ function Row({ entry, isAudit }: { readonly entry: ActivityEntry; readonly isAud
   );
 }
 
-/** Returns undefined if the object no longer exists or has no page. */
+/** Returns the path of the object's page, or undefined if the object no longer exists or has no page. */
 function getObjectPath(cluster: Cluster, { kind, object }: ActivityEntry): string | undefined {
   if (kind !== "service" && kind !== "node" && kind !== "network" && kind !== "secret" && kind !== "config")
     return undefined;

@@ -47,7 +47,7 @@ function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemov
   const { ID, URL: url, Format, Open, Arrives, Error: failure } = alert;
   const [isTestDelivered, setTestDelivered] = useState(false);
   const { host, origin } = new URL(url);
-  // The path, the query and the user information can all contain credentials.
+  // Show only the origin. The rest of the URL (path, query, user name and password) can contain credentials.
   const before = url.startsWith(`${origin}/`) ? `${origin}/` : "";
   const test = async (signal: AbortSignal): Promise<void> => {
     setTestDelivered(false);

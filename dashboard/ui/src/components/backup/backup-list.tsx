@@ -25,7 +25,7 @@ function SettingsButton({ service, label }: { readonly service: LiveService; rea
   );
 }
 
-/** The card of a volume that the service does not back up. `isExcluded` is true if it backs up its other volumes. */
+/** The card for a volume that has no backups. `isExcluded` is true if the service backs up only its other volumes. */
 export function BackupSetupCard({
   service,
   isExcluded,
@@ -52,7 +52,7 @@ interface BackupListProps {
   readonly service: LiveService;
   readonly status: BackupStatus;
   readonly backups: FetchState<readonly BackupSummary[]>;
-  /** Returns whether the replica of this backup needs a restore or a recovery. */
+  /** Returns the operation that is needed to restore this backup: a restore or a recovery. */
   readonly getKind: (backup: BackupSummary) => RestoreKind;
 }
 

@@ -16,7 +16,7 @@ import { getBackupSlot } from "./run-actions.tsx";
 export type RestoreKind = "restore" | "recover";
 
 interface RestoreDialogProps {
-  /** A recovery is a restore onto another node, for when the node with the data is down or was removed. */
+  /** A recovery restores the data onto another node. It is used when the node with the data is down or was removed. */
   readonly kind: RestoreKind;
   readonly service: LiveService;
   /** The backups to choose from, newest first. */

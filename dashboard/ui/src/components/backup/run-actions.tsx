@@ -50,7 +50,8 @@ export function BackUpClusterState({ target }: { readonly target: string }): Rea
 }
 
 /**
- * Returns the slot of the replica that the backup was made from, or undefined unless the service has several replicas.
+ * Returns the slot of the replica that the backup was made from. Returns undefined unless the service has several
+ * replicas.
  */
 export function getBackupSlot({ replicas = 1 }: LiveService, { Slot }: BackupSummary): number | undefined {
   return replicas > 1 ? Slot : undefined;

@@ -124,7 +124,7 @@ export function RunBanners({
   const activeRuns = runs.filter((run) => isUnfinished(run) && run.Kind !== "prune");
   const lastManualRun = runs.find(({ Kind, Scheduled }) => Kind !== "prune" && !Scheduled);
   const isRecent = useIsRecent(lastManualRun?.EndedAt);
-  // The page already shows the error of a failed backup or verification as a problem.
+  // Do not repeat the error of a failed backup or verification if the page already lists it as a problem.
   const isReported = problems.some(
     (problem) => lastManualRun?.Error !== undefined && problem.endsWith(lastManualRun.Error),
   );

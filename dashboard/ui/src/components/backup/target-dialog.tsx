@@ -31,7 +31,10 @@ export const targetKinds: Readonly<
   },
 };
 
-/** A credential with a `file` is read from that file by the CLI, so its value never appears in the command. */
+/**
+ * If a field has a `file`, the displayed CLI command reads the credential from that file. The credential therefore
+ * never appears in the command.
+ */
 const credentialFields = [
   { name: "AccessKeyId", kind: "s3", label: "Access key ID", flag: "--access-key-id", isRequired: true },
   {

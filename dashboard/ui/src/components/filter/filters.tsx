@@ -39,7 +39,8 @@ interface SelectFilterProps extends FilterProps {
 }
 
 export function SelectFilter({ label, value, onChange, allTitle, options }: SelectFilterProps): ReactNode {
-  // A shared link may contain a value that is no longer offered. The filter still applies, so it must stay visible.
+  // A shared link may contain a value that is no longer among the options. That value still filters the list, so it
+  // must be displayed.
   const isListed = value === "" || options.some(([option]) => option === value);
   return (
     <select

@@ -67,7 +67,7 @@ export function PruneImages({ images }: { readonly images: readonly ImageSummary
   const unused = images.filter(
     ({ Services, Stack }) => Services.length === 0 && hasPermission(caller, "deploy", Stack),
   );
-  // Remove only the images that the dialog showed, and not an image that was pushed while the dialog was open.
+  // Remove only the images that the dialog listed. An image that is pushed while the dialog is open must be kept.
   const [shownKeys, setShownKeys] = useState<readonly string[]>([]);
   const imagesToRemove = unused.filter((image) => shownKeys.includes(getImageKey(image)));
   const commands = [...Map.groupBy(imagesToRemove, ({ Stack }) => Stack)].map(([stack, group]) =>

@@ -25,8 +25,9 @@ export function getManagerStatus(
 ): "leader" | "reachable" | "unreachable" | undefined {
   const manager = node.isManager ? managers.find(({ NodeID }) => NodeID === node.id) : undefined;
   if (manager === undefined) return undefined;
-  // The managers' state can be stale because it is updated only every ten seconds, whereas node failures are reported
-  // immediately. A manager whose node is down can still be reachable, for example if only its engine has failed.
+  // The reported manager status can be stale, because it is updated only every ten seconds. Node failures are reported
+  // immediately. However, a manager can be reachable while its node is down, for example if only its Docker Engine has
+  // failed.
   if (manager.Leader && node.state !== "down") return "leader";
   return manager.Reachable ? "reachable" : "unreachable";
 }

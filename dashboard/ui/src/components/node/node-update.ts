@@ -6,8 +6,8 @@ import { live } from "../../data/live.ts";
 import { quoteShellArgument } from "../format.ts";
 
 /**
- * Returns the node's name for a CLI command. Uses the ID for a node that is down, because the host may rejoin as a new
- * node with the same hostname, and for a node whose hostname is not unique.
+ * Returns the node's name for a CLI command. Returns the ID instead if the hostname is not unique or the node is down.
+ * A host that is down may rejoin as a new node with the same hostname.
  */
 export function formatNodeArgument({ id, name, state }: LiveNode): string {
   const isAmbiguous = [...live.snapshot().tables.node.values()].some((node) => node.name === name && node.id !== id);

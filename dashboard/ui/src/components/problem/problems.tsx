@@ -59,8 +59,8 @@ function ProblemList({ problems }: { readonly problems: readonly Problem[] }): R
 }
 
 /**
- * Matches a trailing phrase such as "On each manager, run:", which makes no sense in a collapsed row without the
- * command.
+ * Matches a trailing phrase such as "On each manager, run:". A collapsed row hides the command, so the phrase would
+ * make no sense there.
  */
 const commandIntroduction = / (?:On|To check the result on) [^,]*, run:$/;
 

@@ -74,7 +74,7 @@ function FileField({ kind, file, error, set }: FileFieldProps): ReactNode {
     if (selected === undefined) return;
     const { name, size } = selected;
     const buffer = size > getMaxBytes(kind) ? undefined : await selected.arrayBuffer().catch(() => undefined);
-    if (input.current?.files?.[0] !== selected) return; // Another file was selected in the meantime.
+    if (input.current?.files?.[0] !== selected) return; // Discard the result if the user has selected another file in the meantime.
     set({ name, size, ...(buffer !== undefined && { bytes: new Uint8Array(buffer) }) });
   };
   const showsError = error !== "" && (isTouched || file !== undefined);

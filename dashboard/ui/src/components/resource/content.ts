@@ -13,7 +13,7 @@ export interface Content {
 
 export function createContent(text = ""): Content {
   const bytes = crypto.getRandomValues(new Uint8Array(32));
-  // Hexadecimal digits need no escaping in URLs, shells or configuration files.
+  // Encode the random value as hexadecimal, which needs no escaping in URLs, shells or configuration files.
   return { source: "text", text, random: Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("") };
 }
 

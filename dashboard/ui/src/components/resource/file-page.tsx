@@ -44,7 +44,8 @@ function FileView({ kind, row }: { readonly kind: FileKind; readonly row: LiveSe
   const versions = groupVersions(cluster, kind).get(getBaseName(row)) ?? [row];
   const successor = versions.find(({ id }) => id !== row.id);
   const users = listServices(cluster, (service) => usesFile(service, kind, row));
-  // An admin can share an object of any name with a stack, but the stack's users could not name the next version.
+  // Users who are limited to a stack can create only names with that stack's prefix. They therefore cannot rotate an
+  // object that an admin has shared with the stack under another name.
   const mayRotate = isDeployer && (cluster.caller?.stacks === undefined || hasStackPrefix(getBaseName(row), stack));
   const isNewest = versions[0] === row;
   const details = {
@@ -107,7 +108,7 @@ function decodeContent(data: string | undefined): DecodedContent | undefined {
   if (data === undefined) return undefined;
   const bytes = decodeBase64(data);
   const text = decodeText(bytes);
-  // A text area would silently convert carriage returns to line feeds.
+  // Text with carriage returns is not editable, because a text area would silently convert them to line feeds.
   return { bytes, text, editableText: text?.includes("\r") === true ? undefined : text };
 }
 

@@ -19,7 +19,8 @@ export function useIdentity(kind: ResourceKind, stackHint: string, rejection: Fi
   const ownStacks = cluster.caller?.stacks;
   const [name, setName] = useState("");
   const [stack, setStack] = useState(ownStacks?.[0] ?? "");
-  // The list is read once. Otherwise the name would be marked as taken as soon as the new object appears.
+  // Read the existing names only once. Otherwise, the entered name would be marked as taken as soon as the new object
+  // was created.
   const [takenNames] = useState(() => [...cluster.tables[kind].values()].map((row) => row.name.toLowerCase()));
   const listId = useId();
   const getNameError = (): string => {

@@ -42,7 +42,7 @@ export function RotateDialog(
     const context = createBrowserContext(undefined, signal);
     const plan = await planRotation(context.api, kind, row.id);
     const name = await storeVersion(context, plan, encodeContent(content));
-    // An unchanged version is expected only when an earlier attempt has left services to update.
+    // Reject unchanged content, unless some services still have to be updated after an earlier rotation attempt.
     if (name === plan.newest.Spec.Name && !plan.users.some(({ isOutdated }) => isOutdated))
       throw new Error(`${name} already has this content. Nothing was changed.`);
     const { newest } = await finishRotation(context, props);

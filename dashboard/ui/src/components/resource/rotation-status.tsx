@@ -62,7 +62,7 @@ function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps)
     const state = service.update?.state ?? "";
     const outdatedVersion = older.find((version) => usesFile(service, kind, version));
     if (outdatedVersion !== undefined) {
-      // A rollback from before the newest version existed is unrelated to the rotation.
+      // Ignore a rollback that happened before the newest version was created, because it is unrelated to the rotation.
       const isRolledBack = state.startsWith("rollback") && (service.update?.at ?? 0) >= newest.createdAt;
       const label = isRolledBack ? "rolled back" : "not updated";
       return { tone: isRolledBack ? "bad" : "busy", label, detail: `Uses ${outdatedVersion.name}`, isOutdated: true };

@@ -12,7 +12,7 @@ export interface FieldRejection {
   readonly capture: (error: unknown, value: string) => void;
 }
 
-/** Shows an API error that matches the pattern at the field that caused it. */
+/** Shows an API error next to a form field if the error matches `pattern`. */
 export function useRejection(fieldName: string, pattern: RegExp): FieldRejection {
   const ref = useRef<HTMLInputElement>(null);
   const [rejected, setRejected] = useState<{ readonly value: string; readonly message: string }>();

@@ -23,7 +23,10 @@ const sources: Readonly<Record<RouteSummary["TLS"], string>> = {
   off: "",
 };
 const columns = { Certificate: "3fr", Status: "9.5rem", Issuer: "3fr", Expires: "8rem", Services: "2fr" };
-/** The managers warn about a certificate from a secret at the same time. */
+/**
+ * How long before a certificate expires the page starts to warn. The managers use the same period for certificates from
+ * secrets.
+ */
 const expiryWarningMs = 14 * 86_400_000;
 
 /** Lists each certificate of these routes once. */
@@ -96,7 +99,8 @@ function getCertificateState({ NotAfter, Failure, tls }: CertificateRow, now: nu
   const remainingMs = Date.parse(NotAfter) - now;
   if (remainingMs <= 0) return ["bad", "expired"];
   if (Failure !== undefined) return ["bad", "renewal failed"];
-  // An automatic certificate may have a lifetime of only a few days.
+  // Warn only about certificates from secrets, because an automatically issued certificate may be valid for only a few
+  // days.
   return tls === "secret" && remainingMs < expiryWarningMs ? ["busy", "expires soon"] : ["good", "valid"];
 }
 

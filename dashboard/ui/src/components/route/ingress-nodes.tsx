@@ -44,7 +44,7 @@ function planLabels(
     if (enabled.includes(node)) return "true";
     return node.labels[ingressLabel] === "false" ? "false" : undefined;
   };
-  // Selected nodes come first, because without any selected node, every node would receive the private keys.
+  // Label the selected nodes first. If no node were selected even briefly, every node would receive the private keys.
   return [...new Set([...enabled, ...nodes])]
     .map((node) => [node, getValue(node)] as const)
     .filter(([node, value]) => node.labels[ingressLabel] !== value)

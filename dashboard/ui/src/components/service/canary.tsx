@@ -30,7 +30,10 @@ export function isCanaryHeld({ update }: LiveService): boolean {
   return update?.hold?.startsWith("canary_") === true;
 }
 
-/** Compares the replicas with the canary tasks of a held update, and offers the promotion and the rollback. */
+/**
+ * Compares the replicas with the canary tasks while an update waits for promotion. Offers actions to promote or roll
+ * back the update.
+ */
 export function CanaryPanel({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service } = row;
   const { id, update, updatedAt } = service;
@@ -98,7 +101,7 @@ function RoutedComparison(props: ComparisonProps): ReactNode {
     pollIntervalMs,
   );
   const warning = [error, ...(data?.Warnings ?? [])].filter(Boolean).join(". ");
-  // A leader of an older version does not report the task of a request.
+  // A leader that runs an older version does not report which task handled a request.
   const isAttributed =
     data?.Entries.every(({ Backend }) => Backend === "") || data?.Entries.some(({ TaskID }) => TaskID);
   return (
@@ -115,7 +118,8 @@ function Versions(props: ComparisonProps & { readonly requests?: readonly Access
     `/skein/v1/services/${service.id}/history`,
     service.revision,
   );
-  // Scaling during the hold adds revisions, so each side shows the newest revision with its task template.
+  // Scaling the service during a canary update adds revisions, so several revisions can have the same task template.
+  // Use the newest match.
   const findRevision = ({ TaskTemplate }: ServiceSpec): number | undefined =>
     history.find(({ Spec }) => JSON.stringify(Spec.TaskTemplate) === JSON.stringify(TaskTemplate))?.Revision;
   const sides = [

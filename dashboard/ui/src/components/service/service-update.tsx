@@ -16,16 +16,16 @@ export async function updateService(
 }
 
 /**
- * Whether a failure paused the update. Excludes updates that are waiting for a release command or a promotion, which
- * are also reported as paused but are not resumed by a spec change.
+ * Whether a failure paused the update. Returns false for an update that is waiting for a release command or a
+ * promotion. Such an update is also reported as paused, but a spec change does not resume it.
  */
 export function isUpdatePaused({ update }: LiveService): boolean {
   return update?.state === "paused" && update.hold === undefined;
 }
 
 /**
- * Warns that the change will resume a paused update. As in Swarm, any spec change does so, even a label or the replica
- * count.
+ * Warns that the change will resume a paused update. As in Swarm, any spec change resumes the update, even a change to
+ * a label or the replica count.
  */
 export function PausedUpdateWarning({ service }: { readonly service: LiveService }): ReactNode {
   return (

@@ -24,7 +24,7 @@ const labels: Readonly<Record<HoldPhase | LiveUpdate["state"], readonly [label: 
  * phase (`hold`), because its state may be a misleading `paused`.
  */
 export function describeUpdate({ state, hold }: LiveUpdate): { readonly label: string; readonly tone: Tone } {
-  // A manager of a newer version may report an unknown phase.
+  // Fall back to "updating", because a manager that runs a newer version may report an unknown phase.
   const [label, tone] = labels[hold ?? state] ?? labels.updating;
   return { label, tone };
 }

@@ -6,7 +6,7 @@ import { compareByTime, containsText, isManagerMessage, type LogLine, readLogs }
 import { formatBytes } from "../format.ts";
 import type { LogSelection } from "./use-log-lines.ts";
 
-/** The lines of all tasks are sorted in the browser's memory. */
+/** Limits the download size, because all log lines are sorted in the browser's memory. */
 const maxCharacters = 128 * 2 ** 20;
 
 interface LogDownloadProps {
@@ -17,7 +17,7 @@ interface LogDownloadProps {
   readonly search: string;
   /** Returns the prefix that identifies a line's task. */
   readonly getSource: (line: LogLine) => string;
-  /** Receives "" when a download starts. */
+  /** Called with an error message, or with "" when a new download starts. */
   readonly onProblem: (message: string) => void;
 }
 

@@ -119,7 +119,7 @@ function Logs({ kind, id, name, tasks }: LogsProps): ReactNode {
   );
 }
 
-/** A task without a container has no log. */
+/** Returns the options of the task filter. Tasks without a container are omitted, because they have no logs. */
 function getTaskOptions(cluster: Cluster, tasks: readonly Task[]): readonly FilterOption[] {
   return sortTasks(tasks)
     .filter(({ Status }) => Status.ContainerStatus?.ContainerID)

@@ -46,7 +46,7 @@ function ContainerTimeline({ task, id }: { readonly task: Task; readonly id: str
 }
 
 function Timeline({ events }: { readonly events: readonly TimelineEvent[] }): ReactNode {
-  // Engines report year 1 for events that have not happened.
+  // Skip timestamps in the year 1, which the Docker Engine reports for events that have not happened.
   const sortedEvents = events
     .filter(({ at }) => Date.parse(at) > 0)
     .sort((left, right) => Date.parse(right.at) - Date.parse(left.at));

@@ -69,7 +69,7 @@ function createReader(
         if (at >= (latestTimestamps.get(task) ?? "")) latestTimestamps.set(task, at);
         lineCounts.set(task, (lineCounts.get(task) ?? 0) + 1);
       }
-      // Warnings and errors appear above the log, where they do not scroll out of sight.
+      // Collect warnings and errors so that they can be shown above the log, where they cannot scroll out of view.
       for (const line of part) trackProblem(problems, line);
       const problem = [...problems.values()].join(". ");
       const hasFilledTail = [...lineCounts.values()].some((count) => query.tail !== "all" && count >= query.tail);

@@ -22,7 +22,8 @@ export function ActionMenu({ label = "More actions", children }: ActionMenuProps
     setEntries((before) => [...before, entry]);
     return () => setEntries((before) => before.filter((other) => other !== entry));
   }, []);
-  // Open the dialog after focus has returned to the button, so that the dialog can later return it there too.
+  // Open the dialog only after focus has returned to the menu button. When the dialog closes, it then restores focus to
+  // that button.
   const openSelected = (): void => {
     const entry = selected.current;
     selected.current = undefined;

@@ -38,7 +38,10 @@ export function Dialog({ title, description, size = "normal", onClose, children 
   );
 }
 
-/** Radix returns focus only to its own trigger component, but our dialogs are also opened from menus and shortcuts. */
+/**
+ * Restores focus when the dialog closes. Radix does this only for its own trigger component, but our dialogs are also
+ * opened from menus and keyboard shortcuts.
+ */
 function useFocusRestoration(): (event: Event) => void {
   const [opener] = useState(() => document.activeElement);
   return (event) => {

@@ -25,8 +25,8 @@ export function Form({ onSubmit, className = "fields", ...form }: FormProps): Re
 }
 
 /**
- * Shows the errors of all fields, and returns whether the form is valid. Radix clears a field's custom validity on
- * `change` and `invalid` events, so the browser's own check before the submission can miss an error.
+ * Shows the errors of all fields, and returns whether the form is valid. The browser's built-in validation can miss
+ * errors, because Radix clears a field's custom validity on `change` and `invalid` events.
  */
 function reportErrors(form: HTMLFormElement): boolean {
   for (const control of form.querySelectorAll<HTMLInputElement>("[data-error]"))

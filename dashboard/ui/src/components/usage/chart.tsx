@@ -47,7 +47,7 @@ function subscribeToTheme(listener: () => void): () => void {
 interface ChartProps {
   readonly kind: ChartKind;
   readonly chart: UsageChart;
-  /** Must keep its identity between renders, because a new array redraws the chart. */
+  /** Pass the same array on every render, because a new array causes the chart to be redrawn. */
   readonly thresholds: readonly Threshold[] | undefined;
 }
 

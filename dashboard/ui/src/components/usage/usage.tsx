@@ -42,7 +42,7 @@ interface UsageProps {
   readonly id: string;
   /** The limits and reservations of one task. */
   readonly resources?: Resources | undefined;
-  /** The number of running tasks, because the charts of a service show the sum of its tasks. */
+  /** The number of running tasks. It is needed because a service's charts show the total usage of all its tasks. */
   readonly taskCount?: number;
 }
 

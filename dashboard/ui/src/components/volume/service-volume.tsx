@@ -40,7 +40,8 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   const status = findBackupStatus({ Name, Services: [service.name] }, statuses);
   const sources = copies.filter(isCurrentCopy);
   const isAvailable = sources.some(({ Availability }) => Availability === "available");
-  // An earlier success must not appear above the banner about a failed node.
+  // If the volume's node has failed, hide the success messages of earlier operations. They would otherwise appear above
+  // the failure banner.
   const isLost = !isAvailable && copies.some(isUnavailableCopy);
   const shownRuns = runs.data?.filter(({ State }) => !isLost || State !== "complete") ?? [];
   const showsMove = move?.Volumes.includes(Name) === true && !(isLost && move.State === "completed");
@@ -104,7 +105,8 @@ function BackedUpSummary({ copies, service, status, runs }: BackedUpSummaryProps
   const backups = useFetch<readonly BackupSummary[]>(`${backupsPath}/snapshots?${query.toString()}`, version);
   const getKind = ({ Slot }: BackupSummary): RestoreKind => {
     if (!copies.some(isUnavailableCopy)) return "restore";
-    // With several replicas, only the replicas without a task on an available copy need a recovery.
+    // A replica needs only a restore if its task uses an available copy of the volume. Any other replica needs a
+    // recovery.
     const tasks = copies.flatMap(({ Availability, Tasks }) => (Availability === "available" ? Tasks : []));
     return tasks.some(({ ID }) => tables.task.get(ID)?.slot === Slot) ? "restore" : "recover";
   };

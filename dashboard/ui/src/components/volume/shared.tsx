@@ -19,7 +19,7 @@ export function formatCommand(subcommand: string, ...args: readonly (string | fa
 export function Timestamp({ at }: { readonly at: string }): ReactNode {
   const date = new Date(at);
   const span = useRelativeTime(date.getTime());
-  // The tolerance keeps a recent event from appearing in the future.
+  // Allow five seconds of clock error, so that a recent event is not shown as being in the future.
   const isFuture = useClusterSelector(({ clockOffset }) => date.getTime() > Date.now() + clockOffset + 5_000);
   return (
     <time dateTime={at} title={date.toLocaleString()}>

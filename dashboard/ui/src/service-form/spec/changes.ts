@@ -12,7 +12,7 @@ import { blankSpec, readItems } from "./form.ts";
 import { type Catalog, formatPair, type List, lists } from "./lists.ts";
 import { imageField, serviceFields } from "./service-fields.ts";
 
-/** A changed setting. The text is empty on the side where the setting is absent. */
+/** A changed setting. The old or new text is empty if the setting was added or removed. */
 export interface Change {
   readonly setting: string;
   readonly before: string;

@@ -5,12 +5,15 @@ import { type Catalog, type List, lists, routes } from "./lists.ts";
 import { isJob, serviceFields } from "./service-fields.ts";
 
 /*
- * The form state consists only of strings, and a spec is never built from it alone. Instead, only the fields that the
- * user changed are written into a copy of the original spec, so every other setting is preserved exactly.
+ * The form state consists only of strings. To build a spec, the fields that the user changed are written into a copy of
+ * the original spec. All other settings are therefore preserved exactly.
  */
 
 export interface Row {
-  /** Derived from the item's key for a row that was read from a spec, so that it is stable across versions. */
+  /**
+   * For a row that was read from a spec, the ID is derived from the item's key, so it stays the same across versions of
+   * the spec.
+   */
   readonly id: string;
   readonly values: Values;
 }

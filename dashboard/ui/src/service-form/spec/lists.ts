@@ -79,7 +79,7 @@ const identity = <Item>(item: Item): Item => item;
 
 interface Pair {
   readonly key: string;
-  /** An environment variable without a value unsets the image's variable. */
+  /** If undefined, the variable is unset in the container, even if the image defines it. */
   readonly value: string | undefined;
 }
 

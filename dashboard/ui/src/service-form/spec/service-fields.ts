@@ -350,7 +350,8 @@ function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
     isShown: (values) => !isJob(values),
     write: (spec, text, values) => {
       if (isJob(values)) return spec;
-      // Set the parallelism when creating the policy, because without it the API would replace all tasks at once.
+      // Set the parallelism when creating the policy. If the parallelism were missing, an update would replace all
+      // tasks at once.
       const withPolicy = getValueAt(spec, [key]) === undefined ? { ...spec, [key]: { Parallelism: 1 } } : spec;
       return field.write(withPolicy, text, values);
     },

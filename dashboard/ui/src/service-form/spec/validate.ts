@@ -48,7 +48,8 @@ function locateByUndoing(reason: string, base: ServiceSpec, form: Form, catalog:
     const culprit = editedRows.findLast((row) => isFixed(withRows(form, list, rows.toSpliced(rows.indexOf(row), 1))));
     if (culprit !== undefined) return locate(list, culprit);
   }
-  // Undoing the name or the image of a new service would only cause a different error.
+  // Skip the image and the identity fields, such as the name. For a new service, resetting them would only cause a
+  // different error.
   return listChangedFields(serviceFields, original.values, form.values)
     .filter((field) => field !== imageField && !identityFields.includes(field))
     .findLast(({ name }) => isFixed(withValues(form, { [name]: original.values[name] ?? "" })))?.name;

@@ -85,7 +85,7 @@ function renderPort(
   address: string | undefined,
 ): ReactNode {
   const host = `${address}:${PublishedPort}`;
-  // Only the application knows its protocol, so the link guesses that protocol from the port.
+  // The protocol is not in the spec, so guess it from the port number.
   const scheme = TargetPort === 443 || TargetPort === 8443 ? "https" : "http";
   const isLinked = Protocol === "tcp" && address !== undefined && Boolean(PublishedPort);
   return (

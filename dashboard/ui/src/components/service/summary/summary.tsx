@@ -55,7 +55,7 @@ function getServingSpec({ Spec, PreviousSpec, UpdateStatus }: Service): ServiceS
 
 function CurrentTasks({ tasks, href }: { readonly tasks: readonly Task[]; readonly href: string }): ReactNode {
   const active = tasks.filter(isActive);
-  // A service without active tasks shows its finished tasks, whose errors explain why it does not run.
+  // If the service has no active tasks, show its finished tasks. Their errors explain why the service is not running.
   const rows = sortTasks(active.length === 0 ? tasks : active).slice(0, maxVisibleTasks);
   const more = rows.length < tasks.length ? <Link href={href}>Show all {tasks.length} tasks</Link> : undefined;
   return (
