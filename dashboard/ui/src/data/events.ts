@@ -30,7 +30,8 @@ export function useEvents(serviceId?: string): readonly SwarmEvent[] {
         });
       }
     };
-    void followStream(read, () => undefined, controller.signal); // Ignore connection errors here, because the app shell already reports them.
+    // Ignore connection errors here, because the app shell already reports them.
+    void followStream(read, () => undefined, controller.signal);
     return () => controller.abort();
   }, [serviceId]);
   return events;

@@ -74,7 +74,8 @@ function FileField({ kind, file, error, set }: FileFieldProps): ReactNode {
     if (selected === undefined) return;
     const { name, size } = selected;
     const buffer = size > getMaxBytes(kind) ? undefined : await selected.arrayBuffer().catch(() => undefined);
-    if (input.current?.files?.[0] !== selected) return; // Discard the result if the user has selected another file in the meantime.
+    // Discard the result if the user has selected another file in the meantime.
+    if (input.current?.files?.[0] !== selected) return;
     set({ name, size, ...(buffer !== undefined && { bytes: new Uint8Array(buffer) }) });
   };
   const showsError = error !== "" && (isTouched || file !== undefined);
