@@ -33,7 +33,7 @@ const replacements: Readonly<Record<string, string>> = {
   "replicas by load": "autoscaling",
   "(started|made|created) by hand": "standalone, manually",
   "heirs?": "replacement task",
-  // The pattern allows one nftables chain that has this name, because the chain must not be renamed.
+  // The lookbehind makes an exception for the nftables chain with this name, because that chain must not be renamed.
   "(?<!(chain|…) )strangers?": "unauthenticated client",
   "remed(y|ies)": "fix",
   meanwhile: "concurrently, in the meantime",

@@ -24,8 +24,7 @@ export function createData(
  * they add to the cluster state without needing 3,000 containers.
  */
 export async function createServices(manager: TestNode, prefix: string): Promise<void> {
-  // Start a fake engine. Before a network is created, the node queries its Docker Engine for a network with the same
-  // name.
+  // Start a fake engine, because a node checks its Docker Engine for a name conflict before it creates a network.
   const engine = new FakeEngine();
   await engine.listen(manager.engineSocket);
   for (let network = 0; network < 100; network += 1) {

@@ -5,12 +5,13 @@ import { benchImage, RestClient } from "./rest-client.ts";
 export interface BareOptions {
   readonly tasks: number;
   /**
-   * The network for the containers. `bridge` selects Docker's default network. Any other name creates a temporary
-   * bridge network on every engine.
+   * The network for the containers. `bridge` selects Docker's default network. For any other name, a temporary bridge
+   * network is created on every engine.
    */
   readonly network: string;
   /**
-   * If true, the containers are replaced one at a time after they have started, and only the replacement is measured.
+   * If true, the benchmark starts the containers and then replaces them one at a time. Only the replacement is
+   * measured.
    */
   readonly replace?: boolean;
 }

@@ -98,7 +98,7 @@ async function measureDeploy(cluster: Cluster, version: string): Promise<Run> {
   };
 }
 
-/** Both clusters deploy with --detach, so that the same event ends the measurement in both clusters. */
+/** Deploy with --detach in both clusters, so that both measurements end on the same event. */
 function listDeployCommands(cluster: Cluster): readonly (readonly string[])[] {
   const { lab } = cluster;
   const deploy = ["stack", "deploy", "--detach=true", "-c", `${getDirectory(lab)}/compose.yml`, "shop"];

@@ -58,8 +58,8 @@ export class Deployment {
   /** Waits until the given number of tasks is running across all services. */
   async running(count: number): Promise<void> {
     await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 20 }, async () => {
-      // Do not poll the API until enough containers have started. Polling would take CPU time away from the engines.
-      // That would be unfair, because the baseline run without an orchestrator does not poll.
+      // Wait until enough containers have started before polling the API. Polling takes CPU time away from the engines,
+      // which would be unfair, because the baseline run (without an orchestrator) does not poll.
       if (this.#starts.count < count) return false;
       const services = (await this.#rest.requestOk("GET", `/services?status=true&filters=${this.#filter}`)) as {
         ServiceStatus: { RunningTasks: number };
@@ -129,7 +129,7 @@ export class Deployment {
     return {
       Name: `${this.#name}-${name}`,
       // Avoid contacting the registry, because every engine already has the image. Swarm skips the registry when given
-      // an image ID, and Skein skips it with this label.
+      // an image ID. Skein skips the registry when `skein.pull` is "missing".
       Labels: { bench: this.#name, "skein.pull": "missing" },
       Mode: { Replicated: { Replicas: replicas } },
       TaskTemplate: {
@@ -144,7 +144,7 @@ export class Deployment {
         ...(host === undefined ? {} : { Placement: { Constraints: [`node.hostname==${host}`] } }),
         ...(this.#network === undefined ? {} : { Networks: [{ Target: this.#network }] }),
       },
-      // Replace tasks one at a time, as by default. Use a very short monitor period.
+      // Replace tasks one at a time, which is the default. Use a very short monitor period.
       UpdateConfig: { Parallelism: 1, Order: "start-first", Monitor: 1_000_000 },
       ...(port === undefined ? {} : { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: port }] } }),
     };

@@ -16,8 +16,8 @@ const host = "w1";
 const idleTasks = 20;
 const idleSeconds = 60;
 /**
- * How long to wait for the cleanup after a task is removed. The worker checks the network configuration for drift, and
- * removes the unused network.
+ * How long to wait for the worker to clean up after a task is removed. During the cleanup, the worker checks the
+ * network configuration for drift, and removes the unused network.
  */
 const afterwardsMs = 5_000;
 

@@ -80,7 +80,7 @@ try {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
   const rows = [...(await runAll(skeinBenchmarks.filter(isBenchmarkSelected)))];
   const comparisons = comparisonBenchmarks.filter(isBenchmarkSelected);
-  // Start the Docker Swarm lab only now, so that it does not affect the benchmarks above.
+  // Start the Docker Swarm lab after the benchmarks above have finished, so that it does not affect their results.
   if (comparisons.length > 0) await startSwarm({ images, steps });
   rows.push(...(await runAll(comparisons)));
   print(rows);

@@ -47,8 +47,8 @@ export function swarmComparisons(rounds: number): Benchmarks {
 }
 
 /**
- * Measures the idle CPU usage of each cluster's hosts. This is the background load that each cluster adds while the
- * other cluster is being measured.
+ * Measures the CPU usage of each cluster's hosts while the cluster is idle. An idle cluster adds this background load
+ * to the measurements of the other cluster.
  */
 async function measureIdle(): Promise<Row> {
   const clusters = [skeinCluster, swarmCluster];

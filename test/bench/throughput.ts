@@ -11,7 +11,7 @@ import type { StreamReport } from "./stream.ts";
 const streamSeconds = 5;
 const stream = [process.execPath, `${import.meta.dirname}/stream.ts`];
 
-/** One end of a stream. Has the endpoint's address, and the command prefix that runs a process at that endpoint. */
+/** One end of a stream: its address, and the command prefix for running a process at that end. */
 interface StreamEndpoint {
   readonly address: string;
   readonly enter: readonly string[];

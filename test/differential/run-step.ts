@@ -22,8 +22,8 @@ export interface StepOptions {
    */
   readonly agreementMs: number;
   /**
-   * Returns true if an earlier step already reported the difference. This step does not wait for such a difference to
-   * disappear.
+   * Returns true if an earlier step already reported the difference. The current step does not wait for reported
+   * differences to disappear.
    */
   readonly isReported: (difference: Difference) => boolean;
 }
@@ -47,8 +47,8 @@ export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options
   const deadline = realClock.monotonic() + options.agreementMs;
   for (let isLate = false; ; record = await observeBoth()) {
     const differences = unexpectedDifferences(record).filter((difference) => !options.isReported(difference));
-    // Stop polling if waiting cannot resolve the difference. This is the case if the command's results differ, or if a
-    // cluster has already timed out without converging.
+    // Stop polling if waiting cannot resolve the difference: either the command returned different results in the two
+    // clusters, or a cluster has already timed out without converging.
     const isFinal = differences.some(({ path }) => /^(command|convergence):/.test(path));
     if (differences.length === 0 || isFinal || isLate) return record;
     await wait(pollMs, new AbortController().signal);

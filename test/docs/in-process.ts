@@ -91,8 +91,8 @@ export class ExampleCluster {
       `control() { node -e 'fetch(process.argv[1]).then(({ ok }) => process.exit(ok ? 0 : 1))' "$WEBHOOK/$1"; }`,
       "restart_m1() { control restart; }",
       "has_output() { control print; test -s followed; }",
-      // `follow` runs a command that follows logs, and stops the command after its first line of output. If the command
-      // has already exited, `kill` fails.
+      // `follow` runs a command such as `logs --follow`, and kills it after its first line of output. `kill` fails if
+      // the command has already exited.
       'follow() { "$@" >followed & pid=$!; retry has_output; kill $pid; }',
       "set -x",
       ...["{", ":", ...before, "} >&2"],

@@ -85,8 +85,8 @@ export const recipes: readonly Recipe[] = [
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
 
-  // Recipes for release commands and canary updates. In-memory containers never exit, so a release command never
-  // finishes.
+  // Recipes for release commands and canary updates. The release command example runs with --detach, because in-memory
+  // containers never exit, so the release command never finishes.
   {
     matches: /^skein service promote /,
     before: ["skein service update --no-resolve-image --label-add skein.canary=1 --env-add N=2 web"],

@@ -38,7 +38,9 @@ function checkDesiredState(state: State, task: Task): void {
   if (isLive(task)) {
     if (task.status.error !== undefined) return; // The task is pending and reports why.
     if (isUnreachable(state, task) || isWaitingForFencedTask(state, task)) return;
-    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // The old task must keep running if stopping it would take the service below its minimum number of available tasks.
+    // The replacement task may still be waiting, because stopping the old task would take the service below its minimum
+    // number of available tasks.
+    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return;
     assertInvariant(
       task.nodeId !== undefined && status.state === "running",
       `${id} is ${status.state}, but its desired state is ${desiredState}`,
@@ -65,8 +67,8 @@ function checkDesiredState(state: State, task: Task): void {
 }
 
 /**
- * Whether a task may stay on an ineligible node. That is allowed if its replacement is pending or has failed, or if too
- * few other tasks are running.
+ * Whether a task may stay on an ineligible node. The task may stay if its replacement is pending or has failed, or if
+ * too few other tasks are running.
  */
 function mayStayOnIneligibleNode(state: State, task: Task): boolean {
   if (isAtMinimum(state, task.serviceId)) return true;
@@ -84,8 +86,8 @@ function isAtMinimum(state: State, serviceId: ServiceId): boolean {
 }
 
 /**
- * Whether the task must wait for an earlier task in the same replica slot. This applies to services with
- * skein.on-lost=fence, if the earlier task's node is down and may still be running that task.
+ * Whether the task must wait for an earlier task in the same replica slot. In a service with skein.on-lost=fence, a
+ * task waits if the earlier task may still be running on a node that is down.
  */
 function isWaitingForFencedTask(state: State, task: Task): boolean {
   const service = state.service(task.serviceId);
@@ -159,7 +161,8 @@ function checkUpdateFinished(state: State, service: Service, tasks: readonly Tas
   assertInvariant(isKept || left === undefined, `${left?.id} of ${spec.Name} is still pending with an old spec`);
   if (tasks.some((task) => isLive(task) && !isActive(state, task))) return;
   if (isStopped(spec)) return;
-  // Some tasks have exhausted their restart attempts, so the update cannot stop any of the remaining tasks.
+  // Skip the check if the update cannot stop any more tasks. This happens when some tasks have exhausted their restart
+  // attempts, which leaves the service at its minimum number of available tasks.
   if (isAtMinimum(state, service.id)) return;
   assertInvariant(step !== "updating" && step !== "rollback_started", `${spec.Name} is stuck in the state ${step}`);
   if (step.endsWith("paused")) return;

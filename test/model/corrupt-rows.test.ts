@@ -49,8 +49,8 @@ for (const line of [
 const rows = getRows(script.world);
 const healthyService = script.world.state.serviceByName("calm")?.id ?? asId("");
 /**
- * Returns false for the records that must stay intact. They belong to one service that must keep working, and to one
- * node that can always run that service.
+ * Returns false for the records that must stay intact. Those records belong to one service that must keep working, and
+ * to one node that can always run that service.
  */
 const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   change.id !== "m1" &&

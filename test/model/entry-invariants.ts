@@ -201,7 +201,8 @@ function checkTaskCounts(state: State, service: Service): void {
   if (mode.kind === "replicated") {
     assertInvariant(slots.size <= mode.replicas, `${service.spec.Name} has ${slots.size} of ${mode.replicas} slots`);
   }
-  // Surplus tasks are not stopped while too few tasks are running.
+  // Allow extra tasks while the service is at or below its minimum number of available tasks, because the planner does
+  // not stop extra tasks in that state.
   const needed = getMinAvailable(service.spec);
   const isAtMinimum = needed > 0 && tasks.filter(isAvailable).length <= needed;
   for (const [slot, all] of slots) {

@@ -86,7 +86,8 @@ export class ExtensionInvariants {
     this.#runs.set(service.id, begun);
     const schedule = parseSchedule(service.spec.Labels);
     if (schedule === undefined || old?.runs === undefined) return;
-    if (JSON.stringify(old.spec) !== JSON.stringify(service.spec)) return; // A new spec may have different due times.
+    // Skip the check if the spec has changed, because the new spec may have a different schedule.
+    if (JSON.stringify(old.spec) !== JSON.stringify(service.spec)) return;
     checkDueTimeHandled(service, { before: old.runs, after: service.runs, schedule, now });
   }
 }

@@ -6,8 +6,8 @@ import type { Worker } from "./worker.ts";
 
 /**
  * Checks that a service with skein.on-lost=fence never has two active containers in the same replica slot. The check
- * includes containers that their node has not reported yet. It ignores removed nodes, because a user who removes a node
- * thereby declares that nothing runs on it.
+ * includes containers that have not been reported to the leader yet. It ignores removed nodes, because by removing a
+ * node, the user declares that nothing runs on it.
  */
 export function checkSingleWriterPerSlot(state: State, workers: Iterable<Worker>): void {
   const places: string[] = [];

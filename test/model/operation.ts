@@ -137,8 +137,7 @@ function create(random: Random): string {
 }
 
 /**
- * Creates a scheduled job. The name is one of only two fixed names, so that other operations on that name usually find
- * the job.
+ * Creates a scheduled job. Only two job names are used, so that later operations usually refer to a job that exists.
  */
 function createScheduled(random: Random): string {
   const extra = pickSeveral(random, [...scheduleOptions, ...extensionOptions], 2);

@@ -40,8 +40,8 @@ interface Connection {
 class SyncSimulation {
   readonly #random: Random;
   /**
-   * The stored objects that each part of the assignments is built from. All managers have the same objects, but each
-   * manager builds its own copy of the parts.
+   * The stored objects from which the assignments are built, grouped by part. All managers have the same objects, but
+   * each manager builds its own copy of each part.
    */
   readonly #rows = new Map(partNames.map((name) => [name, new Map<string, AssignmentItem>()]));
   #parts = new Map<string, SharedPart>();

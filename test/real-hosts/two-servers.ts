@@ -74,8 +74,8 @@ async function checkHosts(kernel: RegExp): Promise<void> {
 }
 
 async function createSwarm(): Promise<void> {
-  // Use a long heartbeat period. The clock of a busy guest runs slower than the clock of an idle guest. With a short
-  // period, the busy guest's heartbeats would appear to be late.
+  // Use a long heartbeat period, because a virtual machine's clock runs slower when the machine is busy. With a short
+  // period, the heartbeats of a busy machine would appear to be late.
   const init = await manager.sh(`skein swarm init --advertise-addr ${manager.address} --dispatcher-heartbeat 10m`);
   const token = /SWMTKN-\S+/.exec(init)?.[0];
   await worker.sh(`skein swarm join --token ${token} ${manager.address}:2377`);

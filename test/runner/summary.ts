@@ -21,8 +21,8 @@ export function exitWithSummary(outcomes: readonly Outcome[]): void {
 }
 
 /**
- * In CI, a step fails if it did not run or if it skipped a test. Outside CI, the summary lists such a step but does not
- * treat it as a failure.
+ * In CI, a step that was skipped or that skipped a test is treated as a failure. Outside CI, the summary only lists the
+ * step.
  */
 export function summarize(all: readonly Outcome[], run: { readonly isCi: boolean; readonly seconds: number }): Summary {
   const outcomes = run.isCi ? all.map(failIfSkipped) : all;

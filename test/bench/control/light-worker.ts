@@ -15,8 +15,8 @@ type Task = Omit<TaskContext, "path" | "container"> & { container?: ContainerSta
 
 /**
  * A lightweight worker that the managers cannot distinguish from a real worker. It has a real certificate and session,
- * and runs the real task state machine. Its containers exist only in memory. The worker stores only its own tasks. The
- * rest of its assignments is stored in one `SharedAssignments` object for many workers.
+ * and runs the real task state machine. Its containers exist only in memory. Each worker stores only its own tasks. All
+ * other assignments are stored in a `SharedAssignments` object that many workers share.
  */
 export class LightWorker {
   readonly #shared: SharedAssignments;

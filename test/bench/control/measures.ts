@@ -84,8 +84,8 @@ export interface RecoveryResult {
 }
 
 /**
- * Kills the leader and a tenth of the workers at the same time. `tasks` is the number of tasks of the service that is
- * running during the failure. Resolves after the first successful write.
+ * Kills the leader and a tenth of the workers at the same time. A service with `tasks` tasks is running during the
+ * failure. Resolves after the first successful write.
  */
 export async function injectFailure(cluster: Cluster, tasks: number): Promise<RecoveryResult> {
   const { id } = await measureTimeToRunning(await cluster.leader(), tasks);

@@ -22,7 +22,7 @@ export type SectionName = keyof typeof sections;
 export const sections = { idle: measureIdle, create: measureCreates, tasks: measureTasks, recovery: measureRecovery };
 
 const joiningAtOnce = 64;
-/** The maximum number of tasks per worker. A node's routing mesh subnet has this many addresses for tasks. */
+/** The maximum number of tasks per worker. This is the number of task addresses in a node's routing mesh subnet. */
 const tasksPerWorkerMax = 253;
 
 /** Returns false if the workers did not all join in time. */
@@ -67,7 +67,7 @@ async function measureCreates(cluster: Cluster, phases: Phases, { add }: Section
 }
 
 async function measureTasks(cluster: Cluster, phases: Phases, { workers, add }: SectionSettings): Promise<void> {
-  // Report the first batch of tasks separately, because its time includes JIT warm-up in all processes.
+  // Report the first batch of tasks separately, because JIT warm-up in all processes makes that batch slower.
   for (const [name, tasks] of [
     ["first 1000", 1_000],
     ["1000", 1_000],

@@ -1,6 +1,6 @@
 /**
- * Reference results from swarmkit (2023) for the same measurements with 100 agents. This benchmark does not measure
- * them.
+ * Reference results that swarmkit achieved in 2023 for the same measurements with 100 agents. This benchmark does not
+ * run swarmkit.
  */
 const known = {
   join: { text: "60/s", value: 60 },

@@ -2,8 +2,8 @@ import { get } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /*
- * Polls https://HOST/ on every address until each address responds with STATUS. Prints one line at startup, and then
- * prints the time of the last such response. Usage: node probe.ts HOST STATUS ADDRESS…
+ * Polls https://HOST/ on every address until each address responds with STATUS. Prints one line at startup. At the end,
+ * prints the time at which the last address responded with STATUS. Usage: node probe.ts HOST STATUS ADDRESS…
  */
 
 const [servername = "", status, ...addresses] = process.argv.slice(2);

@@ -19,7 +19,7 @@ export interface ClusterLayout {
    * racks.
    */
   readonly isConstrained: boolean;
-  /** The first service's replica count, if it differs from the other services. */
+  /** The replica count of the largest service, which is service number 0. Defaults to `replicas`. */
   readonly largest?: number;
   /** Whether the tasks start as pending or as running. */
   readonly tasks: "waiting" | "running";
@@ -64,7 +64,10 @@ function* getRows(layout: ClusterLayout): Generator<Change> {
   }
 }
 
-/** Returns the zone for a node number or a service number. A constrained service must run in its zone. */
+/**
+ * Returns the zone of the node or service with this number. A service with placement constraints must run in its own
+ * zone.
+ */
 export function getZone(number: number): string {
   return "abc".charAt(number % 3);
 }

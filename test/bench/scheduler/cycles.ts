@@ -46,7 +46,10 @@ export const operations: Readonly<Record<string, (bench: Bench) => Promise<Cycle
   "one node is lost": (bench) => bench.measure(30, (round) => bench.lose(round)),
 };
 
-/** A store, a leader and workers. Operations on them are measured one after another. */
+/**
+ * A store, a leader and workers. The benchmark runs operations on this cluster one at a time, and measures each
+ * operation.
+ */
 export class Bench {
   readonly #store: Store;
   readonly #leader: Leader;

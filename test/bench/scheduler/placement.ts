@@ -9,11 +9,14 @@ export interface PlacingRow {
   readonly what: string;
   readonly tasks: number;
   /**
-   * The time to plan and apply the placement. It starts with pending tasks, and ends when the store has the assigned
-   * tasks.
+   * The time to plan and apply the placement. The measurement starts while the tasks are pending, and ends when the
+   * store contains the assigned tasks.
    */
   readonly scheduling: Times;
-  /** The time including the encoding of Raft entries. This covers all of the leader's work except Raft itself. */
+  /**
+   * The placement time, including the time to encode Raft entries. This covers all of the leader's work except Raft
+   * itself.
+   */
   readonly turns: Times & { readonly count: number; readonly worstMs: number; readonly megabytes: number };
   /** swarmkit's reference time in seconds for the same case on similar hardware. It is not measured here. */
   readonly known?: number;

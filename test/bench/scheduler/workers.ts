@@ -71,6 +71,6 @@ class FakeStream extends EventEmitter {
   }
 
   end(): void {
-    // There is no peer to notify.
+    // Nothing to do, because this fake stream has no peer to notify.
   }
 }

@@ -36,7 +36,7 @@ async function fetchRelayCertificateNames(changes: Partial<ApiRelayTarget>): Pro
   return client.getPeerX509Certificate()?.subjectAltName;
 }
 
-test("includes a node's names in an API relay's certificate only if the node is authenticated", async () => {
+test("includes the public DNS name and IP address in an API relay certificate only if the node is authenticated", async () => {
   expect(await fetchRelayCertificateNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
   const anonymous = await fetchRelayCertificateNames({ credentials: { root: target.credentials.root } });
   expect(anonymous).toContain("127.0.0.1");

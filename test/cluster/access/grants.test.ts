@@ -58,7 +58,7 @@ test("applies a new or revoked access grant on every manager immediately", async
   expect(await heads("skein_2")).toEqual(ports.map(() => "HTTP/1.1 200"));
 });
 
-test("records a follower's access denials in the audit log", async () => {
+test("records requests that a follower denied in the audit log", async () => {
   const [leader, follower] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await grant(leader, "skein_1");
   const to = {

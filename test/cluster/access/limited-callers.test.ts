@@ -277,8 +277,8 @@ test("never lets a caller limited to one stack see or change another stack", asy
       );
       const requestText = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
       const leaks = [...(responseText.match(hidden) ?? []), ...ids.hidden.filter((id) => responseText.includes(id))];
-      // Ignore words that occur in the request. An "access denied" error may suggest prefixing a name with the caller's
-      // stack, and then repeats the requested name.
+      // Ignore words that occur in the request, because an "access denied" error may repeat the requested name when it
+      // suggests adding the caller's stack as a prefix.
       expect(leaks.filter((word) => !requestText.includes(word.replace(/^walnut_/, "")))).toEqual([]);
     }),
     { numRuns: 300 },

@@ -40,7 +40,8 @@ const createService = (flags: string): Promise<Outcome> =>
 
 beforeAll(async () => {
   [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
-  engine.networks = []; // The fake engine ignores the label filter that `stack rm` sends.
+  // Remove the fake engine's networks, because the fake ignores the label filter that `stack rm` sends.
+  engine.networks = [];
   await engine.listen(manager.engineSocket);
   api = await serveOverTcp(cluster, manager);
   writeFileSync(`${cluster.directory}/ca.pem`, await trustRoot(manager));

@@ -77,7 +77,10 @@ async function startCluster(managerCount: number) {
     const [task] = (await first.request("GET", "/tasks")).body;
     return task?.Status.State === "running" && task.ID;
   });
-  /** Give all lines the same timestamp. The timestamp alone is then not enough to find the line at which to resume. */
+  /**
+   * Give all lines the same timestamp, so that the timestamp alone does not identify the line at which the log must
+   * resume.
+   */
   const print = (...lines: string[]): void => {
     const timestamp = new Date().toISOString().replace("Z", "000000Z");
     for (const line of lines) worker.engine.print(`web.1.${taskId}`, "stdout", line, timestamp);

@@ -10,7 +10,10 @@ import { Manager } from "../../../manager/io/manager.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* A follower serves most reads from its own store. Its responses must be identical to the leader's. */
+/*
+ * Tests that a follower returns the same responses as the leader, although the follower serves most reads from its own
+ * store.
+ */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {

@@ -59,7 +59,10 @@ async function relabel(path: string, bytes: number): Promise<Send> {
   return post(`${path}/update?version=${Version.Index}`, { ...Spec, Labels: createLabels(bytes) });
 }
 
-/** If there is no body, sends only the headers. The server's response then cannot race with an upload. */
+/**
+ * Sends a request with these headers. Without `body`, only the headers are sent, so that the server's response cannot
+ * race with an upload.
+ */
 function withHeaders(headers: Readonly<Record<string, string>>, body?: object): Send {
   return () =>
     new Promise((resolve, reject) => {

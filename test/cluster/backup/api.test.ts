@@ -114,7 +114,7 @@ test("adds a backup target only if a manager can read from that target", async (
   expect((await post("/backups/targets", request)).status).toBe(409);
 });
 
-test("gives a service's backup only the repository password of the service's stack, and lists the backup", async () => {
+test("backs up a service with the repository password of its own stack only, and lists the backup", async () => {
   for (const stack of ["shop", "bank"])
     expect((await follower.request("POST", "/services/create", createSpec(stack, `${stack}_data`))).status).toBe(201);
   await until("the tasks", async () => {

@@ -32,7 +32,7 @@ export interface TestNode {
   readonly stateDir: string;
   readonly node: SwarmNode;
   readonly engine: MemoryEngine;
-  /** The path of the engine's API socket. Nothing listens on it unless a test does. */
+  /** The path of the engine's API socket. Nothing listens on this socket unless a test starts a server there. */
   readonly engineSocket: string;
   /** The API socket for clients. */
   readonly socket: string;

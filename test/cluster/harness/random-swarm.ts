@@ -27,8 +27,8 @@ const kinds: readonly (readonly [number, string])[] = [
 ];
 const weightedKinds = kinds.flatMap(([weight, kind]) => Array.from({ length: weight }, () => kind));
 /**
- * These events never run concurrently with another event. If one manager failed permanently while another manager was
- * leaving, quorum could be lost. The `rest` event is in this list because it needs an idle cluster.
+ * These events never run concurrently with another event. Otherwise one manager could fail permanently while another
+ * manager is leaving, and quorum could be lost. The `rest` event is in this list because it needs an idle cluster.
  */
 const exclusiveKinds = ["leave", "wipe", "rest"];
 const concurrentKinds = weightedKinds.filter((kind) => !exclusiveKinds.includes(kind));
@@ -217,8 +217,8 @@ export class RandomSwarm {
   }
 
   /**
-   * Returns true if the swarm would keep quorum after a permanent failure of this node. For a manager, the result is
-   * reliable only after the cluster has converged.
+   * Returns true if the swarm would keep quorum after a permanent failure of this node. For a manager, returns false
+   * until the cluster has converged.
    */
   async #isExpendable(name: string): Promise<boolean> {
     if (this.#stopped.has(name)) return false;

@@ -4,8 +4,8 @@ import { pipeline } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 
 /**
- * The chunk sizes. Single-byte chunks split multi-byte characters and frame headers. The large sizes keep big transfers
- * fast. They are primes, so that later chunk boundaries fall at varying offsets.
+ * The chunk sizes. Chunks of one byte cause multi-byte characters and frame headers to be split. Large chunks keep big
+ * transfers fast. The large sizes are primes, so that later chunk boundaries fall at varying offsets.
  */
 const sizes = [1, 1, 2, 1, 3, 5, 1, 7, 251, 1, 1, 4_099, 1, 1, 131_071];
 
@@ -38,8 +38,8 @@ export async function startRechunkProxy(target: string): Promise<{ readonly path
       [upstream, client],
     ] as const) {
       sockets.add(from.on("error", () => to.destroy()));
-      // Keep the socket open after the iteration ends. By default it would be destroyed, which would also close the
-      // opposite direction.
+      // Keep the socket open after the iteration ends. By default, the iterator destroys the socket, which would also
+      // stop the data that flows in the opposite direction.
       pipeline(rechunk(from.iterator({ destroyOnReturn: false })), to, () => undefined);
     }
   });

@@ -34,7 +34,7 @@ async function addWorker(name: string, manager: TestNode): Promise<TestNode> {
   return worker;
 }
 
-test("stores an image that is pushed to a single node, copies it to a new node, and replaces a copy when its node fails", async () => {
+test("stores a pushed image on a single node, copies the image to a new node, and replaces the copy on a node that fails", async () => {
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const client = new PushClient(manager.socket);
   await client.uploadMissing(["base"]);
@@ -59,7 +59,7 @@ test("stores an image that is pushed to a single node, copies it to a new node, 
   expect([...late.engine.layers]).toEqual([sha256(gzipSync("base"))]);
 });
 
-test("requests the layers again if the image's only copy has lost its files, and keeps the same digest", async () => {
+test("asks the client for the layers again if the only copy of an image is lost, and keeps the same digest", async () => {
   const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const client = new PushClient(manager.socket);
   const digest = await client.push("app:1", ["base"]);

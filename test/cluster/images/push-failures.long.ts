@@ -19,7 +19,7 @@ afterEach(() => void vi.restoreAllMocks());
 const getTagged = async (client: PushClient): Promise<string | undefined> =>
   (await client.list()).find(({ Tags }) => Tags.includes("app:1"))?.Digest;
 
-test("keeps the old tag if the leader fails while holding the only copy of a layer, and requests only that layer on the next push", async () => {
+test("keeps the old tag if the leader fails while it has the only copy of a layer, and needs only that layer in the next push", async () => {
   const [leader, follower, third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
   await until("three managers", async () => {
     const { body } = await leader.request("GET", "/nodes");
@@ -42,8 +42,8 @@ test("keeps the old tag if the leader fails while holding the only copy of a lay
   await until("the second copy to start", async () => stalled.mock.calls.length > 0);
   await leader.stop();
   resume();
-  // Both statuses are possible. The follower retries the request if it detects that the old leader did not complete the
-  // request.
+  // The status is either 409 or 503, because the follower may retry the request. It retries if it detects that the old
+  // leader did not complete the request.
   expect([409, 503]).toContain((await interrupted).status);
 
   const retried = await until("a response from the new leader", async () => {
@@ -57,7 +57,7 @@ test("keeps the old tag if the leader fails while holding the only copy of a lay
   expect([hasLayer(follower, "new"), hasLayer(third, "new")]).toEqual([true, true]);
 }, 120_000);
 
-test("fails the push with the second node's error if that node cannot store the image, and succeeds after the node recovers", async () => {
+test("fails a push when the second node cannot store the image, reports the error from that node, and succeeds after the node recovers", async () => {
   const [manager] = (await startSwarm(cluster, 1, 1)) as [TestNode];
   const client = new PushClient(manager.socket);
   const failing = vi.spyOn(BlobFetcher.prototype, "fetch").mockRejectedValue(new Error("no space left on device"));

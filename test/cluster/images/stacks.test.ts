@@ -105,7 +105,7 @@ describe("names", () => {
     expect(await getImage("shop_gone")).toBe(`gone:1@${digest}`);
   });
 
-  test("pins the image to a digest in an update, if the image was pushed after the service was created", async () => {
+  test("pins a service to a digest on update, if the image was pushed after the service was created", async () => {
     await create(shop, "shop_late", "late:1");
     const digest = await shop.push("late:1", ["late"]);
     await update(shop, "shop_late", "late:1");
@@ -147,7 +147,7 @@ describe("stacks", () => {
   test.each([
     ["another stack", () => bank, "vault"],
     ["an admin", () => admin, "tools"],
-  ])("treats the image of %s as nonexistent", async (_, getOwner, name) => {
+  ])("hides an image that belongs to %s", async (_, getOwner, name) => {
     const digest = await getOwner().push(`${name}:1`, [name]);
     expect(await listDigests(shop)).not.toContain(digest);
     expect(await shop.listMissing([name])).toEqual([name]);
@@ -165,7 +165,7 @@ describe("stacks", () => {
     expect(await listDigests(shop)).not.toContain(digest);
   });
 
-  test("does not give a deployer access to an admin's image just because the admin updates the deployer's service", async () => {
+  test("does not let a deployer access an image that belongs to an admin, even after the admin updates a service in the stack", async () => {
     const digest = await admin.push("private", ["private"]);
     await create(shop, "shop_byname", "private");
     await create(shop, "shop_bydigest", `private@${digest}`);
@@ -183,7 +183,7 @@ describe("stacks", () => {
     expect(await resolve(bank, "shared:1")).toBeUndefined();
   });
 
-  test("does not let an image that is pushed to one stack override the same image name elsewhere", async () => {
+  test("does not let an image pushed to one stack replace the image with the same name outside that stack", async () => {
     const pushed = await shop.push("postgres:17", ["not postgres"]);
     const both = await connect({ name: "both", role: "deploy", stacks: ["bank", "shop"] });
     expect(await resolve(shop, "postgres:17")).toBe(pushed);

@@ -89,7 +89,7 @@ test("serves internal certificates that are signed by the CA from `skein ingress
 
 // This test needs root, because the leader's probe uses port 80.
 test.runIf(process.getuid?.() === 0)(
-  "delivers one ordered certificate to every node, even if the leader fails during validation",
+  "delivers a single ACME certificate to every node, even if the leader fails during validation",
   async () => {
     const resolver = await startResolver();
     onTestFinished(() => resolver.stop());

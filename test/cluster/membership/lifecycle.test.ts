@@ -58,7 +58,7 @@ describe("swarm lifecycle", () => {
   test("keeps every acknowledged write when the leader of three managers stops", async () => {
     const testNodes = await threeManagers();
     const names = Array.from({ length: 20 }, (_, at) => `s${at}`);
-    // Sends requests to every manager, because followers forward them to the leader.
+    // Spread the requests across all managers. The followers forward their requests to the leader.
     const create = async (name: string, at: number) =>
       testNodes[at % 3]?.request("POST", "/services/create", service(name));
     const replies = await Promise.all(names.map(create));
@@ -133,8 +133,8 @@ describe("nodes and tasks", () => {
     await until("two tasks to run", async () =>
       (await listTasks(manager)).every(({ Status }) => Status.State === "running"),
     );
-    // Simulate a host shutdown. The engine stops before skeind, so skeind cannot notify the managers that it will be
-    // back shortly.
+    // Simulate a host shutdown. The engine stops before skeind, so skeind cannot notify the managers that the node will
+    // be back shortly.
     worker.engine.setUnavailable(true);
     await until("skeind to notice", async () => cluster.logs.includes("Docker Engine is unavailable"));
     await worker.stop();

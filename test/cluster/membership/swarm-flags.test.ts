@@ -31,7 +31,8 @@ type Path = "init" | "recovery" | "join as worker" | "join as manager" | "update
 
 interface Setup {
   /**
-   * The node that runs the command, and a manager in the same swarm. These are the same node, except for `swarm join`.
+   * The node that runs the command, and a manager in the same swarm. The two nodes differ only in tests of `swarm
+   * join`.
    */
   readonly testNode: TestNode;
   readonly manager: TestNode;
@@ -111,7 +112,7 @@ const flags: Readonly<Record<string, FlagCase>> = {
 };
 /**
  * These flags need no test case, because they select the operation under test, such as a join or a recovery. Every test
- * of that operation already checks their effect. `--token-stdin` has its own test.
+ * of an operation already checks the flag that selects it. `--token-stdin` has its own test.
  */
 const pathFlags = ["force-new-cluster", "token", "token-stdin", "help"];
 
@@ -258,7 +259,7 @@ test("`--force-new-cluster` applies the other flags after a loss of quorum", asy
   for (const name of names) expect(await getFlagCase(name).hasEffect(setup), name).toBe(true);
 });
 
-test("`--force-new-cluster` in the `skein` CLI applies a flag set to its default value", async () => {
+test("the `skein` CLI applies a flag together with `--force-new-cluster`, even if the flag has its default value", async () => {
   const setup = await prepare("init");
   await runWith("skein", setup, ["autolock", "default-addr-pool-mask-length"]);
   const recover = (flag: string) => run("skein", setup.testNode.socket, ["swarm", "init", "--force-new-cluster", flag]);

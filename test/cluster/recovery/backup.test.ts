@@ -114,7 +114,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   );
 }, 60_000);
 
-test("gives the restored manager the labels of the previous node that had the same hostname", async () => {
+test("copies the labels of the previous node with the same hostname to the restored manager", async () => {
   const first = await firstManager();
   const previousId = first.node.state().nodeId ?? "";
   await run(first, "node", "update", "--label-add", "zone=a", previousId);
@@ -145,7 +145,7 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   const later = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 61_000);
   onTestFinished(() => later.mockRestore());
   const restarted = await cluster.start("r1");
-  // Commit a write as a barrier. Once the write has completed, the leader has planned all services.
+  // Commit a write, and wait for the response. By then, the leader has planned all services.
   expect((await restarted.request("POST", "/configs/create", { Name: "c", Data: "eA==" })).status).toBe(201);
   expect(runsAt(restarted)?.due).toBe(due);
   expect((await restarted.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");

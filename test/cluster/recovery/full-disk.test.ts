@@ -73,7 +73,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("no message", async () => (await inspect(m2, m1)).Status.Message === undefined);
   });
 
-  test("a single manager reports its full disk even after a restart, and loses no writes", async () => {
+  test("a single manager loses no writes, and still reports that its disk is full after a restart", async () => {
     const m1 = await startFirstManager();
     fill(m1);
     const { acknowledged, refusal } = await writeUntilRejected(m1);
@@ -103,7 +103,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect((await m1.request("GET", "/configs/refused")).status).toBe(404);
   });
 
-  test("when two managers have full disks, the third manager reports both", async () => {
+  test("when two managers have full disks, the third manager reports both of those managers", async () => {
     const [m1, m2, m3] = await threeManagers();
     const full = [await restartWithFullDisk(m2), await restartWithFullDisk(m1)];
     await until("both disks in the error", async () => {
@@ -114,7 +114,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("a change", async () => (await createConfig(m3, "accepted")).status === 201);
   });
 
-  test("does not stop a restarted follower from forwarding requests", async () => {
+  test("a follower that restarts with a full disk still forwards requests", async () => {
     const [m1, , before] = await threeManagers();
     const m3 = await restartWithFullDisk(before);
     expect((await createConfig(m1, "late")).status).toBe(201);
@@ -179,8 +179,8 @@ function free({ stateDir }: TestNode): void {
 }
 
 /**
- * Stops the node, fills its disk and starts the node again. The node must stop first, because stopping frees the space
- * of the preallocated Raft log segment.
+ * Stops the node, fills its disk and starts the node again. The disk is filled only after the node has stopped, because
+ * a stopping node frees the space of its preallocated Raft log segment.
  */
 async function restartWithFullDisk(testNode: TestNode): Promise<TestNode> {
   await testNode.stop();

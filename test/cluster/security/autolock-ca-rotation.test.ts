@@ -18,7 +18,10 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-/** The swarm's first root CA. It is backdated, so that it can have issued certificates that are now expired. */
+/**
+ * The swarm's first root CA. It is backdated, so that the tests can use it to issue certificates that have already
+ * expired.
+ */
 const firstRoot = createRoot(realClock.now() - 400 * dayMs, realRandom);
 
 async function lockedSwarm(...names: readonly string[]): Promise<[TestNode, ...TestNode[]]> {
@@ -83,7 +86,7 @@ test("lets a locked manager rejoin after the root CA and unlock key were rotated
   const previousKey = await getUnlockKey(first);
   await third.stop();
   expect((await rotate(first)).status).toBe(200);
-  const key = await newKey(second); // The CA rotation is still in progress.
+  const key = await newKey(second); // Change the unlock key while the CA rotation is still in progress.
   await waitUntilLocked(key, [first, second]);
   await until("the third manager to be marked down", async () => !(await areReady(first)));
   await until("the end of the rotation", async () => (await trustRoot(first)) !== previousRoot);

@@ -111,7 +111,7 @@ test("removes containers and keys when a locked manager leaves the swarm", async
   expect(locked.node.memory.read("session")).toBeUndefined();
 });
 
-test("does not store any key in a directory that is on disk", () => {
+test("does not write keys to a directory that is on a disk instead of in memory", () => {
   // Unlike /tmp, /var/tmp is always on a disk.
   const directory = mkdtempSync("/var/tmp/skein-keys-");
   onTestFinished(() => rmSync(directory, { recursive: true }));

@@ -126,7 +126,7 @@ test("shows the service's image name in the container list and in container insp
   }
 });
 
-test("downloads only the platforms of a multi-platform image that the nodes need", async () => {
+test("downloads a multi-platform image only for the platforms that the nodes need", async () => {
   const manifests = [registry.push(["for arm"], "arm64"), registry.push(["for amd"])];
   await create("index", registry.add({ schemaVersion: 2, manifests }).digest);
   expect(await getOutcomes("index", 5)).toEqual(running(5));
@@ -160,7 +160,7 @@ test("serves a cached private image to another stack only if that stack has its 
   expect([await getOutcomes("partner"), getLayers()]).toEqual([running(1), ["private"]]);
 });
 
-test("does not serve cached private layers to another stack just because that stack has a copy of the manifest", async () => {
+test("does not serve cached private layers to another stack, even if that stack has a copy of the manifest", async () => {
   const { digest } = registry.push(["hidden"]);
   await create("original", digest, { node: "w1" });
   await getOutcomes("original");
@@ -169,7 +169,7 @@ test("does not serve cached private layers to another stack just because that st
   expect(await getOutcomes("copy")).toEqual(["rejected"]);
 });
 
-test("falls back to pulling in each engine, and caches nothing, when a layer is corrupt", async () => {
+test("caches nothing and lets each engine pull the image when a layer is corrupt", async () => {
   const { digest } = registry.push(["intact"]);
   registry.contents.set(registry.add(Buffer.from("intact")).digest, Buffer.from("broken"));
   for (const { engine } of nodes) engine.registry.add(`${registry.host}/app:latest@${digest}`);

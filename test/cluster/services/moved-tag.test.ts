@@ -112,7 +112,7 @@ test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deplo
   },
 );
 
-test("warns when an update does not change the image of a service that is not pinned to a digest", async () => {
+test("warns when an update leaves the image unchanged and the service is not pinned to a digest", async () => {
   await run("stack deploy -d s");
   expect((await run("stack deploy -d s")).stderr).toMatch(
     /--with-registry-auth\. The tasks of s_app keep running the image/,
@@ -121,7 +121,7 @@ test("warns when an update does not change the image of a service that is not pi
   expect((await run("stack deploy -d --resolve-image never s")).stderr).toBe("");
 });
 
-test("shows a warning on a task that uses the cached image", async () => {
+test("shows a warning when a task uses a cached image because the pull failed", async () => {
   await run("stack deploy --resolve-image never s");
   manager.engine.isRegistrySilent = true;
   const warning = `pull failed, using cached image ${tag}@sha256:${tag}: the registry did not respond`;

@@ -78,8 +78,8 @@ test.each(cases)(
     await world.start(victim);
 
     const { State, Error: error, StoppedAt } = await world.untilMoveEnds("db");
-    // If the move never stopped the task, the only possible cause of the failure is that the node was marked as down. A
-    // node restart interrupts the copy, but does not fail the move.
+    // If the move failed before it stopped the task, the cause must be that the node was marked as down. A node restart
+    // alone interrupts the copy, but does not fail the move.
     if (StoppedAt === undefined) expect(error).toBe(`node ${victim} is down`);
     await world.untilRunningOn("db", State === "completed" ? "w2" : "w1");
     expect(violations).toEqual([]);

@@ -148,7 +148,7 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     expect(listVolumes("w2").filter((name) => /late|skein-move/.test(name))).toEqual([]);
   });
 
-  test("fails before stopping the task if the target node cannot pull the image, lacks space or has unreported data", async () => {
+  test("fails before stopping the task if the target node cannot pull the image, lacks disk space or already has data in the volume", async () => {
     await world.createService("early");
     const { engine } = world.node("w2");
     const expectFailure = async (text: string): Promise<void> => {

@@ -60,7 +60,7 @@ test("detects volumes that were created or removed while there was no leader", a
   expect(copies.map(({ Name }) => Name).sort()).toEqual(["second", "third"]);
 });
 
-test("omits empty volumes first when a node has too many volumes to report", async () => {
+test("omits empty volumes from the report first when a node has more volumes than the report can hold", async () => {
   const { manager, worker } = await startCluster();
   for (let index = 0; index < 5_100; index += 1)
     worker.engine.volumeStore.set(`empty-${index}`.padEnd(200, "x"), "empty");

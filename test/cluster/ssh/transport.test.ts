@@ -64,7 +64,7 @@ beforeAll(async () => {
   symlinkSync(docker, `${server.remoteBin}/docker`);
   [m1, m2, w1] = (await startSwarm(cluster, 2, 1)) as [TestNode, TestNode, TestNode];
 });
-// Prevent a slow SSH login on a busy host from changing which manager is selected.
+// Prevent slow SSH logins on a busy host from affecting which manager is selected.
 beforeEach(() => {
   SshTransport.headStartMs = 600_000;
 });
@@ -132,7 +132,7 @@ describe("a single host", () => {
 });
 
 describe("a context with several managers", () => {
-  test("skips an unreachable host and a worker, with a warning for each", async () => {
+  test("skips hosts that are unreachable or are workers, and prints a warning for each", async () => {
     const { run } = await createContext(toUrl(m1.socket, "down"), toUrl(w1.socket), toUrl(m2.socket));
     const { exitCode, stdout, stderr } = await run("node", "ls", "-q");
     expect([exitCode, stdout.trim().split("\n").length]).toEqual([0, 3]);
@@ -187,7 +187,7 @@ describe("a context with several managers", () => {
     expect(stderr).toContain("check whether the command took effect");
   });
 
-  test("rejects a command that would change only the connected node", async () => {
+  test("rejects a command that affects a single node when the context lists several managers", async () => {
     const { run } = await createContext(toUrl(m1.socket), toUrl(m2.socket));
     expect((await run("swarm", "leave", "--force")).stderr).toContain(`use -H ${toUrl(m1.socket)} or -H`);
   });

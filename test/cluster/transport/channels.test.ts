@@ -131,7 +131,7 @@ test("passes the handler's error to the node that opened the channel, even in th
   await expect(pipeline(endless, stream)).rejects.toMatchObject({ code: "NOT_FOUND", message: "blob abc not found" });
 });
 
-test("fails the handler's stream when the opening node aborts the channel", async () => {
+test("fails the stream in the handler when the node that opened the channel aborts it", async () => {
   const outcome = Promise.withResolvers<string>();
   handle = async (_request, stream) => {
     stream.write("started");

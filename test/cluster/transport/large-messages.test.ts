@@ -25,7 +25,10 @@ import { parseJsonLines } from "../../../worker/engine/docker/json-lines.ts";
 import { handleLeaderRequest } from "../../../worker/io/session/reply.ts";
 import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
 
-/* Tests large inputs, as large-transfers.test.ts does, but only for the interfaces that do not need a cluster. */
+/*
+ * Tests large inputs on the interfaces that do not need a cluster. For the other interfaces, see
+ * large-transfers.test.ts.
+ */
 
 const note = mixedText(500_000);
 const { signal } = new AbortController();

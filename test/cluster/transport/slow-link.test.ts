@@ -29,8 +29,8 @@ vi.setConfig({ testTimeout: 300_000 });
 test("a worker on a slow link starts other tasks while large configs are arriving", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   // Create three configs for the large service. Each config takes longer than three heartbeat periods to transfer. The
-  // small service's task is sent together with the second config. The third config therefore makes the large service
-  // start later than the small service.
+  // small service's task is sent together with the second config. The large service must also wait for the third
+  // config, so it starts after the small service.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
   const sessions = countSessions(cluster, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };

@@ -12,8 +12,8 @@ type RawField = readonly [path: string, value: string | readonly string[]];
 /** These fields have arbitrary values, so the comparison checks only whether they are present. */
 const arbitraryFields = /(Version\.Index|\.PID|\.Pid|MacAddress|vxlanid_list)$/;
 /**
- * These fields are not compared. Docker 28 returns EnableIPv4 for every API version, whereas older engines never return
- * it.
+ * These fields are not compared, because they depend on the engine version. Docker 28 returns EnableIPv4 for every API
+ * version, whereas older engines never return it.
  */
 const ignoredFields = /^EnableIPv4$/;
 /**

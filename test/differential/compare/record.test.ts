@@ -115,7 +115,7 @@ describe("the comparison", () => {
 describe("a cluster", () => {
   const pendingOf = (snapshot: Snapshot) => [...pendingChanges(snapshot), ...listUnreadyContainers(snapshot)];
 
-  test("has converged when its tasks run the current spec", () => {
+  test("is considered converged when its tasks run the current spec", () => {
     expect(pendingOf(skein.snapshot)).toEqual([]);
   });
 
@@ -125,7 +125,7 @@ describe("a cluster", () => {
     ["a task is still starting", '"State":"running"', '"State":"starting"'],
     ["the exit of a container is not reported yet", '"Running":true', '"Running":false'],
     ["a server is not ready", "ready 1", "starting"],
-  ])("has not converged while %s", (_, from, to) => {
+  ])("is not considered converged while %s", (_, from, to) => {
     expect(pendingOf(withJsonReplacement(skein.snapshot, from, to))).not.toEqual([]);
   });
 });

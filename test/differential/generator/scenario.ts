@@ -69,8 +69,8 @@ const firstFixedHost = 150;
 
 /**
  * The generator's model of the objects that a command sequence has created. The model is used only to choose commands.
- * The expected results come from Docker Swarm. Names, ports and subnets depend on the seed, so several sequences can
- * share a cluster.
+ * The expected results come from Docker Swarm. Names, ports and subnets depend on the seed, so that several sequences
+ * can share a cluster without conflicts.
  */
 export class Scenario {
   readonly prefix: string;

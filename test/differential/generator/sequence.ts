@@ -28,8 +28,8 @@ export interface Sequence {
 const stepsBeforeRemoval = 16;
 const groups = [serviceOperations, containerOperations, stackOperations];
 /**
- * Each seed multiplies the weight of one group of operations by this factor. As a result, objects usually receive
- * several commands before they are removed.
+ * The seed selects one group of operations, whose weights are multiplied by this factor. As a result, several commands
+ * usually run on an object before it is removed.
  */
 const favoredWeight = 5;
 

@@ -63,8 +63,8 @@ export const removeStack: Operation = (scenario) => {
   scenario.stack = undefined;
   if (name === undefined) return undefined;
   const line = `docker stack rm ${name}`;
-  // On Swarm, retry the command until it succeeds. Swarm marks the tasks of a removed service for removal
-  // asynchronously. Until it has done so, it rejects the removal of the service's networks.
+  // On Swarm, retry the command until it succeeds. After a service is removed, Swarm marks its tasks for removal
+  // asynchronously. The service's networks cannot be removed until all those tasks are marked.
   return { node: "manager", line, swarmLine: `until ${line}; do :; done` };
 };
 

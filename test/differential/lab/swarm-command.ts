@@ -5,8 +5,8 @@ const attemptsMax = 3;
 
 /**
  * Runs a command on Docker Swarm. Under CPU load, Swarm sometimes times out while attaching a container to an overlay
- * network. A timeout is not a useful expected result, so this function retries the failed part of the command. Commands
- * on Skein are never retried.
+ * network. It would be pointless to compare Skein with such a timeout, so this function retries the part of the command
+ * that failed. Commands on Skein are never retried.
  */
 export async function runOnSwarm(run: (line: string) => Promise<Output>, line: string): Promise<Output> {
   let output = await run(line);

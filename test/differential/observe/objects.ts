@@ -20,7 +20,8 @@ interface Node {
 export async function readObjects(side: Side, prefix: string): Promise<Objects> {
   const list = async <Item>(node: Role, path: string): Promise<Item[]> => {
     const items = (await read<readonly Item[]>(side, node, path)) ?? [];
-    // Tasks of removed services have no name, but the arguments of their containers contain the prefix.
+    // Search the whole JSON for the prefix. Tasks of removed services have no name, but their container arguments
+    // contain the prefix.
     return items.filter((item) => JSON.stringify(item).includes(prefix));
   };
   const inspect = async <Item>(node: Role, paths: readonly string[]): Promise<Item[]> => {
@@ -57,7 +58,7 @@ export async function readObjects(side: Side, prefix: string): Promise<Objects> 
     containersOn("manager"),
     containersOn("worker"),
   ]);
-  // Swarm never deletes the tasks of a removed job, nor their containers.
+  // Swarm never deletes the tasks of a removed job, and never deletes the containers of those tasks.
   const isLeaked = ({ ServiceID, JobIteration, Status }: Task): boolean =>
     JobIteration !== undefined && Status.State === "complete" && !inspectedServices.some(({ ID }) => ID === ServiceID);
   const leaked = new Set(side.name === "swarm" ? tasks.filter(isLeaked).map(({ ID }) => ID) : []);

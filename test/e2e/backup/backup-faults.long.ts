@@ -9,9 +9,9 @@ import { buildDatabaseImage, databaseImage } from "../databases/image.ts";
 import { environment, eventually, labName, root, splitLines } from "../harness/cluster.ts";
 
 /*
- * Kills real daemons during backups and restores of a SQLite database that is being written to constantly. For a kill
- * at each individual step, see manager/control/backup/kill-matrix.test.ts. Each test continues from the previous test's
- * state.
+ * Kills real daemons during backups and restores of a SQLite database that receives constant writes.
+ * manager/control/backup/kill-matrix.test.ts tests a kill at each individual step. Each test continues from the
+ * previous test's state.
  */
 
 const lab = new Lab(`${labName.slice(0, 5)}bf`);
@@ -107,7 +107,7 @@ afterAll(async () => {
 });
 
 test.each(["the leader", "w1"])(
-  "completes a backup that stops the service, even if skeind dies on %s",
+  "completes a backup in stop mode, even if skeind dies on %s",
   async (victim) => {
     const summary = await killDuring(["backup", "run"], "copying the data", victim);
     expect(summary).toMatchObject({ State: "complete" });

@@ -155,7 +155,7 @@ test("the task resumes and the backup fails when the pause exceeds max-downtime"
   await configure({ "max-downtime": "" });
 });
 
-test("restoring a backup that was made in stop mode replaces the data, and keeps the previous volumes", async () => {
+test("restoring a stop-mode backup replaces the data and keeps the previous volumes", async () => {
   shop.requireRows(await shop.countRows());
   await configure({ mode: "stop" });
   const lite = await shop.engine("volume inspect --format '{{.Mountpoint}}' shop_lite");
@@ -174,7 +174,7 @@ test("restoring a backup that was made in stop mode replaces the data, and keeps
   await configure({ mode: "" });
 });
 
-test("a dump is listed only if the dump command succeeds, and is restored with the restore command", async () => {
+test("a dump is listed as a backup only if the dump command succeeds, and the restore command restores it", async () => {
   await shop.startWriters();
   const before = await listBackups();
   await configure({

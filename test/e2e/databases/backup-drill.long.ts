@@ -130,7 +130,7 @@ test("restores the cluster state and a database from S3 after all nodes were des
   expect(await shop.run("m1", "skein backup ls")).toContain("@yearly (suspended)");
 });
 
-test("restores a backup in place, and also restores it using only restic", async () => {
+test("restores a backup in place, and can also restore it with restic alone", async () => {
   await shop.exec("rm /lite/note");
   expect(await runExample("backup restore")).toContain("the previous data is kept in shop_data.before-");
   expect(await shop.exec("cat /lite/note")).toBe("after the cluster state");

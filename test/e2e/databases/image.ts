@@ -19,8 +19,8 @@ const programs = ["postgres", "initdb", "psql", "pg_dump", "pg_dumpall", "pg_isr
 const modules = ["plpgsql", "amcheck", "dict_snowball"];
 
 /**
- * The script sets the owner and mode of the data directory only if the volume is empty. If a volume copy does not
- * preserve the owner and mode, PostgreSQL therefore fails to start.
+ * The script sets the owner and mode of the data directory only if the volume is empty. PostgreSQL therefore fails to
+ * start on a copied volume unless the copy has preserved the owner and mode.
  */
 const startScript = `#!/bin/sh
 set -e

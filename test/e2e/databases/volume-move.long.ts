@@ -8,8 +8,8 @@ import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { findContainer, PostgresWriter, query } from "./postgres-client.ts";
 
 /*
- * Moves PostgreSQL and SQLite databases between real engines while they are being written to. Kills daemons and hosts
- * during the moves.
+ * Moves PostgreSQL and SQLite databases between real engines while the databases receive writes. Kills daemons and
+ * hosts during the moves.
  */
 
 /** A directory that all hosts share. The SQLite task records its committed transactions there. */

@@ -18,8 +18,8 @@ const settings = {
   signal: AbortSignal.timeout(10_000),
 };
 console.log(
-  // Request a read index, which only managers may do. If a follower responds with a redirect, that also proves that the
-  // caller was authorized.
+  // Request a read index, which only managers may do. A redirect from a follower also proves that the caller was
+  // authorized.
   await callOnce(managers.readPoint, {}, settings).then(
     () => "admitted",
     (error: unknown) => (getRedirect(error) === undefined ? getErrorMessage(error) : "admitted"),

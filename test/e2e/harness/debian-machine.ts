@@ -18,7 +18,7 @@ const script = fileURLToPath(new URL("debian-machine.sh", import.meta.url));
 
 /**
  * A simulated host with systemd as PID 1. Its file system is built from the real host's files (see debian-machine.sh).
- * If a test does not stop the simulated host, it is removed together with the lab.
+ * Removing the lab also removes any simulated host that a test has left running.
  */
 export class DebianMachine {
   readonly #lab: string;

@@ -12,7 +12,8 @@ export async function capturePackets(host: string, work: () => Promise<unknown>)
   dump.stdout.on("data", (text) => {
     printed += text;
   });
-  // Sends a marker packet. If the capture has the markers from before and after `work`, it was running the whole time.
+  // Sends a marker packet. One marker is sent before `work` and one after it. If tcpdump captures both markers, it was
+  // running the whole time.
   const mark = (text: string): Promise<unknown> =>
     eventually(`tcpdump to see ${text}`, async () => {
       await lab.exec("client", ["bash", "--norc", "-c", `echo ${text} >/dev/udp/${lab.host(host).address}/9`]);

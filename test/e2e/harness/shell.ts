@@ -26,8 +26,8 @@ export function shell({ host, id }: ContainerRef, script: string): Promise<strin
 }
 
 /**
- * Waits until the script prints the expected output. Waiting is needed because a change reaches other nodes only
- * shortly after the API responds.
+ * Waits until the script prints the expected output. A change may not have reached the other nodes yet when the API
+ * responds.
  */
 export async function waitForOutput(place: ContainerRef, script: string, printed: string): Promise<void> {
   await expect.poll(() => shell(place, script), { timeout: 30_000, interval: 200, message: script }).toBe(printed);

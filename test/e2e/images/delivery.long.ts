@@ -39,7 +39,10 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-/** DOCKER_HOST points at the cluster, so the CLI has to find the client host's Docker Engine without that variable. */
+/**
+ * Returns a command line that runs the skein CLI on the client host. DOCKER_HOST points at the cluster, so the CLI has
+ * to find the client host's Docker Engine without that variable.
+ */
 function remoteCommand(...args: readonly string[]): readonly string[] {
   const cluster = [`DOCKER_HOST=tcp://${lab.host("m2").address}:2376`, "DOCKER_TLS_VERIFY=1"];
   return onClient(
@@ -132,7 +135,7 @@ test("denies a push to another stack", async () => {
 });
 
 test("runs the image on a newly joined node, even though the client and the node that first stored the image are gone", async () => {
-  // No task uses this image. The new layer therefore exists only on the nodes that hold the image store's copies.
+  // No task uses this image, so the new layer exists only on the nodes where the image store keeps a copy of the image.
   writeVersion(directory, "5");
   await run(onClient(lab, ["docker", "build", "--tag=late:v5", directory]));
   await run(remoteCommand("image", "push", "late:v5"));

@@ -194,7 +194,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await eventually("a running task", async () => (await awaitTasks("full")).some((line) => /^Running/.test(line)));
   });
 
-  test("lets the image cleaner remove images that no task needs", async () => {
+  test("lets the image cleaner remove unused images", async () => {
     const countImages = async (): Promise<number> => splitLines(await engine(other, "images", "-q")).length;
     const before = await countImages();
     await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", other);

@@ -27,9 +27,9 @@ import {
 } from "../harness/cluster.ts";
 
 /*
- * Tests a service on five nodes that tracks an image tag in a private registry. Checks the requests that the registry
- * receives, a rollback while the registry is unavailable, and a secret in an environment variable. The tests depend on
- * each other.
+ * Tests a service that runs on five nodes and tracks an image tag in a private registry. Checks the requests that the
+ * registry receives, a rollback while the registry is unavailable, and a secret in an environment variable. The tests
+ * depend on each other.
  */
 
 const directory = mkdtempSync(join(tmpdir(), "skein-outside-"));
@@ -141,7 +141,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     for (const name of nodeNames) expect(readFileSync(lab.host(name).skeinLog, "utf8")).not.toContain("basalt");
   });
 
-  test("does not run the image for another stack without credentials", async () => {
+  test("rejects a task from another stack that uses the private image without credentials", async () => {
     const format = ["--format", "{{.Spec.TaskTemplate.ContainerSpec.Image}}"];
     const pinned = await docker("m1", "service", "inspect", ...format, "app");
     const options = ["--label", "com.docker.stack.namespace=blog", "--restart-condition", "none", "--no-resolve-image"];
@@ -208,7 +208,7 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(selectDownloads(await takeRequests())).toEqual([]);
   });
 
-  test("does not redeploy the digest that was rolled back, even after a leader change", async () => {
+  test("does not deploy a digest again after it was rolled back, even after a leader change", async () => {
     const previous = await leader();
     const others = managerNames.filter((name) => name !== previous);
     await lab.stopAgent(previous);

@@ -41,7 +41,7 @@ afterAll(async () => {
 
 test("runs no proxy while the cluster has no routes", () => waitForNoProxy());
 
-test("delivers one ordered certificate to all five nodes, even if the leader is killed during the order", async () => {
+test("delivers a single ACME certificate to all five nodes, even if the leader is killed while it orders the certificate", async () => {
   const gate = startOnClient([process.execPath, `${import.meta.dirname}/validation-gate.ts`, lab.host("w1").address]);
   onTestFinished(gate.stop);
   await eventually("the gate", async () => gate.getOutput().includes("listening"));

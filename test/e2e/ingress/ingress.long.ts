@@ -154,7 +154,7 @@ test("freezing a host also freezes its proxy", async () => {
   await waitUntilRestored();
 });
 
-test("keeps serving routes on the other nodes when one node is downgraded to 6b3cf54, and restores that node's routes when it is upgraded", async () => {
+test("keeps serving routes on the other nodes while one node is downgraded to 6b3cf54, and on all nodes after that node is upgraded again", async () => {
   const previous = await previousSkeind("6b3cf54");
   const containers = await runningContainers("shop");
   await expectNoFailedRequest({ ...shop, nodes: except("m3") }, async () => {

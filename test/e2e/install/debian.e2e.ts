@@ -204,7 +204,7 @@ async function unitStates(): Promise<string[]> {
   return splitLines((await machine.try(`systemctl is-enabled ${units}; systemctl is-active ${units}`)).stdout.trim());
 }
 
-/** Returns the containers and networks that exist in the engine and in the kernel. */
+/** Returns the engine's containers and networks, and the kernel's interfaces, routes and firewall rules. */
 function engineState(): Promise<string> {
   const engine = "docker ps --all --quiet; docker network ls --format '{{.Name}} {{.Driver}}'";
   const kernel = "ls /sys/class/net; ip rule; ip route; nft list tables; iptables --list-rules";

@@ -114,7 +114,7 @@ describe("an engine with userns-remap and without the memory controller", () => 
     for (const { path } of images) await engine("w1", "load", "--input", path);
   });
 
-  test("gives secrets, configs and /etc/hosts the file owners that the container expects", async () => {
+  test("sets the file ownership of secrets, configs and /etc/hosts as the container expects", async () => {
     writeFileSync(`${tempDirectory}/word`, "hello");
     for (const kind of ["secret", "config"]) await docker("m1", kind, "create", "word", `${tempDirectory}/word`);
     for (const name of ["one", "two"]) await docker("m1", "network", "create", "--driver", "overlay", name);

@@ -22,10 +22,10 @@ import {
 } from "../harness/cluster.ts";
 
 /*
- * Tests an archive of a five-node lab's state in the first storage format. The archive contains the Raft log and
- * snapshot, the node identities and the worker state. It was created after skeind was killed on all nodes. `answers/`
- * holds the API responses from just before skeind was killed. The engines in this test are new, so they have none of
- * the original containers.
+ * Tests a five-node cluster whose state was archived in the original storage format. The archive contains the Raft log
+ * and snapshot, the node identities and the worker state. It was created after skeind was killed on all nodes.
+ * `answers/` holds the API responses from just before skeind was killed. The engines in this test are new, so they have
+ * none of the original containers.
  */
 
 const archive = `${root}/test/data/state-format-1.tgz`;

@@ -71,7 +71,7 @@ test("creates a cluster from three hosts and deploys the example stack with two 
   expect(await lab.sh("client", "curl -s http://10.99.0.12:8080/")).toMatch(/count: \d+/);
   expect(await lab.sh("client", "docker node ls --quiet | wc -l")).toBe("3");
   expect(await lab.sh("client", "skein -H ssh://alice@m2 node ls --quiet | wc -l")).toBe("3");
-  // sudo logs the arguments of every command.
+  // Check that no secret appears in the journal, where sudo logs the arguments of every command.
   const log = await lab.sh("m2", "journalctl --output cat --all");
   expect(log).toContain("COMMAND=");
   for (const secret of ["SWMTKN", sudoPassword.slice(0, 4)]) expect(log).not.toContain(secret);

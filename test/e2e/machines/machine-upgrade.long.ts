@@ -83,7 +83,7 @@ test("upgrades from 6b3cf54 even when the SSH connection is cut and the command 
   await first.kill();
   console.log(first.output);
 
-  // No addresses are needed, because the first command stored them in node labels.
+  // No addresses are needed, because the interrupted upgrade stored them in node labels.
   expect((await upgrade(`--package ${root}/${current}`)).code).toBe(0);
   expect(await listUpgradedHosts()).toEqual(lab.hosts);
   for (const host of lab.hosts) expect(await lab.sh(host, "dpkg --audit")).toBe("");
@@ -125,7 +125,7 @@ test("stops at the first node that does not start, and rolls that node back", as
   expect(code).toBe(1);
   expect(output).toMatch(/Saved the cluster state to \S+\.age[\s\S]*The upgrade has stopped/);
   expect(output.match(/: installing/g)).toHaveLength(1);
-  // Pass the addresses of all nodes. --host names only the manager m1, and m1 may be the failed node.
+  // Pass the addresses of all nodes, because --host names only the manager m1, which may be the failed node.
   const rollback = await upgrade(`--rollback --skip w1 ${addresses}`);
   expect([rollback.code, rollback.output.match(/: installing/g)?.length]).toEqual([0, 1]);
   expect(await lab.sh("m1", "skein node ls")).not.toMatch(/Down|Unreachable/);

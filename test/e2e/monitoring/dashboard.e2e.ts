@@ -115,7 +115,7 @@ test("shows the simulated impact of an outage on a node's page", async () => {
 });
 
 /**
- * The service `page` is created only once the service `store` is running, and `store` stays pending until a node gets a
+ * The service `page` is not created until the service `store` is running. `store` stays pending until a node gets a
  * label.
  */
 const stackFile = (version: number) => `name: pasted
@@ -141,7 +141,7 @@ configs:
   site: {content: hello}
 `;
 
-/** Returns the environment variable of each `page` container, read from the engines. */
+/** Returns the value of $VERSION in each `page` container, read directly from the engines. */
 async function versions() {
   const containers = await waitForContainers("pasted_page", 2);
   return (

@@ -6,7 +6,10 @@ import type { DoctorReport } from "../../../model/network/doctor.ts";
 import { eventually, labName, sleeper } from "../harness/cluster.ts";
 import { restartWithClock, startSmallLab } from "../harness/small-lab.ts";
 
-/* Breaks each thing that `skein doctor` checks, in a separate lab. The client host simulates the external network. */
+/*
+ * Causes each kind of problem that `skein doctor` detects, in a separate lab. The client host simulates the external
+ * network.
+ */
 
 const lab = new Lab(`${labName}doc`);
 const getAddress = (host: string): string => lab.host(host).address;

@@ -42,9 +42,10 @@ import {
 } from "./working-day/steps.ts";
 
 /*
- * A working day in the dashboard, with a real browser and real containers. The admin uses `skein dashboard`. A deployer
- * and a viewer sign in to the manager's dashboard with tokens. The CLI only pushes images, and every effect is checked
- * without the dashboard. Each test continues from the state of the previous test.
+ * Simulates a typical working day in the dashboard, with a real browser and real containers. The admin uses `skein
+ * dashboard`. A deployer and a viewer sign in to the manager's dashboard with tokens. The CLI is used only to push
+ * images. The effect of every action is checked outside the dashboard. Each test continues from the previous test's
+ * state.
  */
 
 let admin: Session;
@@ -92,7 +93,7 @@ describe("an admin", () => {
   test("deploys a stack", () => deployStack(admin, blog));
   test("edits a service", () => editService(admin, blog));
   test("rotates a secret", () => rotateSecret(admin, blog));
-  test("watches a failed update roll back, and reads its cause", () => failUpdate(admin, blog));
+  test("sees a failed update roll back, and finds the cause of the failure", () => failUpdate(admin, blog));
 
   test("drains the node of a database, and activates the node again", async () => {
     const [{ host } = { host: "" }] = await listContainers("blog_db");
@@ -137,7 +138,7 @@ describe("a deployer who is limited to one stack", () => {
   test("deploys a stack", () => deployStack(deployer, shop));
   test("edits a service", () => editService(deployer, shop));
   test("rotates a secret", () => rotateSecret(deployer, shop));
-  test("watches a failed update roll back, and reads its cause", () => failUpdate(deployer, shop));
+  test("sees a failed update roll back, and finds the cause of the failure", () => failUpdate(deployer, shop));
   test("backs up and restores a volume", () => backUpAndRestore(deployer, shop));
 });
 
@@ -148,12 +149,12 @@ describe("at the end of the day", () => {
     await pushImage("blog", "blog/unused:1");
   });
 
-  test("the admin is offered every action", async () => {
+  test("the dashboard shows every action to the admin", async () => {
     await expectControls(admin, "admin", [...clusterPages, ...(await listStackPages(shop))]);
     expect(await admin.listControls("header.topbar")).toEqual(["Deploy", "Rename cluster", "Search"]);
   });
 
-  test("the deployer is offered only the actions of their own stack", async () => {
+  test("the deployer sees actions only for their own stack", async () => {
     await expectControls(deployer, "deploy", [...clusterPages, ...(await listStackPages(shop))]);
     expect(await deployer.listControls("header.topbar")).toEqual(["Deploy", "Search"]);
   });
@@ -170,7 +171,7 @@ describe("at the end of the day", () => {
     }
   });
 
-  test("the deployer is not offered a plan for another stack", async () => {
+  test("the deployer gets an error instead of a preview when deploying another stack", async () => {
     await deployer.open("Deploy");
     await deployer.paste(formatComposeFile(blog));
     await deployer.field("Environment variables").fill("PASSWORD=other-password");
@@ -180,7 +181,7 @@ describe("at the end of the day", () => {
     expect(await deployer.listControls("main")).toEqual(["Clear", "Preview changes", "Registry credentials"]);
   });
 
-  test("the viewer is offered no action in either stack", async () => {
+  test("the dashboard shows no actions to the viewer in either stack", async () => {
     const stackPages = [...(await listStackPages(shop)), ...(await listStackPages(blog))];
     const forms = ["/services/new", "/services/shop_web/edit"].map((path) => ({ path, view: ["View the services"] }));
     await expectControls(viewer, "view", [
@@ -192,7 +193,7 @@ describe("at the end of the day", () => {
     expect(await viewer.listControls("header.topbar")).toEqual(["Search"]);
   });
 
-  test("the viewer can follow each step of the day, but cannot read confidential values", async () => {
+  test("the viewer can see the result of each earlier step, but cannot read confidential values", async () => {
     await viewer.open("Stacks", "shop", "web");
     await viewer.waitForText("GREETING");
     await viewer.open("Logs");
@@ -432,11 +433,12 @@ describe("the deployer's other actions", () => {
     await waitForResponse(blog.port, "welcome second-password");
   });
 
-  test("has used every action that was offered", async () => {
-    // The pages of both stacks have the same controls, and only blog still exists.
+  test("cover every action that the dashboard offers to the deployer", async () => {
+    // Use the pages of the stack "blog", because the other stack has been removed. Both stacks had the same controls.
     const pages = [...clusterPages, ...(await listStackPages(blog))];
     const offered = pages.flatMap(({ path, deploy = [] }) => deploy.map((name) => getControlKey(path, name)));
-    // A problem can be dismissed only once, and every page shows it with the same component.
+    // Do not require the Dismiss button to be used on every page. A problem can be dismissed only once, and all pages
+    // use the same component to show it.
     const required = offered.filter((key) => !/^(alerts|stacks|services): Dismiss$/.test(key));
     expect(required.filter((key) => !deployer.usedControls.has(key))).toEqual([]);
   });

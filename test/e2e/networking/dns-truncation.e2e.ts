@@ -9,8 +9,8 @@ import {
 } from "../harness/cluster.ts";
 
 /*
- * The name is so long that only 15 records fit in 512 bytes. Sixteen tasks are therefore enough to get a truncated DNS
- * response.
+ * The tests use a name that is so long that only 15 records fit in a 512-byte DNS response. Sixteen tasks are therefore
+ * enough to get a truncated response.
  */
 
 const alias = [63, 63, 63, 52].map((length) => "a".repeat(length)).join(".");

@@ -187,7 +187,7 @@ test("publishes a host-mode port on the IPv6 address in `skein.publish-on`", asy
   await run("service rm mixed");
 });
 
-test("relays IPv6 clients to IPv4-only tasks if the service requests it", async () => {
+test("relays connections from IPv6 clients to IPv4-only tasks if the service enables this option", async () => {
   await create("--name old --constraint node.hostname==m3 -p 8062:80 -p 8063:90/udp", "0.0.0.0:80");
   for (const container of await waitForContainers("old", 1)) await serveUdp(container, "udp4");
   await expect
@@ -238,7 +238,7 @@ test("keeps forwarding traffic while skeind is down and after it restarts", asyn
   await waitUntilServedBy("w2", ["w1", "w2"]);
 });
 
-test("avoids sending client requests to an unreachable node until the node returns", async () => {
+test("does not route client requests to a node while that node is unreachable", async () => {
   // Start the UDP server again, because a task may have been replaced while its skeind was down. If the server is still
   // running, the second instance exits immediately.
   for (const container of await waitForContainers("web", 2)) await serveUdp(container, "udp6");

@@ -19,8 +19,8 @@ import {
 import { capturePackets } from "../harness/packet-capture.ts";
 
 /*
- * Runs one task per node on an encrypted and an unencrypted network. The unencrypted network proves that each packet
- * capture would detect plaintext.
+ * Runs one task per node, attached to both an encrypted and an unencrypted network. Traffic on the unencrypted network
+ * proves that each packet capture can detect plaintext.
  */
 
 const secret = "attack-at-dawn";
@@ -235,8 +235,8 @@ test("`swarm update --encrypt` turns routing mesh encryption on and off without 
 });
 
 /**
- * Captures w1's traffic while packets to tasks can match only the default route. This is forced with a policy routing
- * rule, which skeind does not remove.
+ * Captures w1's traffic while packets to tasks are forced onto the default route. The test uses a policy routing rule
+ * for this, because skeind does not remove that rule.
  */
 async function requestWithoutMeshRoutes(): Promise<string> {
   const rule = `from ${lab.host("w1").address} to 10.200.0.0/16 lookup 99 priority 1`;

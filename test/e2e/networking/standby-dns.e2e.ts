@@ -40,7 +40,7 @@ async function hasStandbyTable(): Promise<boolean> {
   return (await lab.exec("w2", ["nft", "list", "tables"])).stdout.includes("skein-standby");
 }
 
-test("the standby resolver answers DNS queries while skeind is down, and skeind answers them again after that resolver is killed", async () => {
+test("the standby resolver answers DNS queries while skeind is down, and skeind takes over again after the standby resolver is killed", async () => {
   const client = await createService("early");
   const stateDirectory = `${lab.host("w2").stateDirectory}/skein`;
   const command = [process.execPath, `${root}/daemon/main.ts`, "--standby-dns", "--state-dir", stateDirectory];

@@ -17,7 +17,7 @@ interface Inspected {
   };
 }
 
-/** The services and their options. The published port is 8000 plus the index. */
+/** The options of each service, by service name. Each service publishes port 8000 plus its index in this object. */
 const services = {
   disconnected: ["--network", "app", "--network", "internal"],
   confined: ["--network", "internal"],

@@ -9,7 +9,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests that the user who made a change is recorded in the events, in the service's history and in the audit log. */
+/* Tests that the events, the service's history and the audit log all record which user made a change. */
 
 beforeAll(async () => {
   await waitUntilHealthy();

@@ -7,7 +7,7 @@ import { docker, engine, removeAllServices, waitForContainers, waitUntilHealthy 
 beforeAll(waitUntilHealthy);
 afterAll(removeAllServices);
 
-test("gives a container with `skein.docker-socket=view` read-only access", async () => {
+test("provides read-only API access to a container that has `skein.docker-socket=view`", async () => {
   const mount = "type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock,readonly";
   const options = ["--mode", "global", "--container-label", "skein.docker-socket=view", "--mount", mount];
   await docker("m1", "service", "create", "-d", "--name", "proxy", ...options, "busybox", "sleep", "9999");

@@ -99,7 +99,7 @@ test("rolls out an update only if the tag points to a new image", async () => {
   await docker("m1", ...update, "--image", image, "app");
   expect((await waitForContainers("app", 5)).map(({ id }) => id).sort()).toEqual(before);
 
-  // With a disk usage limit of 1%, the node treats its disk as full, and removes unused images.
+  // Set a disk usage limit of 1%, so that the node treats its disk as full and removes unused images.
   await docker("m1", "service", "rm", "app");
   await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", "w1");
   const images = async (host: string): Promise<string> => await engine(host, "images", "--format", "{{.Repository}}");
@@ -108,7 +108,7 @@ test("rolls out an update only if the tag points to a new image", async () => {
   await docker("m1", "node", "update", "--label-rm", "skein.image-limit", "w1");
 });
 
-test("detects a tag's new image when the client sends no digest", async () => {
+test("detects that a tag points to a new image when the client sends no digest", async () => {
   const image = `${await registry(5002)}/team/web:1`;
   const args = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...idleCommand];
   const update = ["service", "update", "--quiet"] as const;
@@ -181,7 +181,7 @@ test.each([
   [5004, "secret1"],
   [5005, "secret12"],
 ])(
-  "pulls the new image of a private tag with supplied or stored credentials (port %d, password %s)",
+  "pulls the new image for a tag in a private registry with supplied or stored credentials (port %d, password %s)",
   async (port, password) => {
     const address = await registry(port, `joe:${password}`);
     const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(directory, `docker-${port}`)];

@@ -140,7 +140,8 @@ describe("the counter stack", () => {
     expect(await docker(host, "images", "--format", "{{.Repository}}")).toContain("busybox");
     expect(await docker(host, "run", "--rm", "--network", "none", "busybox", "echo", "plain")).toBe("plain");
     await docker(host, "volume", "create", "precious");
-    // The lab's engine is older than the docker CLI, and by default would prune named volumes too.
+    // Check that the named volume is kept. The lab's engine is older than the docker CLI, and its default is to prune
+    // named volumes too.
     expect(await docker(host, "volume", "prune", "--force")).not.toContain("precious");
     expect(await docker(host, "volume", "rm", "precious")).toBe("precious");
     // The cast matches Docker's output format.

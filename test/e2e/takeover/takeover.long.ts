@@ -91,7 +91,7 @@ it("moves the services to Skein even if `takeover start` is interrupted after ev
   expect(await lab.listTasks()).toEqual(started);
 });
 
-it("ignores a deploy to the paused Swarm, and keeps each task with its moved data even if `takeover back` is interrupted after every step", async () => {
+it("ignores changes to the paused Swarm, and returns each task to the node that now has its data, even if `takeover back` is interrupted after every step", async () => {
   await run("start");
   await lab.sh("m1", "docker service scale --detach data_db=1");
   await lab.sh("m1", "skein service move data_db --to m1");

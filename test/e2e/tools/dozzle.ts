@@ -6,8 +6,8 @@ import { type Info, type InspectedContainer, request, serviceNameLabel } from ".
 
 /*
  * Replays the requests of Dozzle with DOZZLE_MODE=swarm (main.go and internal/support/docker/swarm_client_manager.go in
- * amir20/dozzle). Each page load resolves `tasks.SERVICE` and calls the peers on port 7007. Dozzle exits if that DNS
- * name has no address.
+ * amir20/dozzle). On each page load, Dozzle resolves `tasks.SERVICE` and calls its peers on port 7007. Dozzle exits if
+ * that DNS name has no address.
  */
 
 await request("/_ping");

@@ -25,8 +25,7 @@ async function update({ ID, Version, Spec }: Service, replicas: number): Promise
 }
 
 /**
- * Waits until the service is idle. If `known` is given, also waits until a new task has finished. A task is new if it
- * is not in `known`.
+ * Waits until the service is idle. If `known` is given, also waits until a task that is not in `known` has finished.
  */
 function untilIdle(name: string, known?: readonly Task[]): Promise<readonly Task[]> {
   return until({ what: `${name} to be idle`, timeoutMs: 60_000, everyMs: 300 }, async () => {

@@ -10,7 +10,7 @@ import { run } from "../../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../../deploy/tools/unix-http.ts";
 import { environment, eventually, labName, root } from "../../harness/cluster.ts";
 
-/* The lab of the working day, and the checks that bypass the dashboard. */
+/* Starts the lab for working-day.long.ts, and provides checks that bypass the dashboard. */
 
 const lab = new Lab(`${labName}day`);
 const keepsLab = process.env["SKEIN_E2E_KEEP"] === "1";
@@ -37,7 +37,7 @@ export async function startLab(): Promise<Workplace> {
   await lab.up({ managers: 1, workers: 2, agents: true, images });
   mkdirSync(backupDirectory, { recursive: true });
   const netns = `--net=/run/netns/${lab.host("client").netns}`;
-  // This command also builds the dashboard, which the manager needs for the next step.
+  // `skein dashboard` also builds the dashboard. The manager needs that build when it is restarted below.
   const localLink = await startLocalDashboard(netns);
   await lab.stopAgent("m1");
   await startDaemons({ ...lab.host("m1"), agentEnvironment: ["SKEIND_DASHBOARD=1"] }, true);
@@ -102,7 +102,7 @@ export async function listContainers(service: string): Promise<readonly Containe
   return lists.flat().sort((left, right) => left.id.localeCompare(right.id));
 }
 
-/** Waits until exactly `count` containers of the service run, and all of them match. */
+/** Waits until the service has exactly `count` running containers, and all of them satisfy `isMatch`. */
 export function waitForContainers(
   service: string,
   count: number,
@@ -114,7 +114,7 @@ export function waitForContainers(
   });
 }
 
-/** Waits until the service runs none of these containers, and has as many new containers. */
+/** Waits until every container in `before` has been replaced with a new container. */
 export function waitForReplacement(service: string, before: readonly Container[]): Promise<readonly Container[]> {
   return waitForContainers(service, before.length, ({ id }) => before.every((old) => old.id !== id));
 }

@@ -3,10 +3,12 @@ import type { AccessRole } from "../../../../model/cluster/access.ts";
 import { listContainers, readApi } from "./cluster.ts";
 import type { Stack } from "./stack.ts";
 
-/** The buttons, menu items and tabs of a page, by the lowest role that has them. */
+/**
+ * The buttons, menu items and tabs of a page. Each control is listed under the least privileged role that can see it.
+ */
 export interface PageControls extends Partial<Record<AccessRole, readonly string[]>> {
   readonly path: string;
-  /** Links that replace an action for the `view` role. */
+  /** Links that only the `view` role sees, in place of an action. */
   readonly viewOnly?: readonly string[];
 }
 
@@ -18,7 +20,7 @@ export function selectControls(page: PageControls, role: AccessRole): readonly s
 
 const rollbackProblem = { viewOnly: ["View logs"], deploy: ["Dismiss"] };
 
-/** The pages that belong to no stack, at the end of the day. */
+/** The pages that do not belong to a stack, with the controls that they have at the end of the simulated day. */
 export const clusterPages: readonly PageControls[] = [
   { path: "/", ...rollbackProblem },
   { path: "/stacks", deploy: ["Deploy a stack"] },
@@ -39,7 +41,9 @@ export const clusterPages: readonly PageControls[] = [
   { path: "/access", admin: ["Grant access", "Revoke"] },
 ];
 
-/** Returns the pages of a stack and of its objects, at the end of the day. */
+/**
+ * Returns the pages of a stack and of its objects, with the controls that they have at the end of the simulated day.
+ */
 export async function listStackPages({ name }: Stack): Promise<readonly PageControls[]> {
   const stackTabs = ["Services", "Resources", "Compose"];
   const stackActions = ["Edit and deploy", "Remove"];

@@ -6,10 +6,10 @@ import { eventually } from "../../harness/cluster.ts";
 const controlSelector = ":is(button, a.button, summary, nav.tabs a)";
 /** Controls that only copy text, expand a row or change the theme. Every user has them. */
 const passiveControls = /^(Copy|Details: |Theme: |Open navigation$|Sign out$)/;
-/** Requests that stay open for as long as their page does. */
+/** Matches streaming requests, which stay open until the user leaves the page. */
 const streams = /\/skein\/v1\/live|\/events|\/logs\?/;
 
-/** One user's browser profile. It records what the user does, and what the cluster denies. */
+/** One user's browser session. It records the user's actions, and the requests that the cluster denies. */
 export class Session extends DashboardUser {
   readonly page: Page;
   readonly dialog: Locator;
@@ -39,7 +39,8 @@ export class Session extends DashboardUser {
   }
 
   static async start(browser: Browser, url: string): Promise<Session> {
-    // Users import the cluster's CA certificate instead. The remote API tests verify the server certificate.
+    // Ignore certificate errors. A real user would import the cluster's CA certificate instead. The remote API tests
+    // verify the server certificate.
     const page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 1000 } });
     const session = new Session(page);
     await page.goto(url);
@@ -50,7 +51,8 @@ export class Session extends DashboardUser {
     await this.page.getByLabel("Access token").fill(token);
     await this.press("Sign in");
     await this.page.getByRole("button", { name: "Sign out" }).waitFor();
-    this.#pendingRequests.clear(); // Signing in reloads the page, which discards requests without an event.
+    // Signing in reloads the page. The browser then discards the pending requests without emitting an event for them.
+    this.#pendingRequests.clear();
   }
 
   override async open(...names: readonly string[]): Promise<void> {
@@ -61,7 +63,7 @@ export class Session extends DashboardUser {
   }
 
   override press(name: string, within?: Page | Locator): Promise<void> {
-    // A dialog's button can have the same name as a button on the page.
+    // Do not record buttons in dialogs, because they can have the same name as a button on the page.
     if (within !== this.dialog) this.#record(name);
     return super.press(name, within);
   }
@@ -127,7 +129,7 @@ export class Session extends DashboardUser {
       await menu.press("Escape");
       await menu.waitFor({ state: "detached" });
     }
-    // The parentheses contain a file size.
+    // Remove the file size, which is shown in parentheses after the name.
     const trimmed = names.map((name) => name.trim().replace(/ \(.*\)$/, ""));
     return [...new Set(trimmed)].filter((name) => !passiveControls.test(name)).sort();
   }

@@ -14,14 +14,14 @@ import {
 import type { Session } from "./session.ts";
 import { formatComposeFile, type Stack } from "./stack.ts";
 
-/* The steps of the day that both the admin and the deployer take, each in their own stack. */
+/* The steps of working-day.long.ts that both the admin and the deployer perform, each in their own stack. */
 
 export async function deployStack(user: Session, stack: Stack): Promise<void> {
   const { name, port } = stack;
   await user.open("Stacks", "Deploy a stack");
   await user.paste(formatComposeFile(stack));
   await user.field("Environment variables").fill("PASSWORD=first-password");
-  // The lab has no registry.
+  // Do not pull images, because the lab has no registry.
   await user.page.getByLabel("Pull newer images").uncheck();
   expect(await user.plan()).toEqual(
     expect.arrayContaining([`create service ${name}_web`, `create secret ${name}_password`]),
@@ -82,7 +82,9 @@ export async function failUpdate(user: Session, stack: Stack): Promise<void> {
   await waitForResponse(stack.port, "welcome second-password");
 }
 
-/** Finds the exit code and the last log line of the failed update, in the overview and in the history. */
+/**
+ * Checks that the Overview page and the History tab both show the exit code and the last log line of the failed update.
+ */
 export async function readFailureCause(user: Session, { name }: Stack): Promise<void> {
   const title = `The update of ${name}_web failed and was rolled back`;
   await user.open("Overview");
@@ -105,7 +107,7 @@ export async function backUpAndRestore(user: Session, { name }: Stack): Promise<
   const snapshotCount = countSnapshots();
   await user.open("Volumes", `${name}_data`);
   await user.press("Set up backups");
-  // A daily backup would add a row to the page if the test ran at midnight.
+  // Schedule the backup for February 29. A daily backup would add a row to the page if the test ran at midnight.
   await user.field("Schedule").fill("0 0 29 2 *");
   await user.submit();
   await user.confirmAction("Back up now", `skein backup run ${service}`);
