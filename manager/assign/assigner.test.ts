@@ -27,8 +27,8 @@ test("releases the cached items of a network when the network is removed", async
   const useNetwork = (name: string): readonly WeakRef<object>[] => {
     run(`network ${name}`, `create ${name} network=${name}`, "work");
     const [, , ...networks] = assigner.getAssignments(asId("m1"))?.shared ?? [];
-    // The network stays in the store until its last container has stopped. The network is then deleted before any node
-    // has received the update.
+    // The network stays in the store until its last container has stopped. In this sequence, the network is deleted
+    // before any node receives the updated assignments.
     run(`rm ${name}`, `netrm ${name}`, "work");
     return networks.map((part) => new WeakRef(part));
   };
@@ -70,7 +70,7 @@ describe("registry credentials", () => {
   }
 
   test.each(["registry.corp:5000", "https://registry.corp/v2/", "another.name", ""])(
-    "sends registry credentials only to the image's registry, even if they name another server (%j)",
+    "sends registry credentials only to the registry of the image, even if the credentials name another server (%j)",
     (server) => {
       const { world } = new ScenarioRunner();
       world.mustRun({

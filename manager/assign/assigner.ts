@@ -24,18 +24,18 @@ import { SharedPart } from "./shared-part.ts";
 
 /** The nodes whose assignments may have been changed by a Raft entry. */
 export interface AffectedNodes {
-  /** The nodes that are affected by changes other than cluster-wide changes. */
+  /** The nodes that are affected individually. Cluster-wide changes do not add nodes to this set. */
   readonly nodes: ReadonlySet<NodeId>;
   /**
-   * The subset of `nodes` whose update can be delayed. This applies to an update that only adds backends to a service
-   * that already has backends, or that only removes a task that no longer receives traffic.
+   * The subset of `nodes` whose update can be delayed. Two kinds of update can be delayed: adding backends to a service
+   * that already has some, and removing a task that no longer receives traffic.
    */
   readonly deferrable: ReadonlySet<NodeId>;
   /** True if an item that is assigned to all nodes has changed. */
   readonly affectsAll: boolean;
   /**
-   * True if node addresses are the only change in the items that all nodes receive. Such an update can safely be
-   * delayed. Traffic to a new node starts only after a later change, and that later change is sent immediately.
+   * True if the update for all nodes can be delayed, because only node addresses have changed. The delay is safe
+   * because traffic to a new node starts only after a later change, which is sent immediately.
    */
   readonly canWait: boolean;
 }
@@ -137,8 +137,8 @@ export class Assigner {
   }
 
   /**
-   * Starts connection draining. Sets `isDraining` on the tasks that must stop because of `changes`, or on all stopping
-   * tasks if `changes` is omitted. The caller must call `endDrain` for each returned drain.
+   * Starts connection draining by setting `isDraining` on the tasks that must stop because of `changes`. If `changes`
+   * is omitted, all stopping tasks are drained. The caller must call `endDrain` for each returned drain.
    */
   beginDrains(changes?: readonly AppliedChange[]): readonly Drain[] {
     const view = this.#view();

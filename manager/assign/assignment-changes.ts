@@ -37,8 +37,8 @@ export class AssignmentChanges {
   /** For each network, the tasks that joined the network, left the network, or changed their address. */
   readonly endpoints = new Map<NetworkId, Set<TaskId>>();
   /**
-   * The services whose names, addresses, ports or backends have changed. Each service maps to the networks that the
-   * change affects.
+   * Maps each changed service to the networks that the change affects. A service is included if its names, addresses,
+   * ports or backends have changed.
    */
   readonly services = new Map<ServiceId, Set<NetworkId>>();
   /** The keys of the ingress ports that were removed from the changed services. */
@@ -123,8 +123,8 @@ export class AssignmentChanges {
       }
       case "secret":
       case "config":
-        // The content of a secret or config cannot change while a task or route uses it. However, a missing secret or
-        // config can be recreated. The routes that refer to it must then be rebuilt.
+        // The content of a secret or config cannot change while it is in use. However, a route may refer to a missing
+        // secret or config. If that object is created again, the route must be rebuilt.
         return this.#view.find("service", "routeReference", referenceKey(pair.table, pair.row?.spec.Name ?? ""));
       default:
         return [];

@@ -57,7 +57,7 @@ describe("a task that has started but not opened its ports", () => {
 });
 
 describe("a task whose start has not been reported to the leader yet", () => {
-  test("includes a task's own address in the DNS response when the task looks up the tasks of its service", () => {
+  test("returns the address of the requesting task too when a task looks up the tasks of its own service", () => {
     run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
     const own = [getAddress(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
     expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);
@@ -68,7 +68,7 @@ describe("a task whose start has not been reported to the leader yet", () => {
   test.each([
     [["CMD", "true"], 0],
     [["NONE"], 1],
-  ])("gives the task a DNS record only if it has no health check (health check %j, %i addresses)", (Test, count) => {
+  ])("gives the task a DNS record only if no health check is configured (health check %j, expected addresses: %i)", (Test, count) => {
     run("rm client", "work");
     const TaskTemplate = {
       ContainerSpec: { Image: "pg", Healthcheck: { Test } },
@@ -123,7 +123,7 @@ describe("a standalone container on a node that is down", () => {
   });
 
   test.each(["before", "after"])(
-    "releases the container's address when the host rejoins (%s the node is marked down)",
+    "releases the address of a container when its host rejoins %s the old node is marked down",
     (order) => {
       attach();
       if (order === "after") run("kill w1");

@@ -47,8 +47,8 @@ function imageItem(image: StoredImage, nodeId: NodeId): ImageItem {
 }
 
 /**
- * Returns the nodes that store or run any of the changed images. This scans all tasks, because an index by image would
- * waste memory in clusters that do not use the image store.
+ * Returns the nodes that store or run any of the changed images. The function scans all tasks instead of using an
+ * index. An index would waste memory in clusters that do not use the image store.
  */
 export function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): ReadonlySet<NodeId> {
   const nodes = new Set(changed.flatMap(listSources));

@@ -167,8 +167,8 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
 }
 
 /**
- * Returns one assignment per host-mode port. Two tasks can have the same port: a new task that is being prepared, and
- * the old task that is still serving.
+ * Returns one assignment per host-mode port, even if two tasks have the same port. That happens when a new task is
+ * being prepared while the old task is still serving.
  */
 function buildHostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
   const items = activeTasks.flatMap((task) => guard.make(task, () => getHostPorts(view, task)) ?? []);

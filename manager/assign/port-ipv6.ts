@@ -14,9 +14,9 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
 }
 
 /**
- * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. The spec is checked as well
- * as the tasks, so that the result stays the same while no task is ready. Nodes can then keep routing open connections
- * during that time.
+ * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. The function checks both
+ * the spec and the tasks, so that the result does not change when no task is ready. Nodes can then keep routing open
+ * connections.
  */
 export function getDirectIpv6(
   view: View,
@@ -34,7 +34,7 @@ export function getDirectIpv6(
 
 /**
  * Whether traffic to a task on these networks can be routed over IPv6. False if any of the networks uses a Docker
- * Engine driver. Such a network provides the task's default route, so replies would bypass the routing mesh.
+ * Engine driver. That network would provide the task's default route, and replies would bypass the routing mesh.
  */
 function canRouteIpv6(view: View, networkIds: readonly string[]): boolean {
   const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);

@@ -71,7 +71,7 @@ export class ProxyPart {
     }
     for (const reference of listRouteReferences(routes)) {
       const row = findReferenced(view, reference);
-      if (row === undefined) continue; // The secret or config can be missing, because a leader with an older version does not prevent its removal.
+      if (row === undefined) continue; // The secret or config may be missing, because a leader that runs an older version lets users remove it while a route uses it.
       const fileId = getProxyFileId(reference.kind, reference.name);
       files.set(fileId, { kind: "proxyFile", id: fileId, content: decodeContent(row.spec) });
       if (reference.use === "tls") certificates.push(...reference.hosts.map((host) => ({ host, fileId })));

@@ -55,8 +55,8 @@ export function peerItem(peer: Node): PeerItem | undefined {
     ...(wireguard && { wireguard }),
     ...(pathMtu !== undefined && { pathMtu }),
     ...(sourceAddresses.length > 0 && { sourceAddresses }),
-    // After a recovery or a restore, a failed manager still has the manager role in its certificate, but is not a Raft
-    // member.
+    // Check the Raft membership rather than the role. After a recovery or a restore, a failed manager still has a
+    // manager certificate but is no longer a Raft member.
     ...(peer.manager !== undefined && { isManager: true }),
   };
 }
@@ -129,8 +129,8 @@ function toNamedTask(task: Task, networkId: NetworkId, serviceNames: readonly st
 }
 
 /**
- * Builds the items for the service's ingress ports. Every node handles every ingress port, even if the service has no
- * backends. Connections are then refused instead of timing out.
+ * Builds the items for the service's ingress ports. Every node gets every ingress port, even if the service has no
+ * backends, so that connections are refused instead of timing out.
  */
 export function ingressItems(view: View, service: Service): readonly PortItem[] {
   const ports = ingressPorts(service);

@@ -25,8 +25,8 @@ import { allowedCallers, type CallerRule, isDemotedManager } from "./node-rpc.ts
  */
 
 /**
- * The expected rules are listed here a second time on purpose. Reading them from the production table would compare
- * that table with itself.
+ * The expected rules deliberately duplicate the production table. If the test read them from that table, it would only
+ * compare the table with itself.
  */
 const expectedRules: Readonly<Record<string, CallerRule>> = {
   "/skein.v1.Authority/GetRoot": "anybody",
@@ -82,7 +82,7 @@ describe("RPC authorization", () => {
     const status = await callAndGetStatus(method, callerKinds[kind]());
     const rule = expectedRules[path] ?? "";
     const isSessionRpc = /Dispatcher\/(Session|PublishLog|Tunnel)$/.test(path);
-    // For all RPCs other than the session RPCs, a locked manager is treated as unauthenticated.
+    // A locked manager is treated as a worker for the session RPCs, and as unauthenticated for all other RPCs.
     const asLocked = isSessionRpc ? ({ locked: "worker", lockedAndRemoved: "removed" } as const) : undefined;
     const treatedAs = kind === "locked" || kind === "lockedAndRemoved" ? (asLocked?.[kind] ?? "nobody") : kind;
     const isDenied = deniedCallers[rule]?.includes(treatedAs) === true;

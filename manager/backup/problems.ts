@@ -86,8 +86,8 @@ function checkFailures(id: string, { failures = {} }: SlotStatus, { about, name,
 function checkAge(id: string, status: SlotStatus, subject: Subject, now: Instant): Problem[] {
   const { about, name, policy, selector } = subject;
   const { since, lastGoodAt } = status;
-  // If the last backup has a timestamp in the future, the age of that backup is unknown. Do not trust the timestamp,
-  // because it would suppress this alert.
+  // If the last backup has a timestamp in the future, its age is unknown. Trusting that timestamp would suppress the
+  // alert about an outdated backup.
   const hasFutureTimestamp = lastGoodAt !== undefined && isInFuture(lastGoodAt, now);
   const staleAt = getBackupOverdueTime(policy, lastGoodAt ?? since);
   if (staleAt === undefined || (now < staleAt && !hasFutureTimestamp)) return [];

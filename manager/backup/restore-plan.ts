@@ -52,8 +52,8 @@ export function planRestoreJob(
   }
   const isRestored = (volume: ReplicaVolume): boolean =>
     dump === undefined ? parts.has(volume) : policy?.sources.includes(volume.source) === true;
-  // An in-place restore changes only the volumes that are in the backup. A recovery on another node, or a verification
-  // in a scratch container, starts without any volumes and must create all of them.
+  // An in-place restore changes only the volumes that are in the backup. A recovery on another node and a verification
+  // in a scratch container both start with no volumes, so they must create every mounted volume.
   const volumes = (kind === "restore" ? mounted.filter(isRestored) : mounted).map((volume) => {
     const snapshot = parts.get(volume)?.snapshot;
     return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
@@ -150,7 +150,10 @@ function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefi
   );
 }
 
-/** Checks whether a replica whose data is unavailable can be restored to this node. Returns the reason if it cannot. */
+/**
+ * Checks whether this node can receive the restored data of a replica whose own data is unavailable. Returns the reason
+ * if the node cannot.
+ */
 export function findNodeObstacle(view: View, replica: Replica, node: Node): string | undefined {
   // Do not require the state "ready". Right after a leader change, every node's state is "unknown", and that must not
   // fail the restore.

@@ -23,9 +23,9 @@ export function requireRow<Name extends Exclude<TableName, "cluster">>(
 }
 
 /**
- * Whether the version that the caller sent includes the latest spec change. Status changes made by the managers are
- * ignored. Always false if the spec was changed earlier in the same planning cycle, because the caller cannot have seen
- * that change.
+ * Whether the version that the caller sent is at least as new as the latest spec change. Status changes made by the
+ * managers are ignored. Always false if the spec changed earlier in this planning cycle, because the caller cannot have
+ * seen that change.
  */
 export function isInSequence(draft: Draft, table: TableName, { id, meta }: Rows[TableName], version: number): boolean {
   const { specIndex = draft.touched(table, id) ? 0 : meta.version } = meta;

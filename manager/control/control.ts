@@ -38,7 +38,7 @@ import { advanceMove, cancelMove, moveService, noteBlockedMove, releaseVolume } 
  */
 export function execute(draft: Draft, command: Command, context: Context): CommandResult {
   const { key } = command;
-  // A denial is not stored under the idempotency key, because the same request may succeed later.
+  // Do not store an access denial under the idempotency key, because the same request may be allowed later.
   if (command.kind === "noteRefusal") return recordRejection(draft, command, context);
   if (command.kind === "noteRefusedRequests") return recordDeniedRequests(draft, command.requests, context.now);
   if (key === undefined) return executeAndAudit(draft, command, context);

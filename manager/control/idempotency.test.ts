@@ -25,7 +25,7 @@ test("rejects a different change with the same idempotency key", () => {
   expect(harness.turn([create("k1", "other", "two")]).results).toMatchObject([{ code: "CONFLICT" }]);
 });
 
-test("evaluates a retry again when the first attempt failed", () => {
+test("does not store the result of a failed change, so a retry runs the change again", () => {
   const harness = new TestLeader();
   harness.turn([create("k1")]);
   expect(harness.turn([create("k2")]).results).toMatchObject([{ code: "NETWORK_EXISTS" }]);

@@ -14,7 +14,7 @@ import { observeStandalone } from "./network/standalone.ts";
  */
 export function observe(draft: Draft, observation: Observation, context: Context): void {
   const node = draft.node(observation.nodeId);
-  if (node === undefined) return; // The node has been removed, and its tasks are orphaned.
+  if (node === undefined) return; // Ignore reports from a removed node. Its tasks are already orphaned.
   if (observation.kind === "nodeStatus") observeStatus(draft, node, observation, context.now);
   else if (observation.kind === "logDisk") observeLogDisk(draft, node, observation.fullDirectory);
   else for (const report of observation.reports) observeReport(draft, node.id, report, context.now);
@@ -94,9 +94,9 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
 }
 
 /**
- * Whether this report shows that a release command has run, although no earlier report showed the command as running.
- * This happens if the command exits very quickly. The run must still be recorded, so that the replicas are scheduled on
- * the node where the command wrote to the volumes.
+ * Whether this report is the first sign that a release command has run. A command can exit so quickly that it is never
+ * reported as running. The run must still be recorded, so that the replicas are scheduled on the node where the command
+ * wrote to the volumes.
  */
 function isUnreportedReleaseRun({ release, status }: Task, { state }: TaskReport): boolean {
   return release !== undefined && status.runningAt === undefined && (state === "complete" || state === "failed");

@@ -110,8 +110,8 @@ function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): 
 }
 
 /**
- * Returns the total size of the ports and network attachments of all tasks. This is the size for one task multiplied by
- * the number of tasks, because every task stores its own copy, and the assignment for each port lists every task.
+ * Returns the total size of the ports and network attachments of all tasks. The size for one task is multiplied by the
+ * number of tasks. Each task stores its own copy, and each port's assignment lists every task.
  */
 function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   const mode = getMode(spec.Mode);

@@ -69,7 +69,8 @@ function mergeReportedVolume(
   const locationFields = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
   if (before === undefined) return { ...volume, ...locationFields, meta: newMeta(now) };
   if (!belongsToOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...locationFields };
-  // An empty volume in a new store does not replace the data in the previous store.
+  // If the node reports an empty volume in a new volume store, keep the existing record, which refers to the data in
+  // the previous store.
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
   return isEmpty && mayHoldLocalData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...locationFields };
 }
@@ -86,7 +87,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     const fix = "copy the data there first, or add --empty to start without it";
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
   }
-  // If a service's constraints exclude the chosen node, the service keeps the volume copy that it currently uses.
+  // Do not abandon a copy if the service that mounts it has constraints that exclude the chosen node.
   const isExcludedFromNode = (task: Task): boolean => {
     const service = draft.service(task.serviceId);
     return service !== undefined && !satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node);
@@ -150,8 +151,8 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
 }
 
 /**
- * Requires --force to remove a node that has volume data which services need. A warning would not be enough, because
- * the docker CLI does not print warnings for `node rm`.
+ * Rejects the removal of a node without --force if services need the volume data on that node. A warning would not be
+ * enough, because the docker CLI does not print warnings for `node rm`.
  */
 export function rejectRemovalWithData(
   draft: Draft,

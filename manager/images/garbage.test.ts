@@ -20,7 +20,7 @@ const remove = (name: string, tags: readonly string[], { stack = "", force = fal
   scenario.submit({ kind: "removeImage", stack, digest: digestOf(name), tags, force });
 
 describe("garbage collection", () => {
-  test("deletes an image one grace period after its tag has moved to another image", () => {
+  test("deletes an image once its tag has moved to another image and the grace period has passed", () => {
     scenario.push("v1", "app:1");
     expect(collectAfter(10 * unusedImageGraceMs)).toEqual(["v1"]);
     scenario.push("v2", "app:1");
@@ -56,13 +56,13 @@ describe("garbage collection", () => {
     expect(collectAfter(0)).toEqual([]);
   });
 
-  test("deletes an image whose only reference is a digest in a stack that has no access to the image", () => {
+  test("deletes an image that is referenced only by digest from a stack without access to that image", () => {
     scenario.stage("a", { stack: "bank" });
     scenario.deploy("shop_web", "a", { stack: "shop" });
     expect(collectAfter(unusedImageGraceMs)).toEqual([]);
   });
 
-  test("rejects a deploy and a push whose image was deleted concurrently", () => {
+  test("rejects both a deploy and a push if their image was deleted concurrently", () => {
     scenario.stage("a");
     collectAfter(unusedImageGraceMs);
     expect(scenario.deploy("web", "a", { isShared: true })).toMatch(/^409 .*push it again/);

@@ -17,8 +17,8 @@ export interface Garbage {
 }
 
 /**
- * Finds the image owners (stacks) that no longer need an image for any tag, service, revision or task. Also finds
- * layers that are left over from abandoned pushes.
+ * Finds the stacks that own an image but no longer need it for any tag, service, revision or task. Also finds layers
+ * that are left over from abandoned pushes.
  */
 export function findGarbage(view: View, now: Instant): Garbage {
   const uploadIds = [...view.layerUploads()]

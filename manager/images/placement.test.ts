@@ -7,7 +7,7 @@ beforeEach(() => {
   scenario = new ImageScenario();
 });
 
-test("stores an image on the leader and one other node, and then removes it from the node that received the upload", () => {
+test("copies an image to the leader and one other node, and then deletes the copy on the node that received the upload", () => {
   scenario.stage("a", { seed: "w4" });
   scenario.place();
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: [], seeds: ["w4"] });
@@ -73,7 +73,7 @@ test("lets a node download an image again after the node has lost the image file
   expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: ["w1"] });
 });
 
-test("selects another node when a copy fails, and does not write again when the failed node retries", () => {
+test("selects another node when a copy fails, and writes nothing to the cluster state when the failed node retries", () => {
   scenario.stage("a");
   scenario.place();
   scenario.report("a", "complete", "m1");
@@ -94,7 +94,7 @@ test("stops selecting more nodes when every selected node fails to copy the imag
   expect(scenario.image("a")?.targets).toHaveLength(4);
 });
 
-test("avoids older nodes and full disks", () => {
+test("does not store an image on nodes that run an older version or have a full disk", () => {
   scenario.describe("m1", { exhaustedDisks: ["/var/lib/skein"] });
   scenario.describe("w1", { hasImageStore: false });
   scenario.describe("w2", { fullDisks: ["/var/lib/skein"] });
@@ -102,7 +102,7 @@ test("avoids older nodes and full disks", () => {
   expect(scenario.image("a")?.holders).toEqual(["w3", "w4"]);
 });
 
-test("keeps one copy on a single node, and adds the second copy when another node becomes available", () => {
+test("keeps one copy while only one node is available, and adds a second copy when another node becomes available", () => {
   scenario.setState("down", "w1", "w2", "w3", "w4");
   scenario.push("a", "app:1");
   expect(scenario.image("a")?.targets).toEqual(["m1"]);
@@ -131,7 +131,7 @@ test("keeps the extra copy on a ready node until the other nodes that store the 
   expect(scenario.image("a")?.holders).toContain("w1");
 });
 
-test("keeps a newly added platform on the downloading node until the other nodes have copied the new blobs", () => {
+test("keeps a newly added platform on the node that downloaded it until the other nodes have copied the new blobs", () => {
   const cached = { source: "postgres", seed: "w4" };
   const reportComplete = (): void => scenario.report("a", "complete", ...(scenario.image("a")?.targets ?? []));
   scenario.stage("a", { ...cached, seed: "w1" });

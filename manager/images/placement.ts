@@ -13,8 +13,8 @@ export interface PlacementInputs {
 }
 
 /**
- * The maximum number of available nodes to which one image is assigned. If the source nodes are faulty, the copy fails
- * on every newly chosen node. Without this limit, the image would then be assigned to all nodes.
+ * The maximum number of available nodes to which one image is assigned. If the source nodes are faulty, every copy
+ * fails and another node is chosen. Without this limit, the image would eventually be assigned to all nodes.
  */
 const availableTargetsMax = 2 * copyCount;
 
@@ -52,8 +52,8 @@ class PlacementPlanner {
     const available = nodesWithCompleteCopy.filter(this.#isAvailable);
     if (available.length >= copyCount) {
       const keptHolders = available.slice(0, copyCount);
-      // Drop surplus copies only if all remaining nodes are ready. A node that has not reconnected after a leader
-      // change may have failed together with the previous leader.
+      // Drop surplus copies only if all nodes that keep a copy are ready. A node that has not reconnected since a
+      // leader change may have failed at the same time as the previous leader.
       const areKeptHoldersReady = keptHolders.every((id) => this.#view.node(id)?.status.state === "ready");
       // Keep the copies on nodes that are down. Such copies cost nothing, and one of them may become the last remaining
       // copy.
@@ -125,8 +125,9 @@ class PlacementPlanner {
   #getCost(image: StoredImage, node: Node): readonly number[] {
     const nodeBlobSizes = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
     const [isCached, isDrained] = [isCacheOnlyImage(image), node.spec.Availability === "drain"];
-    // Prefer the leader for pushed images, because uploads pass through the leader anyway. Cached images do not pass
-    // through the leader, and they must not all accumulate on the disk that holds the Raft log.
+    // For a pushed image, prefer the leader, because uploads pass through the leader anyway. Do not prefer the leader
+    // for cached images. They do not pass through the leader, and would all accumulate on the disk that holds the Raft
+    // log.
     const isPreferred = isCached ? image.seeds?.includes(node.id) === true : node.id === this.#inputs.leaderId;
     return [
       Number(getExhaustedDirectories(node).length > 0),

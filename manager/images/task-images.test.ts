@@ -46,7 +46,7 @@ test("assigns an image to the nodes that store or run it, and updates their list
   expect(getItems("w4", "image")).toMatchObject([{ sources: ["w1", "m1", "w2"] }]);
 });
 
-test.each(["bank", ""])("denies a task in stack %j access to another stack's image by digest", (stack) => {
+test.each(["bank", ""])("does not let a task in stack %j pull the image of another stack by digest", (stack) => {
   scenario.deploy("web", "a", { stack, options: onW4 });
   expect(getItems("w4", "task").map(({ storedImage }) => storedImage)).toEqual([undefined]);
   expect(getItems("w4", "image")).toEqual([]);
@@ -79,7 +79,7 @@ test("lets a node download only the blobs of the images that it stores or runs",
     expect(mayDownload("w4", "m1", body)).toBe(false);
 });
 
-test("does not schedule a task with a pushed image on an older node until that node is upgraded", () => {
+test("does not schedule a task that uses a pushed image on a node that runs an older version until the node is upgraded", () => {
   scenario.describe("w4", { hasImageStore: false });
   scenario.deploy("shop_web", "a", { stack: "shop", options: onW4 });
   const { state } = scenario.world;
@@ -94,7 +94,7 @@ test("does not schedule a task with a pushed image on an older node until that n
   expect([...state.tasks()]).toMatchObject([{ nodeId: "w4" }]);
 });
 
-test("lets an older node pull a cached image from its registry", () => {
+test("lets a node that runs an older version pull a cached image from the original registry", () => {
   scenario.describe("w4", { hasImageStore: false });
   scenario.stage("cached", { source: "postgres" });
   scenario.deploy("db", "cached", { options: onW4 });

@@ -11,17 +11,17 @@ import { withDesiredState } from "./apply-actions.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 
 /**
- * Handles a node whose resources have shrunk. The oldest tasks stay on the node. Tasks whose reservations no longer fit
- * are stopped and rescheduled. If the service of such a task uses start-first or has a minimum availability, the task
- * is marked `crowded` instead. A marked task keeps running until it can be moved. Returns the time of the next check.
+ * Handles a node that has fewer resources than before. The oldest tasks stay on the node, and tasks whose reservations
+ * no longer fit are stopped and rescheduled. If a service uses start-first or has a minimum availability, its tasks are
+ * marked `crowded` instead, and keep running until they can be moved. Returns the time of the next check.
  */
 export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanContext): Instant {
   const node = draft.node(nodeId);
   if (node?.description === undefined || node.status.state === "down" || node.spec.Availability !== "active")
     return never;
   const host = cycle.clusterIndex.fleet.get(nodeId);
-  // The node's total load also includes tasks that are stopping. If even the total load fits on the node, the live
-  // tasks certainly fit.
+  // The total load includes tasks that are stopping, so it overestimates the need. If the total load fits on the node,
+  // the live tasks fit too.
   const hasEnoughCapacity = host !== undefined && new NodeCapacity(node.description).fits(host.load);
   if (hasEnoughCapacity && !cycle.clusterIndex.overcommittedNodes.has(nodeId)) return never;
   const liveTasks = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));

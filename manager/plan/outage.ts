@@ -71,8 +71,8 @@ function isActiveReplica(task: Task, view: IndexedView): boolean {
 }
 
 function withOutage(node: Node, cause: OutageCause, now: Instant): Node {
-  // Simulate a downtime of just under a day. After a full day, even tasks that are configured to wait for the node
-  // would be orphaned.
+  // Simulate a downtime of just under a day. A full day would also orphan the tasks that are configured to wait for the
+  // node.
   if (cause === "failure")
     return { ...node, status: { ...node.status, state: "down", downSince: now - times.orphanMs + 1 } };
   // Simulate an immediate drain. An immediate drain needs the same capacity as a gradual drain, but can be computed in

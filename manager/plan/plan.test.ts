@@ -247,7 +247,7 @@ test("applies the default log driver only to new tasks", () => {
   expect(world.state.serviceByName("web")?.spec.TaskTemplate.LogDriver).toBeUndefined();
 });
 
-test("does not parse labels again for the tasks of a failed node", () => {
+test("does not reparse the service labels when it reschedules the tasks of a failed node", () => {
   const world = cluster(2);
   const read: string[] = [];
   const Labels = new Proxy({}, { get: (_, name) => void read.push(String(name)) });

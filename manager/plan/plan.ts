@@ -269,7 +269,8 @@ function getScope(
     if (change.table === "service") services.add(asId(change.id));
     if (change.table === "task" && change.row !== undefined) services.add(change.row.serviceId);
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
-    // On an overcommitted node, a terminated task frees capacity for the tasks that did not fit (marked `crowded`).
+    // If a task on an overcommitted node changes, reconcile that node. The task may have freed capacity for the tasks
+    // that did not fit (marked `crowded`).
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
     if (nodeId !== undefined && clusterIndex.overcommittedNodes.has(nodeId)) nodes.add(nodeId);
   }

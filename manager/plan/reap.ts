@@ -20,7 +20,7 @@ import { releaseStandaloneContainers } from "./standalone-containers.ts";
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
   const removableTasks = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
-  // Apply the history limit separately to release tasks and canary tasks, so that they never push a replica's last task
+  // Release tasks and canary tasks each have a separate history limit, so that they never push a replica's last task
   // out of the history.
   const histories = tasks.every(isReplica) ? [tasks] : [...Map.groupBy(tasks, getHistoryKind).values()];
   const tasksToDelete = [

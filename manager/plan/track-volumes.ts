@@ -93,8 +93,8 @@ function updateCopiesForReport(draft: Draft, id: NodeId, now: Instant): void {
   const node = draft.node(id);
   if (node === undefined) return;
   bindTasksToVolumeStore(draft, id);
-  // The same host may have been in the swarm before, under another node ID and with a version that did not report
-  // volumes.
+  // Infer the volumes of any down node that has the same hostname and never reported its volumes. That node may be this
+  // host under a previous node ID.
   for (const previous of [...draft.nodes()]) {
     if (previous.status.state !== "down" || getHostname(previous) !== getHostname(node)) continue;
     if (draft.volumeReport(previous.id) === undefined) storeInferredCopies(draft, draft.services(), now, previous);
@@ -141,8 +141,8 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
 const maxPreviousNodeIds = 8;
 
 /**
- * Whether two records with the same volume name and hostname describe the same copy. If there is no volume store ID to
- * compare, the records are assumed to come from the same host only if the volume has data.
+ * Whether two records with the same volume name and hostname describe the same copy. If the volume store IDs cannot be
+ * compared, the records match only if the volume has data.
  */
 function isSameCopy(previous: Volume, current: Volume): boolean {
   return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;

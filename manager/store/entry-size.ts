@@ -60,7 +60,8 @@ export function textBytes(text: string | undefined): number {
 }
 
 /**
- * Practical upper bounds on encoded sizes, in bytes. In order, they are for a task without its spec and strings, a port
- * or generic resource, a network attachment, and a deletion.
+ * Practical upper bounds on encoded sizes, in bytes. `taskBytes` excludes the task's spec and strings, `itemBytes` is
+ * for one port or generic resource, `attachmentBytes` is for one network attachment, and `dropBytes` is for one
+ * deletion.
  */
 const [taskBytes, itemBytes, attachmentBytes, dropBytes] = [670, 100, 160, 40];

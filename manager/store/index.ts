@@ -133,8 +133,8 @@ function publishedPorts(service: Service): readonly PortConfig[] {
 }
 
 /**
- * Returns the categories under which a service is indexed. These categories are used to quickly find the services that
- * depend on node changes, and the services that affect every node.
+ * Returns the categories under which a service is indexed. They allow quick lookups of two kinds of service: services
+ * that must react to node changes, and services that affect every node.
  */
 function getTraits(
   service: Service,

@@ -42,7 +42,8 @@ export function listRouteConflicts(view: IndexedView, spec: ServiceSpec, own: Se
 
 /**
  * Like `listRouteConflicts`, but ignores routes in which only `tls` changes. Services that share a host are updated one
- * at a time. Without this exception, those services could never switch to a renewed certificate.
+ * at a time, so their `tls` values differ temporarily. Rejecting that difference would prevent them from ever switching
+ * to a renewed certificate.
  */
 export function findBlockingConflict(
   view: IndexedView,

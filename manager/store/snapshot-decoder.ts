@@ -10,9 +10,9 @@ const sharedTag = 0x1a;
  * Decodes a snapshot from a byte stream that may be split at any point.
  *
  * A snapshot is a sequence of `Entry` messages without delimiters. Each message contains its changes, followed by its
- * "shared parts". These are the specs and labels that the message's tasks share, and they are numbered per message. A
- * new message therefore begins wherever a change follows a shared part. If a message has no shared parts, its end
- * cannot be detected, but the decoder does not need to detect it.
+ * "shared parts": the specs and labels that its tasks share, numbered separately in each message. A change that follows
+ * a shared part therefore starts a new message. The end of a message without shared parts cannot be detected, but that
+ * does not affect decoding.
  */
 export class SnapshotDecoder {
   readonly #onRow: (change: Change) => void;

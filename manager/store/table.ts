@@ -10,8 +10,8 @@ interface Cell<Row> {
 }
 
 /**
- * Maps each index key to its cells. Most keys have a single cell. Such a cell is stored directly, because wrapping it
- * in a Set would cost ten times as much.
+ * Maps each index key to its cells. If a key has only one cell, as most keys do, the cell is stored directly. Wrapping
+ * it in a Set would cost ten times as much.
  */
 type IndexEntries<Row> = Map<string, Cell<Row> | Set<Cell<Row>>>;
 

@@ -41,8 +41,8 @@ export type VolumeLocation =
 interface MountedVolume {
   readonly source: string;
   /**
-   * True if no other slot of the service mounts the volume. A second copy of such a volume is a conflict, because that
-   * copy cannot be another replica's data.
+   * True if no other slot of the service mounts the volume. If an exclusive volume has a second copy, the two copies
+   * conflict, because the second copy cannot belong to another replica.
    */
   readonly isExclusive: boolean;
   readonly copies: readonly Volume[];
@@ -166,7 +166,7 @@ export class VolumeLocator {
         reason: `no node has all of the task's volumes (${locationDescriptions.join("; ")}); ${fix}`,
       };
     }
-    // All copies of a remote volume have the same data.
+    // Several copies of a remote volume do not conflict, because they all have the same data.
     if (second === undefined || copies.every(({ content }) => content === "remote")) {
       const usableCopies = candidates.find((onNode) => onNode.every((copy) => this.#isUsable(copy)));
       return this.#locateCopies(second === undefined ? first : (usableCopies ?? first));
@@ -348,8 +348,8 @@ export class VolumeLocator {
 const placeholderNodeId = "node" as NodeId;
 
 /**
- * Returns the node that has the volume copy which this task reserves for its slot. The result is a list with one
- * element, or an empty list if the task reserves no copy.
+ * Returns the node whose volume copy this task reserves for its slot, as a list with one element. The list is empty if
+ * the task reserves no copy.
  */
 function getClaimedNodeIds(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);

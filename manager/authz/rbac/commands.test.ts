@@ -263,7 +263,7 @@ describe("a privileged service created by an admin", () => {
       ["a config", withConfig],
     ];
 
-    test.each(places)("denies label changes when the template is in %s", (_, put) => {
+    test.each(places)("denies a label change when a template in %s reads the service labels", (_, put) => {
       const relabel = (text: string) => {
         const spec = withContainer({ ...onSrv, ...put(text) });
         return update(spec, { ...spec, Labels: { ...shopLabels, hook: "mine" } });
@@ -319,7 +319,7 @@ describe("secrets of routes", () => {
     expect(create(shopDeployer, routed(name))).toThrow(`secret ${name} not found`);
   });
 
-  test("limits a deployer's use of an admin-configured route secret to the route's existing hosts", () => {
+  test("lets a deployer use a route secret that an admin configured only for the existing hosts of the route", () => {
     cluster.put("service", sample.service("web", routed("shop_admin_key")));
     const update = (spec: ServiceSpec) => () =>
       authorizeCommand(

@@ -147,8 +147,8 @@ function setsLabel(before: ServiceSpec, { Labels }: ServiceSpec, labels: readonl
 }
 
 /**
- * Throws unless the caller may run commands in all of the service's current tasks. This includes tasks with an earlier
- * spec, because a backup command also runs in those tasks until an update replaces them.
+ * Throws unless the caller may run commands in all of the service's current tasks. Tasks with an earlier spec are
+ * checked too, because backup commands run in those tasks until they are replaced.
  */
 function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpec, rows: ClusterViews): void {
   const tasks = [...rows.all.tasksOfService(service.id)].filter((task) => !isTerminal(task));
@@ -215,8 +215,8 @@ interface NamedObject {
 }
 
 /**
- * Throws unless a new object belongs to one of the caller's stacks, and the object's name starts with the name of that
- * stack. Otherwise the caller could use name conflicts to discover objects of other stacks.
+ * Throws unless the new object belongs to one of the caller's stacks and has that stack's name as a prefix. Without the
+ * prefix rule, a name conflict could reveal an object of another stack to the caller.
  */
 function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
   if (caller.stacks === undefined) return;
@@ -390,8 +390,8 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
 }
 
 /**
- * Returns the hostname after replacing common templates with sample values. Other templates stay in the result. They
- * could expand to any name.
+ * Returns the hostname with common templates replaced by sample values. Any other template is left in the result,
+ * because it could expand to any name.
  */
 function getSampleHostname({ Name, TaskTemplate }: ServiceSpec): string {
   return (TaskTemplate.ContainerSpec.Hostname ?? "")

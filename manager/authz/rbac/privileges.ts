@@ -78,9 +78,9 @@ function listMountPrivileges(
 }
 
 /**
- * Whether the volume options describe a remote or in-memory file system. Only these are safe, because the local volume
- * driver can mount anything. The mount options are checked too. An option such as `bind` overrides the file system
- * type, and a template could expand to such an option.
+ * Whether the volume options describe a remote or in-memory file system. The local volume driver can mount anything,
+ * but only these file system types are safe. The mount options are checked too: an option such as `bind` overrides the
+ * type, and a template could expand to `bind`.
  */
 function isRemoteOrTmpfs({ type = "", o = "" }: Readonly<Record<string, string>>): boolean {
   return /^(?:nfs4?|cifs|tmpfs)$/.test(type) && !/\b(?:r?bind|remount|move)\b|\{\{/.test(o);
@@ -141,8 +141,8 @@ const logDrivers: readonly string[] = [
 ];
 
 /**
- * Lists the privileges that the log settings require. Docker Engine writes logs as root, with access to the node's
- * files, sockets and credentials.
+ * Lists the privileges that the log settings require. These settings are sensitive because Docker Engine writes logs as
+ * root, with access to the node's files, sockets and credentials.
  */
 function listLogDriverPrivileges({
   Name = "",

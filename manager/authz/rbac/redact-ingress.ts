@@ -32,8 +32,8 @@ export function toPublicCertificate({ id, meta, host, issuer, issued, failure }:
 const redactedSecrets = new WeakMap<object, Secret | Config>();
 
 /**
- * Removes a secret's content, except for its first X.509 certificate. That certificate is needed to read a route's
- * expiry date. The API never returns a secret's content.
+ * Removes a secret's content, except for its first X.509 certificate, which is needed to read a route's expiry date.
+ * The API never returns a secret's content.
  */
 export function withOnlyCertificate<Row extends Secret | Config>(row: Row): Row {
   const cachedRow = redactedSecrets.get(row);

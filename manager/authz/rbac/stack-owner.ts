@@ -61,7 +61,7 @@ export function listStacks(all: View): ReadonlySet<string> {
   return stacks;
 }
 
-/** Whether the name starts with this stack's prefix, and no other stack has a longer prefix that also matches. */
+/** Whether this stack's name is the longest stack name that is a prefix of `name`. */
 export function isNamedAfter(stack: string, name: string, stacks: ReadonlySet<string>): boolean {
   if (stack === "" || !hasStackPrefix(name, stack)) return false;
   for (const other of stacks) {

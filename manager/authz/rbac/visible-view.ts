@@ -229,8 +229,8 @@ function withVisibleAuthors(permissions: Permissions, service: Service): Service
 }
 
 /**
- * Returns the author of a change in a form that this caller may see. If a container made the change, the author is the
- * container's service, and that service may belong to another stack.
+ * Returns the author of a change in a form that this caller may see. If a container made the change, the recorded
+ * author is the container's service. That name must be hidden if the service belongs to another stack.
  */
 export function getVisibleAuthor({ stacks }: Permissions, by: string): string {
   const [, service] = /^service (.+)$/.exec(by) ?? [];

@@ -14,15 +14,15 @@ import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";
 
 /**
- * How long a node may hold a poll open. This is also the interval at which the progress of a manually started run, such
- * as a backup or restore, is stored.
+ * The maximum duration of a long poll to a node. For a backup or restore that a user started manually, progress is also
+ * stored at this interval.
  */
 const pollWaitMs = 2_000;
 const pollDelayMs = 250;
 const retryMs = 2_000;
 /**
- * After this many consecutive polls without backup support, the leader assumes that the node does not support backups.
- * One poll is not enough, because a session lists no supported topics until the node's first message arrives.
+ * If a node reports no backup support in this many consecutive polls, the leader assumes that the node does not support
+ * backups. One poll is not enough, because a session lists no supported topics until the node's first message arrives.
  */
 const unsupportedPollsMax = 20;
 
@@ -69,8 +69,8 @@ class StepPoller {
     const client = this.#port.queryClientOf(this.#nodeId);
     const isSupported = client?.supports(backupJobTopic) === true;
     this.#unsupportedPolls = client === undefined || isSupported ? 0 : this.#unsupportedPolls + 1;
-    // The leader must never fail the install step itself. Only the node can determine whether the volumes were left in
-    // a usable state.
+    // Only the node may fail the install step, because the leader cannot determine whether the volumes were left in a
+    // usable state.
     const canFail = step !== "install";
     if (this.#unsupportedPolls > unsupportedPollsMax && canFail)
       return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);

@@ -37,7 +37,7 @@ test("records the author, source address and command of a change", () => {
   expect(audited(harness)).toMatchObject([
     { by: "alice", from: "10.0.0.7", asked: "service create shop_web", details: "image web:1" },
   ]);
-  // The audit row is written in the same Raft entry as the change.
+  // Check that the audit record and the change are in the same Raft entry.
   expect(changes.map(({ change }) => change.table)).toEqual(expect.arrayContaining(["service", "audit"]));
 });
 

@@ -47,8 +47,8 @@ export function recordChange(
 const repeatIntervalMs = 3_600_000;
 
 /**
- * Whether the same action was recorded recently. A repeated port forward is not recorded again. A client can open
- * thousands of port-forward connections, and recording them all would push other entries out of the audit log.
+ * Whether the same action was recorded recently. This check keeps repeated port forwards out of the audit log. A client
+ * can open thousands of port-forward connections, and their records would displace all other entries.
  */
 function wasRecordedRecently(draft: Draft, { by, from, asked, details }: AuditedChange, now: Instant): boolean {
   const isSame = (other: AuditedChange): boolean =>
@@ -156,7 +156,8 @@ export function trimAuditLog(draft: Draft, now: Instant): void {
   // Rows are ordered by creation, so iterating in reverse keeps the newest.
   let kept = 0;
   for (const { id, meta, changes } of successfulRows.toReversed()) {
-    // Never delete rows written in this planning cycle. They are still needed to determine the author of each event.
+    // Never delete audit records that were written in this planning cycle. They are still needed to determine the
+    // author of each event.
     if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
     kept += changes.length;
   }

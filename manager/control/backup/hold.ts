@@ -13,7 +13,8 @@ import { holdSlot } from "../service/hold.ts";
 import { switchVolumes } from "../volume-move/switch.ts";
 
 /**
- * Stops the replica's task. The planner restarts the task at the time `until`, even if the backup run has not finished.
+ * Stops the replica's task until the time `until`. At that time the planner restarts the task, even if the backup run
+ * has not finished.
  */
 export function holdReplica(
   draft: Draft,
@@ -51,8 +52,8 @@ export function switchReplica(
   // currently running.
   for (const from of new Set([to, ...abandoned]))
     switchVolumes(draft, { serviceId: service.id, slot, names, to, from, now });
-  // Clear the error of the tasks that were waiting for the lost node. That error advises the user to abandon the data
-  // and start with an empty volume. This advice no longer applies after the restore.
+  // Clear the error message of the tasks that were waiting for the lost node. The message advises the user to start
+  // with an empty volume, which is no longer necessary after the restore.
   for (const task of listTasks(draft, { service, slot }).filter(({ status }) => status.runningAt === undefined))
     draft.put("task", { ...task, status: omit(task.status, ["error", "blocked"]) });
   for (const nodeId of abandoned.filter((id) => isLost(draft, id)))
@@ -60,8 +61,8 @@ export function switchReplica(
 }
 
 /**
- * Abandons the tasks of a node that the user has declared lost, including tasks of other services that share the
- * abandoned volumes. Replacement tasks then do not wait for these tasks, even with `skein.on-lost=fence`. If the node
+ * Abandons tasks whose node the user has declared lost. These may include tasks of other services that share the
+ * abandoned volumes. Replacements do not wait for abandoned tasks, even with `skein.on-lost=fence`. If the node
  * returns, it stops the abandoned tasks.
  */
 function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void {
@@ -72,8 +73,8 @@ function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void 
 }
 
 /**
- * Abandons release command tasks on lost nodes. Otherwise the restore could not stop the replica until the lost node
- * returned.
+ * Abandons any task that is running the service's release command on a node that is down or removed. Otherwise the
+ * restore would have to wait for that node before it could stop the replica.
  */
 export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Instant): void {
   const isReleaseOnLostNode = (task: Task): boolean =>
@@ -82,9 +83,8 @@ export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Ins
 }
 
 /**
- * Returns how long the backup run may keep the task stopped. A restore gets at least the default limit. The user may
- * have chosen a lower limit for the brief pause during backups, and that limit may be too short even for the task to
- * stop.
+ * Returns how long the backup run may keep the task stopped. For a restore, the result is never less than the default
+ * limit. A lower limit is meant for the brief pause during a backup, and may be too short for the task even to stop.
  */
 export function getDowntimeLimit({ service }: Replica, run: BackupRun): number {
   const limitMs = getBackupPolicy(service.spec)?.maxDowntimeMs ?? defaultMaxDowntimeMs;

@@ -96,7 +96,7 @@ function checkOutcome(simulation: Simulation, id: string): void {
     if (run.state === "complete") expect(backups.map((backup) => backup.id)).toEqual([id]);
     return;
   }
-  // A counter above 1,000 identifies data that was written after the backup. That data is never deleted.
+  // Data that was written after the backup has a counter above 1,000. A restore must never delete that data.
   const isRestored = (simulation.node(hosts[0] ?? "").volumes.get("data") ?? 0) < 1_000;
   expect(isRestored).toBe(run.state === "complete");
   const kept = run.kind === "restore" && isRestored ? `data.before-${id}` : "data";

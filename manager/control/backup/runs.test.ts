@@ -41,7 +41,7 @@ describe("schedules", () => {
     expect(simulation.wait(10 * hourMs).state.index).toBe(index);
   });
 
-  test("runs only one backup when the clock jumps ahead by a year, and stays on schedule after the clock is corrected", () => {
+  test("runs only one backup when the clock jumps ahead by a year, and resumes the normal schedule once the clock is corrected", () => {
     const simulation = new Simulation().deploy(daily, "skein.backup.keep=3d").wait(2 * dayMs);
     simulation.changeLeader(365 * dayMs);
     expect(listDays(simulation.settle())).toEqual(["2027-03-04", "2026-03-04", "2026-03-03"]);
@@ -51,7 +51,7 @@ describe("schedules", () => {
     expect(listProblems(simulation)).toEqual([]);
   });
 
-  test("reports a failed backup immediately and a stale backup after two missed runs, and clears both after a success", () => {
+  test("reports a failed backup at once, reports a stale backup after two missed runs, and clears both reports after a successful run", () => {
     const simulation = new Simulation().deploy(daily).wait(dayMs);
     simulation.node("w1").failing = "volumes";
     expect(listProblems(simulation.wait(dayMs))).toEqual(["The last backup of db failed"]);
@@ -125,7 +125,7 @@ describe("backups", () => {
     expect(simulation.listJobs(asId("w2"))).toEqual([]);
   });
 
-  test("restarts the task at the downtime limit without the backup loop, and discards snapshots that finish afterwards", () => {
+  test("restarts the task at the downtime limit even if the backup loop does not run, and discards snapshots that finish later", () => {
     const simulation = new Simulation().deploy(stopMode, "skein.backup.max-downtime=30s");
     const id = simulation.backUp();
     simulation.stepUntil(id, "store");
@@ -166,7 +166,7 @@ describe("backups", () => {
 });
 
 describe("a service whose first replica was removed by scaling down", () => {
-  /** Scaling down removes the replica whose node is down, so only slot 2 remains. */
+  /** Creates a service that has only slot 2. Slot 1 is removed by scaling down while its node is down. */
   function withSecondSlot(): Simulation {
     const simulation = new Simulation().deploy(
       daily,
@@ -218,7 +218,7 @@ describe("restores", () => {
     expect(simulation.node("w1").volumes.get("data")).toBeGreaterThan(before);
   });
 
-  test("restores data for a zero-replica service in a new cluster, and starts its first task with that data", () => {
+  test("restores data into a service with zero replicas in a new cluster, so that the first task starts with the restored data", () => {
     const simulation = new Simulation();
     simulation.target.snapshots = withBackup().target.snapshots;
     const options = ["volume=data:/data", "volume+=wal:/wal", "skein.backup.to=offsite", "replicas=0"];
@@ -346,7 +346,7 @@ describe("restores", () => {
   });
 });
 
-test("recovers a volume from a newer backup in a restored cluster without resuming schedules or pruning", () => {
+test("lets a restored cluster recover a volume from a newer backup while schedules and pruning stay suspended", () => {
   const original = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   const drill = new Simulation().deploy(daily, "skein.backup.keep=1l", stopMode);
   drill.stepUntil(drill.backUp(), "store");

@@ -22,8 +22,8 @@ export interface RunContext {
 }
 
 /**
- * The maximum numbers of finished runs to keep. One limit applies per replica and kind of run, and the other applies to
- * the whole cluster.
+ * The limits on how many finished runs are kept. The first limit applies to each kind of run for each replica. The
+ * second limit applies to the whole cluster.
  */
 export const historyPerReplicaMax = 10;
 const historyMax = 1_000;

@@ -23,8 +23,8 @@ interface Subject {
 }
 
 /**
- * Maintains a stored schedule for each service and cluster state backup, and queues the runs that are due. Returns the
- * next due time.
+ * Keeps one stored schedule for each service that has backups, and for each backup of the cluster state. Queues the
+ * runs that are due, and returns the next due time.
  */
 export function advanceSchedules(draft: Draft, context: RunContext): Instant {
   const subjects = new Map(listSubjects(draft).map((each) => [getScheduleId(each.service?.id, each.target), each]));

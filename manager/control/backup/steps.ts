@@ -145,8 +145,8 @@ function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): read
 }
 
 /**
- * Commits the snapshots of a backup. Fails if a snapshot is missing. Also fails if the backup required a stopped task,
- * and the task was restarted before the snapshots were complete.
+ * Commits the snapshots of a backup. Fails if a snapshot is missing, or if a task that had to stay stopped was
+ * restarted before the snapshots were complete.
  */
 function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobResult, now: Instant): void {
   const snapshotIds = [...new Set(report.snapshotIds)];

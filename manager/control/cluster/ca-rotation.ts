@@ -24,8 +24,8 @@ export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChan
   if (change.kind === "stay") {
     return { ...rest, rootCa: change.root, ...(nextRoot !== undefined && { rootMoveMs }) };
   }
-  // Reject the change if the new root was cross-signed by a root CA that is no longer current. This happens if an
-  // earlier rotation finished after the cross-signing.
+  // Reject the change unless the new root CA was cross-signed by the current root CA. The current root CA differs if
+  // another rotation has finished since the cross-signing.
   if (change.from !== cluster.rootCa.certificate) throw new SkeinError("OUT_OF_SEQUENCE", {});
   if (nextRoot?.certificate !== change.root.certificate) requireRotationSupport(draft);
   return { ...rest, nextRoot: change.root, rootMoveMs };
@@ -70,8 +70,8 @@ export function withTlsInfo(node: Node, tls: TlsDescription): Node {
 }
 
 /**
- * Throws if any node runs a version that does not support CA rotation. Such a node would keep its old certificate, and
- * would lose contact with the swarm when the old root CA is dropped. Down nodes are ignored.
+ * Throws if any node runs a version that does not support CA rotation, unless that node is down. A node without this
+ * support would keep its old certificate, and would lose contact with the swarm when the old root CA is dropped.
  */
 function requireRotationSupport(draft: Draft): void {
   const outdatedNodes = [...draft.nodes()].filter(

@@ -163,8 +163,8 @@ function rejectOtherIpFamily(draft: Draft, address: string): void {
 function allocateFreeNodeIndex(draft: Draft): number {
   let conflictingBlocks: ReadonlySet<number> | undefined;
   const isConflictingBlock = (block: number): boolean => {
-    // Skip the overlap check for an address block that nodes already use. The block was free when those nodes joined,
-    // and newer networks cannot overlap it.
+    // Skip the overlap check if other nodes already use this address block. The block was free when those nodes joined,
+    // and networks created since then cannot overlap it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
     conflictingBlocks ??= findConflictingBlocks(getCluster(draft).meshPool, [
       ...listSubnets(draft),
@@ -189,7 +189,7 @@ function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
   const nodes = [...draft.nodes()];
   const managers = nodes.filter(({ spec }) => spec.Role === "manager").length;
   if (managers <= 1) throw precondition("attempting to demote the last manager of the swarm");
-  // A node that has already left Raft has no vote.
+  // Skip the quorum check if the node has already left Raft, because it no longer has a vote.
   if (node.manager === undefined) return;
   // Also count recently demoted nodes as leaving. They may still be Raft voters, but will soon lose their vote.
   const leavingNodes = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");

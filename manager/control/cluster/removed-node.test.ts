@@ -22,7 +22,7 @@ test("blocks a removed node until its certificate expires", () => {
   for (const id of ["w1", "w2", "w3"]) harness.mustRun(joinCommand(id, "worker"));
   expect(removed("w1")).toBeGreaterThanOrEqual(90 * dayMs);
   expiry(1);
-  // The other nodes still have certificates that are valid for ninety days.
+  // w2 and w3 got their certificates before the expiry was shortened, so those certificates are valid for ninety days.
   harness.now += dayMs;
   expect(removed("w2")).toBeGreaterThanOrEqual(89 * dayMs);
   harness.now += 90 * dayMs;

@@ -14,7 +14,7 @@ import { joinNode, takeOver } from "./node.ts";
 
 /**
  * Makes a new node the only manager of a cluster that was restored from a backup. The node never reuses the ID of a
- * previous manager. Tasks and volumes refer to that ID, but their data is not on this host.
+ * previous manager, because tasks and volumes with that ID refer to data that is not on this host.
  */
 export function adoptBackup(
   draft: Draft,
@@ -53,9 +53,9 @@ export function usesBackups(view: View): boolean {
 }
 
 /**
- * Whether any service updates automatically when its image tag changes. A restored cluster must not resume such updates
- * immediately. Since the backup was taken, the original cluster may have deployed a newer image and run its release
- * command.
+ * Whether any service updates automatically when its image tag changes. A restored cluster must not resume these
+ * updates immediately, because the original cluster may have deployed a newer image and run its release command after
+ * the backup.
  */
 export function followsTags(view: View): boolean {
   return [...view.services()].some((service) => getFollowInterval(service) !== undefined);

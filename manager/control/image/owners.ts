@@ -53,8 +53,8 @@ export function removeImage(
   if (image === undefined || owner === undefined) throw new SkeinError("NOT_FOUND", { kind: "image", name });
   const tags = owner.tags.filter((tag) => !removed.includes(tag));
   const references = listImageReferences(draft).get(digest) ?? [];
-  // If the tag belongs to no stack, services in any stack may depend on it, so check all services. This reveals no
-  // hidden services, because only a caller with access to all stacks can remove such a tag.
+  // If the tag belongs to no stack, check the services of all stacks, because any of them may use the tag. This does
+  // not reveal hidden services, because only a caller with access to all stacks can remove the tag.
   const users = references.filter((reference) => reference.stack === stack || stack === "");
   const current = users.find(({ isCurrent }) => isCurrent);
   const blockingReference = removed.length === 0 ? (current ?? users[0]) : force ? undefined : current;
@@ -70,7 +70,7 @@ export function removeImage(
   const isNeeded = (other: ImageOwner): boolean =>
     other.tags.length > 0 ||
     references.some((reference) => reference.stack === other.stack) ||
-    // Another stack may be pushing the same image.
+    // Keep the other stacks as owners, because one of them may be pushing the same image.
     (other.stack !== stack && stack !== "");
   const { owners } = withOwner(image, { ...owner, tags, at: now });
   putOrDropImage(draft, { ...image, owners: owners.filter(isNeeded) });

@@ -79,8 +79,8 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
  */
 function requireAttachmentCapacity(draft: Draft, nodeId: NodeId): void {
   const { attachmentsPerNodeMax: max } = limits;
-  // Release the oldest stopped containers. Each stopped container holds one of the node's 253 mesh addresses, and tasks
-  // need those addresses too.
+  // Detach the oldest stopped containers to free their mesh addresses. A node has only 253 mesh addresses, and its
+  // tasks need them too.
   const stoppedTasks = findReleasableTasks(draft, draft.tasksOfNode(nodeId));
   for (const task of stoppedTasks.slice(0, 1 - limits.stoppedContainersPerNodeMax)) releaseContainer(draft, task);
   const attachments = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");
@@ -117,8 +117,8 @@ function validateAttachment(
   const { subnet, gateway } = findPool(network, address);
   requireHostAddress(subnet, address, "--ip");
   const [holder] = draft.find("task", "address", addressKey(network.id, address));
-  // docker compose creates the new container before it stops the old container. The old container still holds the
-  // address at this point, so the new container gets the address only when it starts.
+  // Allow the conflict while the new container is only being created. Docker Compose creates the new container before
+  // it stops the old container that holds the address. The new container gets the address when it starts.
   if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
   if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
   if (![gateway, ...getReservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))

@@ -68,7 +68,7 @@ test("enables encryption while at least one encrypted network exists", () => {
   expect(harness.encryption?.covers).toBe("nothing");
 });
 
-test("assigns an encrypted network a VNI that older versions reject", () => {
+test("gives encrypted networks VNIs that are invalid on older versions", () => {
   const harness = swarm();
   const [secret, plain] = [harness.network("secret"), harness.network("plain", {})];
   expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
@@ -195,7 +195,7 @@ test("distributes a node's new WireGuard key immediately", () => {
   expect(assigned("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
 });
 
-test("does not send the ports of an encrypted routing mesh to a downgraded node", () => {
+test("does not send routing mesh ports to a downgraded node when the mesh is encrypted", () => {
   const harness = swarm().node("w1", capableNode).set({ "skein.encrypt": "true" }).service("port=8080:80");
   const { told: assigned } = follow(harness);
   expect(assigned("w1", "port/tcp/8080")).toBeDefined();
@@ -209,7 +209,7 @@ test("validates the WireGuard public key that a node reports", () => {
   expect(() => parsed({ publicKey: `${getKey(1)}\n[Peer]` })).toThrow("32 bytes in base64");
 });
 
-test("does not send the encryption secret to an older node", () => {
+test("does not send the encryption secret to a node that runs an older version", () => {
   const harness = swarm().node("w1");
   harness.network("secret");
   const { self } = follow(harness);

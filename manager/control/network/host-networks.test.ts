@@ -47,7 +47,7 @@ test("rejects a node that uses a different IP family from the swarm", () => {
 test("keeps accepting joins after a worker reports an address in a different IP family", () => {
   const harness = new TestLeader();
   const status = { kind: "nodeStatus", state: "ready", message: "" } as const;
-  // The first node with an address is a worker, as in a swarm whose first managers were replaced.
+  // Make a worker the first node that has an address. This can happen in a swarm whose original managers were replaced.
   harness.observe({ ...status, nodeId: asId("m1"), dataPathAddress: "" });
   for (const join of [joinCommand("w1", "worker", []), joinCommand("m2", "manager", [])]) harness.mustRun(join);
   harness.observe({ ...status, nodeId: asId("w1"), dataPathAddress: "fd00::7" });

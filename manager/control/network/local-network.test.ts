@@ -30,7 +30,7 @@ test("rejects a node-local network when a manager runs an older version", () => 
   );
 });
 
-test("rejects promoting an older node while a node-local network exists", () => {
+test("rejects the promotion of a node that runs an older version while a node-local network exists", () => {
   const harness = withOlderNode("worker");
   const { id, meta, spec, description } = assertPresent(harness.state.node(asId("old")), "the node");
   harness.mustRun({ kind: "createNetwork", spec: lan });
@@ -45,7 +45,7 @@ test("rejects promoting an older node while a node-local network exists", () => 
   harness.mustRun(promotion);
 });
 
-test("rejects published bridge ports when an older node could run the task", () => {
+test("rejects published ports on the bridge network when a node that runs an older version could get the task", () => {
   const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
   expect(() => withOlderNode("worker").mustRun({ kind: "createService", spec })).toThrow(
     "node old cannot publish ports",
@@ -57,7 +57,7 @@ test.each([
   [["bridge", "shop"], ["old"]],
   [["bridge"], []],
   [["shop"], []],
-])("excludes older nodes that do not support a task's networks (networks %j, excluded nodes %j)", (networks, nodes) => {
+])("excludes nodes whose version is too old for the networks of a task (networks %j, excluded nodes %j)", (networks, nodes) => {
   const harness = withOlderNode("worker");
   for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.mustRun({ kind: "createNetwork", spec });
   harness.mustRun({ kind: "createService", spec: serviceOn(networks) });

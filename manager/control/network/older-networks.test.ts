@@ -6,7 +6,7 @@ import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 import { getNetworks } from "../../store/index.ts";
 
-test("supports service-level networks stored by an older version", () => {
+test("supports networks that an older version stored at the top level of the service spec", () => {
   const harness = new TestLeader();
   for (const name of ["one", "two"]) harness.mustRun({ kind: "createNetwork", spec: networkSpec(name, []) });
   const old: ServiceSpec = { ...serviceSpec("web", []), Networks: [{ Target: "one" }] };

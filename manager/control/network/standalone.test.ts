@@ -81,7 +81,7 @@ test("limits the number of addresses reserved for stopped containers", () => {
   expect(running.task()).toBeDefined();
 });
 
-test("publishes the ports of a container from an older version only while that container is running", () => {
+test("publishes the ports of a container only while it is running, even if an older version attached the container", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);

@@ -117,7 +117,7 @@ test.each([
   ["network=net skein.publish-ipv6=relay", "relay"],
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
-])("decides whether a service's ports are published over IPv6 (service %s, result %s)", (args, variant) => {
+])("selects the IPv6 publishing mode from the networks and labels of a service (service %s, mode %s)", (args, variant) => {
   const harness = upgraded();
   create(harness, [], { EnableIPv6: true });
   create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
@@ -159,7 +159,7 @@ test.each([
   expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
 
-test("reuses the subnets of a removed network that is still in use only when they are requested explicitly", () => {
+test("reuses the subnets of a removed network that still has tasks only if the user requests those subnets", () => {
   const harness = upgraded();
   const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
   const removed = create(harness, Config);

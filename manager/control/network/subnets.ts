@@ -79,8 +79,8 @@ function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][nu
 
 /**
  * Returns the networks whose subnets must not overlap the subnet of a new network. If the subnet is chosen
- * automatically, removed networks are included. Otherwise the tasks on the new network would have to wait until the
- * tasks on the removed network have stopped.
+ * automatically, removed networks are included too. Reusing the subnet of a removed network would make new tasks wait
+ * until the old tasks have stopped.
  */
 function listCompetingNetworks(draft: Draft, requestedSubnet = ""): readonly Network[] {
   return requestedSubnet === "" ? [...draft.networks()] : listActiveNetworks(draft);

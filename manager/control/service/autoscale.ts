@@ -17,7 +17,7 @@ export function autoscaleService(
   const service = requireRow(draft, "service", id);
   const range = parseAutoscale(service.spec);
   const mode = getMode(service.spec.Mode);
-  // A user changed the service after the autoscaler read it.
+  // Do nothing if a user changed the service after the autoscaler read it.
   if (range === undefined || mode.kind !== "replicated" || mode.replicas !== from) return done;
   const spec = withReplicas(service.spec, clamp(replicas, range));
   draft.put("service", { ...service, spec, scale: { asked: from, ...service.scale, chosen: { at: now, reason } } });

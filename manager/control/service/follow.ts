@@ -21,7 +21,7 @@ import { updateService } from "./service.ts";
 export function followTag(draft: Draft, command: Command & { kind: "followTag" }, context: Context): CommandResult {
   const { id, image, check, by } = command;
   const service = draft.get("service", id);
-  // A user may have changed the service during the check.
+  // Discard the result if a user changed the image or disabled automatic updates during the check.
   if (service?.spec.TaskTemplate.ContainerSpec.Image !== image || getFollowInterval(service) === undefined) return done;
   if (check.kind !== "moved") {
     const follow = recordTagCheck(service, check, context.now);

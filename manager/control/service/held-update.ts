@@ -76,8 +76,8 @@ function startHold(service: Service, now: Instant): HeldStatus | undefined {
 }
 
 /**
- * Handles a new update that replaces an update on hold. The spec that the replicas are running remains the previous
- * spec. The replaced spec never ran on the replicas, so it must not be used for restarts or as the rollback target.
+ * Handles a new update that replaces an update on hold. `previousSpec` stays set to the spec that the replicas are
+ * running. The spec of the replaced update never ran on the replicas, so restarts and rollbacks must not use it.
  */
 function keepServingSpec(before: HeldService, updated: Service): Service {
   const { previousSpec, previousSpecVersion, previousRegistryAuth } = before;
@@ -160,8 +160,8 @@ function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
 }
 
 /**
- * Returns the service to store after a manual rollback. If the rollback aborts an update that was on hold, the spec of
- * that update does not become the previous spec. Otherwise a second rollback would deploy that spec without running its
+ * Returns the service to store after a manual rollback. If the rollback aborts an update that was on hold, the aborted
+ * spec is not saved as `previousSpec`. Otherwise a second rollback would deploy the aborted spec without running its
  * release command or canary tasks.
  */
 export function finalizeManualRollback(before: Service, rolledBack: Service): Service {

@@ -68,8 +68,8 @@ export function getResumedJobFields(before: Service, spec: ServiceSpec, now: Ins
 }
 
 /**
- * Recomputes the time of the next run after a schedule change, starting from the current time. A run that the old
- * schedule queued is skipped.
+ * Recomputes the time of the next run after a schedule change, starting from the current time. Any run that was queued
+ * under the old schedule is skipped.
  */
 function reschedule(
   before: Service,

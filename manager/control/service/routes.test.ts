@@ -93,7 +93,7 @@ describe("hosts", () => {
   });
 
   test.each(["", inStack("bank")])(
-    "rejects a rollback when another service has taken the previous route host (%s)",
+    "rejects a rollback when another service now uses the host of the previous route (%s)",
     (stack) => {
       create("web", route("a.test"));
       update("web", route("b.test"));
@@ -104,7 +104,7 @@ describe("hosts", () => {
   );
 
   test.each(["", inStack("bank")])(
-    "pauses an automatic rollback when another service has taken the previous route host (%s)",
+    "pauses an automatic rollback when another service now uses the host of the previous route (%s)",
     (stack) => {
       create("web", route("a.test"));
       scenario.run("work");

@@ -64,8 +64,8 @@ function listNodeWarnings(draft: Draft): readonly string[] {
     ({ manager, description }) => manager && description && !description.proxy,
   );
   const nodes = listIngressNodes(draft);
-  // Check for port conflicts only before the first route is created. After that, the proxies themselves use the ports.
-  // A proxy that cannot bind the ports reports the error itself.
+  // Check for port conflicts only if no route exists yet. Once a route exists, the proxies themselves listen on the
+  // ports, and each proxy reports its own failure to bind them.
   const nodesWithPortConflict = hasRoutes(draft)
     ? []
     : nodes.filter((node) => Object.values(proxyPorts).some((port) => isListening(node, port)));

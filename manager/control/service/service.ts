@@ -153,8 +153,8 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
   // A new update cancels any running update.
   const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
-  // Keep reporting an automatic rollback if the update leaves the tasks unchanged, as scaling does. Such an update does
-  // not deploy the failed release again.
+  // If the update does not replace any task (for example, if it only scales the service), keep reporting the automatic
+  // rollback. The failed release has not been deployed again.
   const rest = keepsTasks ? kept : omit(kept, ["automaticRollback"]);
   const updated: Service = {
     ...rest,

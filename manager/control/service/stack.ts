@@ -28,9 +28,9 @@ export function isSameStackObject(existing: NamedObject, requested: NamedObject)
 }
 
 /**
- * Returns the spec if it comes from a compose file and targets a service of the same stack. Such a spec may overwrite
- * concurrent changes, because the file defines the whole service. The spec's network references show where it came
- * from. A compose file refers to networks by name, whereas a spec that a client read and modified contains IDs.
+ * Returns the spec if it comes from a compose file and targets a service of the same stack. A spec from a compose file
+ * may overwrite concurrent changes, because the file defines the whole service. The origin is detected from the network
+ * references: a compose file uses network names, whereas a spec that was read from the API contains IDs.
  */
 export function asComposeSpec(
   draft: Draft,

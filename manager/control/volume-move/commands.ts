@@ -151,8 +151,8 @@ export function noteBlockedMove(
 
 export function releaseVolume(draft: Draft, { id, moveId, outcome }: CommandOf<"releaseVolume">): CommandResult {
   const copy = draft.volume(id);
-  // Do nothing if the copy was claimed while the node was cleaning up. A user may have selected the copy for use, or
-  // another move may have reserved it.
+  // Do nothing if the copy was taken over while the node was cleaning up: either a user selected the copy with `skein
+  // volume use`, or another move reserved it.
   if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
   if (outcome === "absent") draft.drop("volume", id);
   else if (outcome === "modified") draft.put("volume", omit(copy, ["reservedBy", "expiresAt", "fingerprint"]));

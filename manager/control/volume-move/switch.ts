@@ -18,8 +18,8 @@ export interface VolumeSwitch {
   /** The node that has the complete data. */
   readonly to: NodeId;
   /**
-   * The node whose volume copies become obsolete. If absent, the copies on all other nodes become obsolete, except for
-   * copies that a task of another slot or service is using.
+   * The node whose volume copies become obsolete. If absent, the copies on all nodes other than `to` become obsolete,
+   * unless a task of another slot or service is using them.
    */
   readonly from?: NodeId;
   readonly now: Instant;

@@ -75,7 +75,7 @@ test("polls only the nodes that must store an image, and continues after an inva
   expect(scenario.image("a")?.holders).toEqual(["w1"]);
 });
 
-test("polls the new session of a node that reconnects without changing its stored state", async () => {
+test("polls a reconnected node over its new session even if the stored node is unchanged", async () => {
   scenario.stage("a");
   await vi.advanceTimersByTimeAsync(0);
   sessions.set(asId("w1"), new FakeSession());

@@ -11,7 +11,8 @@ export class AffinityIndex {
 
   /**
    * Call this when a service is created, updated or deleted. `undefined` means that the service does not exist. The
-   * result indicates what changed for placement: nothing, the set of services, or a service's affinity rules.
+   * result indicates whether the change affects placement, either because a service was added or removed or because its
+   * affinity rules changed.
    */
   change(before: Service | undefined, after: Service | undefined): "no" | "presence" | "asked" {
     if (isActiveService(before) !== isActiveService(after)) {

@@ -10,8 +10,8 @@ import { EntrySize, jsonBytes, type SizedTask } from "../../store/entry-size.ts"
  */
 export interface Budget {
   /**
-   * Returns whether the budget allows writing another task. If so, deducts the size of the task. Also deducts the size
-   * of the given networks, because allocating the task's addresses rewrites those networks.
+   * Deducts the task's size from the budget, or returns false if the budget does not allow another task. The sizes of
+   * `networks` are deducted too, because allocating the task's addresses rewrites those networks.
    */
   spend(task: SizedTask, networks?: readonly Network[]): boolean;
   /**

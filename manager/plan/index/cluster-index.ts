@@ -100,7 +100,7 @@ export class ClusterIndex {
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
     if (before !== undefined && freesAddresses(before, after)) this.markAddressFreed();
     // A new error means that the node failed to kill this task. Pending tasks may be waiting for this task to release
-    // the subnet of a removed network. They can now stop waiting.
+    // the subnet of a removed network, and that wait must end now.
     if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayHaveFreeAddress = true;
   }
 

@@ -72,8 +72,8 @@ export class DueTimes {
 }
 
 /**
- * The kind of work that a timer triggers. A "place" timer schedules pending tasks. That timer is due if the last cycle
- * freed an address, or if the last cycle ran out of budget while tasks were still pending.
+ * The kind of work that a timer triggers. A "place" timer schedules pending tasks. It fires if the last planning cycle
+ * freed an address, or ran out of budget while tasks were still pending.
  */
 export type TimerKind = "service" | "node" | "place";
 

@@ -111,8 +111,8 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "service":
       clusterIndex.changeService(write.before, write.after);
-      // Retry all pending tasks if the label that moves volumes during a drain has changed. That label allows tasks to
-      // start on a drained node.
+      // Retry all pending tasks if the label for moving volumes off drained nodes has changed, because that label
+      // allows tasks to start on a drained node.
       if (
         write.before &&
         write.after &&

@@ -112,7 +112,7 @@ export class PendingQueue {
         this.#dequeuedGroups.push(group);
         return group;
       }
-      // The group's heap position was based on a task that is no longer its oldest task. Requeue the group at its new
+      // The group was sorted by a task that is no longer the oldest in the group. Requeue the group at its correct
       // position.
       this.#push(group);
     }

@@ -12,7 +12,7 @@ export interface Slot {
   readonly nodeId?: NodeId;
   /** The slot's tasks, oldest first, excluding tasks marked for removal. */
   readonly tasks: readonly Task[];
-  /** The tasks whose desired state is to run. This includes such tasks that have already terminated. */
+  /** The tasks whose desired state is to run, even if they have already terminated. */
   readonly wanted: readonly Task[];
 }
 

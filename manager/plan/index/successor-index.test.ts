@@ -66,7 +66,7 @@ test("counts a task and its successor separately when they are on different node
   expect(w2).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
 });
 
-test("counts a task and its successor separately again when either task changes state", () => {
+test("stops counting a task and its waiting successor as one task when either task changes state", () => {
   const colocated = successor("next", { state: "ready", node: "w1", spec: reserving(3) });
   const ended: Task = { ...old, status: { ...old.status, state: "shutdown" } };
   expect(counted(old, colocated, ended).w1).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });

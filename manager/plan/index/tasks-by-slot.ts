@@ -24,8 +24,8 @@ export class TasksBySlot {
   }
 
   #getTaskIds(slotKey: SlotKey): readonly Task["id"][] {
-    // The slot index cannot be used for slot number 0. The index stores tasks with that number under their node ID,
-    // which is correct for global services. However, the first slot of a replicated job also has the number 0.
+    // Do not use the slot index for slot number 0. The index assumes that tasks with this number belong to a global
+    // service, and stores them by node ID. That is wrong for a replicated job, whose first slot also has the number 0.
     const slotIndex = slotKey === 0 ? undefined : this.#clusterIndex.knownSlotIndex(this.#service.id);
     if (slotIndex !== undefined) return slotIndex.tasksIn([slotKey]);
     this.#tasksBySlot ??= Map.groupBy(this.#draft.tasksOfService(this.#service.id), (task) =>

@@ -17,8 +17,8 @@ export class WaitingGroup {
    */
   readonly isPreassigned: boolean;
   /**
-   * The tasks that still have to be evaluated. These are new tasks, and rejected tasks whose node has changed since the
-   * rejection. The set is used only if the tasks already have nodes.
+   * The tasks that still have to be evaluated: new tasks, and rejected tasks whose node has changed since the
+   * rejection. Used only if `isPreassigned` is true.
    */
   readonly open = new Set<TaskId>();
   /**
@@ -129,8 +129,8 @@ export function getGroupKey(task: Task): GroupKey {
 }
 
 /**
- * Whether a task must be scheduled individually rather than in a group. This applies to a successor that an update
- * created. Such a task may use the resources of its running predecessor, whereas the other tasks in a group may not.
+ * Whether a task must be scheduled individually rather than in a group. This is true for a successor that an update
+ * created. A successor may use the resources of its running predecessor, but the other tasks in a group may not.
  */
 export function isPlacedAlone(task: Task): boolean {
   return task.byUpdate === true && task.nodeId === undefined && isSuccessor(task);

@@ -61,8 +61,9 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
     }
     if (isDone && placer.failure !== undefined) failures.set(group, placer.failure);
     group.isAwaitingVolumes = isDone && placer.isAwaitingVolumes;
-    // A task that is scheduled individually may run the filters on every host, so deduct the number of hosts from the
-    // budget. The budget is checked after the placement, so that every cycle places at least one such task.
+    // Deduct the number of hosts from the budget, because scheduling a task individually may run the filters on every
+    // host. The budget is checked only after the placement, so that every cycle places at least one individually
+    // scheduled task.
     if (!placer.isSingleTaskGroup) continue;
     isDone &&= cycle.budget.canReconcileMore();
     cycle.budget.spendVisits(cycle.clusterIndex.fleet.size);
@@ -220,8 +221,8 @@ class GroupPlacer {
   }
 
   /**
-   * Returns the outdated volume copies that the group's tasks must avoid. A move or restore leaves such copies behind,
-   * and a task would mount a copy if the task were placed on the node that has it.
+   * Returns the outdated volume copies that a move or restore has left behind. The group's tasks must avoid the nodes
+   * with these copies, because a task on one of those nodes would mount the outdated data.
    */
   #findSupersededCopies(first: Task): readonly Volume[] {
     if (!hasNodeVolumes(first.spec) || !this.#draft.has("volume", "superseded", "yes")) return [];
@@ -330,8 +331,8 @@ class GroupPlacer {
     const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = resolveAffinityRules(service, this.#cycle.clusterIndex.affinityLookup(this.#draft));
     if (neighbours === undefined) return first;
-    // Exempt a release command's task from the service's anti-affinity with itself. The task must be schedulable even
-    // if every node already runs a replica.
+    // Do not apply the service's anti-affinity with itself to the task that runs a release command. That task must be
+    // schedulable even if every node already runs a replica.
     return {
       ...first,
       neighbours: task.release === undefined ? neighbours : { ...neighbours, isApartFromItself: false },

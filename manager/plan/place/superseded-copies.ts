@@ -12,10 +12,7 @@ import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
  * for every task that mounts that volume name, regardless of the service's labels.
  */
 
-/**
- * Returns the outdated volume copies that the task must avoid. The task would mount such a copy if the task were placed
- * on the node that has it.
- */
+/** Returns the outdated volume copies that the task would mount if it were placed on their nodes. */
 export function findSupersededCopies(view: IndexedView, task: Task, nodeId?: NodeId): readonly Volume[] {
   if (!hasNodeVolumes(task.spec)) return [];
   return view.find("volume", "superseded", "yes").filter((copy) => {

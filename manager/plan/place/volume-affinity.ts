@@ -62,8 +62,8 @@ export class SlotVolumeLocator {
     const tasks = this.#tasksBySlot.in(slot);
     const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? this.#service.homes?.[slot]);
     if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
-    // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume on the
-    // node, and that volume would cause the next attempt to use the same node.
+    // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
+    // which would otherwise draw every later attempt to the same node.
     const triedNodes = new Set(tasks.map(({ nodeId }) => nodeId));
     return { ...location, preferred: location.preferred.filter((nodeId) => !triedNodes.has(nodeId)) };
   }
@@ -108,8 +108,8 @@ export function relocateWaitingTasks(
 }
 
 /**
- * Returns the new value of `service.homes`, or undefined if there is nothing to save. That field stores the node on
- * which each slot last ran. The field must be saved before the tasks that contain this information are deleted. `tasks`
+ * Returns the new value of `service.homes`, or undefined if there is nothing to save. `homes` records the node on which
+ * each slot last ran. It is derived from the slot's tasks, so it must be saved before those tasks are deleted. `tasks`
  * must contain all tasks of each slot.
  */
 export function getVolumeNodesToSave(

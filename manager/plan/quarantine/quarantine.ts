@@ -43,8 +43,8 @@ const maxStatusUpdates = 100;
 
 /**
  * Tracks the nodes and services that the planner skips because of corrupt data or a bug. A quarantined node keeps its
- * tasks and gets no new tasks. For a quarantined service, the planner sees only the resources that the service's tasks
- * hold. The planner never modifies such a service or its tasks.
+ * tasks and gets no new tasks. The planner never modifies a quarantined service or its tasks, but still counts the
+ * resources that those tasks hold.
  */
 export class Quarantine implements RowMask {
   readonly #entries = { node: new Map<string, Entry>(), service: new Map<string, Entry>() };

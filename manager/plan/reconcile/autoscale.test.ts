@@ -53,7 +53,7 @@ test("scales down only after a five-minute stabilization window", () => {
   expect(replicasAfter(`${options} skein.autoscale.settle=1m`, times(2, each(0.1)))).toEqual([8, 2]);
 });
 
-test("does not scale down during a month of measurements taken every ten seconds", () => {
+test("does not scale down within a month-long stabilization window when usage is measured every ten seconds", () => {
   const scaler = new Autoscaler();
   const spec = serviceSpec("web", ["replicas=2", "skein.autoscale=1..10", "skein.autoscale.settle=720h"]);
   const measurements = Array.from({ length: 150_000 }, (_, at) => scaler.evaluate({ spec }, busy(2, 0.1), at * 10_000));

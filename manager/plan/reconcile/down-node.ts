@@ -34,10 +34,11 @@ export function markUnreachableTasks(
 }
 
 /**
- * Returns the surplus tasks in a slot after a node failure. Such tasks exist if the original task was marked `away` and
- * replaced while its node was down. The oldest running task on a reachable node is kept. Any task that was created to
- * replace that task is also kept. Older tasks that are still `away` are kept too, because they take precedence if their
- * node returns.
+ * Returns the surplus tasks in a slot whose original task was marked `away` and replaced while its node was down. All
+ * live tasks are surplus except the following:
+ * - The oldest running task on a reachable node.
+ * - Any task that was created to replace that task.
+ * - Older tasks that are still `away`, because they take precedence if their node returns.
  */
 export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));

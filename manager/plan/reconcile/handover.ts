@@ -16,7 +16,7 @@ import { isUnkillable } from "./stopping.ts";
  * progress while the old task runs.
  */
 export function canStopPredecessor(successor: Task, old: Task, view: View): boolean {
-  if (old.status.state !== "running") return true; // The old task is not serving traffic.
+  if (old.status.state !== "running") return true; // An old task that is not running serves no traffic, so it can stop at once.
   return compareStates(successor.status.state, "ready") >= 0 || needsPredecessorAddress(successor, old, view);
 }
 

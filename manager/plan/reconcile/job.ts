@@ -81,7 +81,8 @@ function reconcileJobSlots(input: JobInput, slots: readonly Slot[]): ReconcileRe
   const [done, open] = [slots.filter(isSlotDone), slots.filter((slot) => !isSlotDone(slot))];
   const repairs = open.map((slot) => ({ slot, ...repairSlot(slot, input) }));
   const steadySlots = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
-  // A failed node may later report that its task completed, after a replacement has already started.
+  // Stop the other tasks in a completed slot. They can exist if a failed node returns and reports a completed task
+  // after a replacement has started.
   const surplus = done.flatMap((slot) => setDesiredStates(slot.wanted.filter(isIncomplete), "shutdown"));
   const actions = [...surplus, ...repairs.flatMap((result) => result.actions)];
   const wakeAt = getMinimum(repairs.map((result) => result.wakeAt));

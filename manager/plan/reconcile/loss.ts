@@ -61,7 +61,8 @@ function getLossReason(
     if (slot.nodeId !== undefined) return undefined;
     // A task that has not started yet can be moved to another node immediately.
     if (task.desiredState === "ready") return "down";
-    // A user who drains a down node does not expect that node to return.
+    // If the node is drained as well as down, replace the task without waiting. The user does not expect the node to
+    // return.
     if (node.spec.Availability === "drain" && getReplacementTime(service, node) < never) return "down";
     return isNodeRetained(service, node, now) ? undefined : "away";
   }

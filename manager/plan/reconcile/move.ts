@@ -57,8 +57,8 @@ function ensureSuccessor(
   const last = otherTasks.at(-1);
   const successor = { replaces: leaving.id, evacuates: true } as const;
   if (last !== undefined && exitedOnItsOwn(last) && !otherTasks.some(isLive) && !shouldRestart(last, slot.tasks)) {
-    // The restart policy allows no more attempts, so keep the last failed successor in order to show its error. An
-    // update in progress is an exception, because the update must still reach every slot.
+    // The restart policy allows no more attempts, so keep the last failed successor to show its error. However, retry
+    // if an update is in progress, because the update must reach every slot.
     if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...noActions, isMoving: false };
     const retryAction = { ...buildReplacement(slot, last, "ended", context), ...successor };
     return createMovingResult([

@@ -154,8 +154,8 @@ function computeMoves(service: Service, tasks: readonly Task[], context: Rebalan
 }
 
 /**
- * Whether the service's task counts differ by at least two between one node and another node that could run these
- * tasks. A smaller imbalance does not justify restarting tasks automatically.
+ * Whether some node runs at least two more of the service's tasks than another node that could run them. A smaller
+ * imbalance does not justify restarting tasks automatically.
  */
 function isUnbalanced(service: Service, context: RebalanceContext): boolean {
   const { view, clusterIndex } = context;

@@ -107,8 +107,8 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   if (Condition === "none") return false;
   if (Condition === "on-failure" && task.status.state === "complete") return false;
   if (MaxAttempts === 0) return true;
-  // Count only the attempts that were made after the most recent task with a different spec. A rollback can restore an
-  // earlier spec version, so older tasks may have the same version.
+  // Count only the attempts since the last task that had a different spec. Older tasks may have the current spec
+  // version too, because a rollback restores an earlier version.
   const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);
   const left = remaining.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
   const since = getMaximum([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
@@ -162,7 +162,7 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
   // With `skein.on-lost=fence`, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
-  // The old task has not been asked to stop yet.
+  // Keep waiting, because the old task has not been asked to stop yet.
   if (old !== undefined && isLive(old) && mustWaitForOldTask(task, old, context)) return never;
   // The new task needs the old task's resources, so it waits until the worker has stopped the old task.
   if (old !== undefined && inheritsResourcesFrom(task, old)) return never;

@@ -21,7 +21,7 @@ const step = fc.oneof(
 );
 
 test.each(["skip", "queue", "replace"])(
-  "handles every scheduled run time exactly once across leader changes (overlap=%s)",
+  "handles each due time of a scheduled job exactly once across leader changes (overlap=%s)",
   (overlap) => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), (steps) => {

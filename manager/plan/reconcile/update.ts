@@ -52,7 +52,7 @@ export interface UpdateInput {
  */
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
-  // An old task can be stopped in favor of a new task only in a slot that has several tasks.
+  // Only slots with several tasks can have both an old task to stop and a new task to take over.
   const slotsWithMultipleTasks = steady.filter(({ wanted }) => wanted.length > 1);
   const handovers = new Map(slotsWithMultipleTasks.map((slot) => [slot, stopReplacedTasks(slot, input)]));
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
@@ -155,9 +155,9 @@ function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
 }
 
 /**
- * Returns the tasks to stop when a slot has several up-to-date tasks. A task that is being moved stops when its
- * successor is running. If no task is being moved, all tasks except `survivor` stop. While any task is on a down node
- * (`away`), the task to keep cannot be determined yet. Only a task that is being moved may stop during that time.
+ * Returns the tasks to stop when a slot has several up-to-date tasks. A task that is being moved stops once its
+ * successor is running. If no task is being moved, all tasks except `survivor` stop. However, nothing other than a
+ * moved task stops while any task is on a down node (`away`), because it is not yet clear which task to keep.
  */
 function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): readonly Task[] {
   const reachable = upToDateTasks.filter((task) => task.away === undefined);
@@ -260,8 +260,8 @@ function getSettledTime({ status }: Task): Instant {
 }
 
 /**
- * If `MaxFailureRatio` is exceeded, returns the failed task to report as the cause. The ratio is the number of failed
- * slots divided by the total number of slots that the update has changed or will change.
+ * Returns the failed task to report if `MaxFailureRatio` is exceeded. The ratio compares the number of failed slots
+ * with the number of slots that the update has changed or will change.
  */
 function findFailure(
   config: UpdateConfig,
@@ -270,9 +270,9 @@ function findFailure(
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
   const slotAttempts = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
-  // Tools such as swarm-cronjob rerun a one-shot service by updating it. In such a rerun, a task that completes must
-  // not be treated as a failure. A failure would pause the update before the other slots have run. That pause would be
-  // pointless, because there are no running tasks to protect.
+  // Tools such as swarm-cronjob rerun a one-shot service by updating it. During a rerun, do not treat a completed task
+  // as a failure, because that would pause the update before the other slots have run. Pausing is meant to protect
+  // running tasks, and a rerun has none.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = slotAttempts.flatMap(({ made: created }) => {
     // A slot is treated as failed until a later task in that slot has reached the running state.

@@ -13,14 +13,14 @@ import { setPhase, setStatus } from "./status.ts";
 
 /*
  * A canary task shares a slot with an old task, but is hidden from the other reconcilers. When the update is promoted,
- * the canary task becomes an ordinary replica. The slot then looks like a step of a start-first update, so the rolling
- * update stops the old task.
+ * the canary task becomes an ordinary replica. The slot then has both an old and a new running task, as in a
+ * start-first update, so the rolling update stops the old task.
  */
 
 /**
- * Handles the canary tasks that no waiting update needs. If their update was promoted, the running tasks become
- * replicas. All other such tasks are stopped, for example because the canary failed, the spec changed again, or the
- * service was stopped.
+ * Handles canary tasks whose update is no longer waiting for promotion. If the update was promoted, its running canary
+ * tasks become replicas. The remaining canary tasks are stopped, for example because the canary failed, the spec
+ * changed again, or the service was stopped.
  */
 export function promoteOrStopCanaries(tasks: readonly Task[], service: Service): readonly Action[] {
   const { state = "", hold } = service.updateStatus ?? {};

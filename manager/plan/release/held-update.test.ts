@@ -81,7 +81,7 @@ function restoreBackup({ world }: ScenarioRunner): void {
   world.mustRun({ kind: "restoreBackup", node: joinCommand("m9", "manager"), manager, backupCreatedAt: "" });
 }
 
-test("waits for a user request before starting a pending release command after a cluster restore", () => {
+test("does not start a pending release command after a cluster restore until a user requests it", () => {
   const script = start(["nodes w1", "create web constraint=node.role==worker skein.release.command=migrate"]);
   restoreBackup(script);
   script.run("work");

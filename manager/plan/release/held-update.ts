@@ -9,8 +9,9 @@ import { advanceCanaries, promoteOrStopCanaries } from "./canary-tasks.ts";
 import { advanceRelease, superviseReleaseTasks } from "./release-task.ts";
 
 /**
- * Reconciles a service's release tasks and canary tasks, and advances an update that is waiting for them. These tasks
- * can still exist after the wait has ended. While the update is waiting, `tasks` must contain all tasks of the service.
+ * Reconciles the tasks that a service runs for release commands and canaries, and advances an update that is waiting
+ * for those tasks. The tasks may still exist after the update has stopped waiting. While the update is waiting, `tasks`
+ * must contain all tasks of the service.
  */
 export function reconcileHeldUpdate(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   const { service } = context;

@@ -32,8 +32,8 @@ type HeldUpdateContext = ReconcileContext & { readonly service: HeldService };
 const dependencyCheckMs = 1_000;
 
 /**
- * Stops the release tasks that have exited, timed out or are no longer needed. A rollback or another update never
- * interrupts a command that has started, because a half-applied migration is worse than a completed migration.
+ * Stops each task whose release command has exited, has timed out or is no longer needed. A rollback or another update
+ * never interrupts a command that has started, because a half-applied migration is worse than a completed migration.
  */
 export function superviseReleaseTasks(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   return mergeResults(

@@ -17,8 +17,8 @@ export function getReleaseOrCanaryFields(
   return {
     release: { timeoutMs: release.timeoutMs },
     spec: buildReleaseTaskSpec(spec, release),
-    // Use a spec version that no service has. This prevents the scheduler from grouping this task with the replicas. It
-    // also prevents a leader with an older version from mistaking this task for the replacement of an old task.
+    // Use a spec version that no service has, so that the scheduler does not group this task with the replicas. A
+    // leader that runs an older version then also cannot mistake this task for an updated replica.
     specVersion: 0,
     ports: [],
   };

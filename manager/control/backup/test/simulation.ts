@@ -173,7 +173,8 @@ export class Simulation {
     const node = this.node(id);
     const jobs = this.listJobs(id);
     for (const taskId of node.containers.keys()) {
-      // A worker receives only the desired state of a task, even if the leader has marked the task as orphaned.
+      // Use only the task's desired state, as a real worker does. Workers are not notified that the leader has marked a
+      // task as orphaned.
       const task = this.state.task(asId(taskId));
       if (task === undefined || (isTerminal(task) && !isDesiredAlive(task))) node.containers.delete(taskId);
     }
