@@ -15,7 +15,7 @@ test("uses the larger of the CPU and memory fractions as a node's reserved share
   expect(getReservedShare(host)).toBe(1 / 2);
 });
 
-test("treats a node that reports no resources as fully reserved when any task has a reservation", () => {
+test("treats a node as fully reserved if it reports no resources and one of its tasks has a reservation", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 0, memoryBytes: 0 }));
   const spec = sampleSpec({ Resources: { Reservations: { NanoCPUs: 1e9 } } });
   host.load.add(sampleTask("t", { node: "w1", spec }));

@@ -59,7 +59,7 @@ function findFillLevel(bins: readonly Bin[], total: number): number {
   return low;
 }
 
-/** Returns 1 if one more place in this bin would save an existing task from being moved. Returns 0 otherwise. */
+/** Returns 1 if allowing one more task in this bin would avoid moving an existing task, and 0 otherwise. */
 function countAvoidedMoves(bin: Bin, level: number): number {
   return countKeptTasks(bin, level + 1) - countKeptTasks(bin, level);
 }

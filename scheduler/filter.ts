@@ -218,7 +218,7 @@ const viewSocketFilter = createNodeFilter({
 });
 
 /**
- * Whether the node supports the read-only Docker socket. This checks for CA rotation support instead, because every
+ * Whether the node supports the read-only Docker socket. CA rotation support is used as the indicator, because every
  * version that supports CA rotation also supports the read-only socket.
  */
 function hasViewSocket({ description }: Node): boolean {

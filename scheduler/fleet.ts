@@ -7,7 +7,7 @@ import { Load } from "./load.ts";
 
 /**
  * The cluster's nodes and their loads, indexed by ID and ordered by load. Loads are also tracked for nodes that have
- * tasks but are not in the swarm. If such a node joins or returns, its load is already correct.
+ * tasks but are not in the swarm, so that the load is already correct when one of those nodes joins or returns.
  */
 export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();

@@ -44,7 +44,7 @@ test("lets a successor reuse its predecessor's resources on the same node", () =
   expect(isPortTaken("tcp/8080", hostWith(old, another), { node: asId("w1"), demand, names: [] })).toBe(true);
 });
 
-test("accepts a full node for a successor only if the predecessor runs on that node", () => {
+test("places a successor on a full node only if its predecessor runs on that node", () => {
   const serviceLoad = new ServiceLoad([old]);
   const group = { spec, specVersion: 2, ports: [port] };
   const rejections = (predecessor?: typeof old) => {

@@ -65,8 +65,8 @@ export class Load {
 }
 
 /**
- * Whether a task holds resources and ports. False for a task that was stopped before it started. Such a task holds only
- * its address until it terminates.
+ * Whether a task holds resources and ports. False for a task that was stopped before it started, because that task
+ * holds only its address while it waits to terminate.
  */
 export function holdsResources(task: Task): boolean {
   return !isTerminal(task) && task.neverStarted !== true;

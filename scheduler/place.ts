@@ -158,9 +158,9 @@ class RankedSelector implements HostSelector {
 }
 
 /**
- * Prefers hosts that have no task of this service, starting with the least loaded host. To place a few tasks, the
- * filters then have to run on only a few hosts. Hosts that already run the service are ranked only after every unused
- * host has received a task.
+ * Prefers hosts that have no task of this service, starting with the least loaded host. This is fast for a small number
+ * of tasks, because the filters run on only a few hosts. Hosts that already run the service are ranked only after every
+ * other host has received a task.
  */
 class UnusedFirstSelector implements HostSelector {
   readonly #hosts: Iterator<Host>;

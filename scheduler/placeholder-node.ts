@@ -19,7 +19,7 @@ export function createPlaceholderNode(node: Node, quarantineReason: string): Nod
     quarantineReason,
     role: "worker",
     dataPathAddress: "",
-    // Draining a quarantined node must still move its tasks.
+    // Keep the availability "drain", so that draining a quarantined node still moves its tasks.
     spec: { Labels: {}, Role: "worker", Availability: spec?.Availability === "drain" ? "drain" : "pause" },
     status: {
       state: isDown ? "down" : "unknown",

@@ -98,7 +98,7 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
   });
 });
 
-test("excludes older nodes for a task that needs the read-only socket", () => {
+test("excludes nodes that run an older version when a task needs the read-only Docker socket", () => {
   const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
   const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
     getRejectionReasons(

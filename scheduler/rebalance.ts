@@ -11,9 +11,9 @@ import { buildRequirements, type Group, getActiveFilters } from "./place.ts";
 import { getLabels } from "./spread.ts";
 
 /**
- * Returns the fewest moves that distribute the tasks as evenly as placing them from scratch would. Ineligible nodes
- * (not ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes on which the service failed
- * recently gain no tasks.
+ * Returns the fewest moves needed to make the distribution of tasks as even as a fresh placement. Ineligible nodes (not
+ * ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes on which the service failed recently
+ * gain no tasks.
  */
 export function rebalance(input: {
   readonly group: Group;
