@@ -3,8 +3,8 @@ import { SkeinError } from "../../base/error.ts";
 import { isLoopback } from "./hosts.ts";
 
 /**
- * Throws FORBIDDEN if a browser sent the request on behalf of a web page. Such requests are dangerous, because a page
- * can call any address that the user's host can reach, and the browser attaches the user's client certificate.
+ * Throws FORBIDDEN if a browser sent the request on behalf of a web page. Any page can call an address that the user's
+ * host can reach, and the browser would attach the user's client certificate to that request.
  */
 export function rejectBrowserRequests({ headers }: IncomingMessage): void {
   const { origin, "sec-fetch-site": site = "none" } = headers;

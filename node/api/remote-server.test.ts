@@ -244,7 +244,7 @@ describe("when a grant becomes invalid", () => {
     },
   );
 
-  test("closes a connection that several callers share when the first caller's grant is revoked", async () => {
+  test("closes a connection that is shared by several callers when the grant of the first caller is revoked", async () => {
     const port = await endpoint.listen();
     const [first] = ["skein_1", "skein_2"].map((token) =>
       endpoint.grant(token, { kind: "token", digest: sha256(token) }),

@@ -46,7 +46,8 @@ export function parseRemoteSettings(flags: RemoteFlags, environment: Environment
   const { source, values } = flags.host;
   const addresses = [...new Set(values.flatMap((value) => value.split(/[\s,]+/)).filter((text) => text !== ""))];
   const hosts = addresses.map((text) => parseHost({ source, text, hasTls }));
-  // Without a TCP address, the DOCKER_* variables are probably meant for Docker clients and not for skeind.
+  // Without a TCP address, ignore the DOCKER_* variables. They are probably meant for Docker clients and not for
+  // skeind.
   if (!hosts.some(({ kind }) => kind === "tcp")) {
     if (!isTrue(flags.dashboard)) return { hosts };
     throw badRequest(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);
@@ -69,8 +70,8 @@ function isTrue({ values: [value = ""], source }: FlagValues): boolean {
 }
 
 /**
- * Returns whether the flag is set. The value "false" is rejected. In dockerd, `--tlsverify=false` gives access to
- * anyone who can reach the port.
+ * Returns whether the flag is set. The value "false" is rejected, because in dockerd `--tlsverify=false` gives access
+ * to anyone who can reach the port.
  */
 function requireTrue(value: string, source: string): boolean {
   if (value === "") return false;

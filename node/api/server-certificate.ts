@@ -66,8 +66,8 @@ export class ApiCertificate {
     this.#options = options;
     const { node } = options;
     this.#issuedCertificate = node.memory?.read("api");
-    // With autolock, issue the certificate now instead of waiting for the first client. After a restart, the manager is
-    // locked and cannot sign certificates.
+    // With autolock, issue the certificate now instead of waiting for the first client, because a manager that restarts
+    // is locked and cannot sign certificates.
     node.onCommit((changes) => {
       if (changes.length > 0 && !changes.some(({ change }) => change.table === "cluster")) return;
       void this.#issueIfAutolocked();

@@ -72,7 +72,7 @@ export class Autolock {
         throw new SkeinError("UNAVAILABLE", { reason }, error);
       });
       if (this.#member.identity.lock?.unlockKeys[0] === unlockKey) return;
-      await wait(pollMs, signal); // The local store may lag slightly behind the leader.
+      await wait(pollMs, signal); // Wait and check again, because the local store may lag slightly behind the leader.
     }
   }
 

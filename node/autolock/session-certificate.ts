@@ -50,8 +50,8 @@ export async function maintainSessionCertificate(
       const credentials = await abortable(sign(cluster, options), signal);
       if (!memory.write("session", credentials))
         log.warn("/run is not a tmpfs: this manager will be marked down while it is locked");
-      // Renew as early as possible. A locked manager cannot renew the certificate, so the certificate should have a
-      // long remaining lifetime if the manager restarts.
+      // Renew at the earliest renewal time. A manager that restarts is locked and cannot renew the certificate, so the
+      // certificate needs a long remaining lifetime.
       lastIssuance = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
     }
     return Math.max(lastIssuance.renewAt - clock.now(), renewalRetryMs(0));

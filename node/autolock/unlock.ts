@@ -100,10 +100,9 @@ async function fetchPreviousKey(
 }
 
 /**
- * Waits a few seconds for the other managers to encrypt their state with a new unlock key. Without this wait, a power
- * failure could leave some managers unable to accept the key that the user was just shown. The function polls each
- * manager with a request that proves knowledge of the new key. A manager accepts that request only after it has
- * switched to the new key.
+ * Waits a few seconds for the other managers to encrypt their state with a new unlock key. Otherwise, after a power
+ * failure, some managers might reject the key that the user was just shown. Each manager is polled with a request that
+ * proves knowledge of the new key. A manager accepts the request only after it has switched to that key.
  */
 export async function waitForManagersToLock(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
   const { nodeId, root, managers, advertiseAddress } = identity;

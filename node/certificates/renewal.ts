@@ -68,8 +68,8 @@ export class RenewalScheduler {
 
   /** Called when a manager rejects this node's certificate. */
   onCertificateRejected(): void {
-    // Do not renew a newly issued certificate. A manager rejects a new certificate only if the manager's clock is
-    // wrong, so it would reject the next certificate too.
+    // Do not renew a certificate that has just been issued. A manager that rejects it must have a wrong clock, and
+    // would reject the next certificate too.
     const isNewlyIssued = this.#options.clock.monotonic() - this.#renewedAt < newCertificateMaxAgeMs;
     if (this.#isRejected || isNewlyIssued) return;
     this.#isRejected = true;

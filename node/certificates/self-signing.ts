@@ -25,9 +25,8 @@ export async function signOwnCertificate(
     ]);
   const key = previous?.key ?? generateKey();
   const newValidity = getNodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
-  // Keep the start time of the old certificate, because this manager may have been demoted while it was offline. A
-  // manager certificate with a start time after the demotion would wrongly suggest that the node had been promoted
-  // again.
+  // Keep the start time of the old certificate. This manager may have been demoted while it was offline, and a start
+  // time after the demotion would wrongly indicate that it had been promoted again.
   const notBefore = Math.min(newValidity.notBefore, previous?.validity.notBefore ?? newValidity.notBefore);
   const validity = { ...newValidity, notBefore };
   const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });

@@ -144,7 +144,7 @@ async function detectLocalAddress(peer: string | undefined, family: IpFamily): P
 
 async function findAddressForPeer(peer: string, preferred: IpFamily): Promise<string> {
   const host = getHost(peer);
-  // A hostname may resolve to either IP family.
+  // Try both IP families for a hostname, because it may resolve to either family.
   const families = isIpAddress(host) ? [getFamily(host)] : new Set([preferred, 4, 6] as const);
   const reasons: string[] = [];
   for (const family of families) {

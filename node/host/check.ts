@@ -20,7 +20,7 @@ async function probeHost(): Promise<readonly UnmetRequirement[]> {
   try {
     return parseProbeOutput(await run(["unshare", "--net", "sh", "-c", probeScript]));
   } catch (error) {
-    // Not fatal, because a manager does not need network namespaces.
+    // This failure is not fatal, because the node can still run as a manager without network namespaces.
     const text = `failed to create a network namespace, which tasks require: run skeind as root, and install util-linux`;
     return [{ text: `${text} (${getErrorMessage(error).slice(-200)})`, isFatal: false }];
   }

@@ -139,7 +139,7 @@ export class Member {
   async stop({ handOver = false } = {}): Promise<void> {
     this.#stopped.abort(new Error("the node is shutting down"));
     const worker = this.#worker;
-    // Stop the worker before transferring leadership, so that the next leader, like the current leader, treats this
+    // Stop the worker before transferring leadership, so that the current leader and the next leader both treat this
     // node as restarting.
     await worker?.stop();
     await this.#roles.idle();

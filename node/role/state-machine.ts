@@ -41,9 +41,9 @@ export function applyRoleEvent(state: RoleState, event: RoleEvent): RoleState {
     case "certificateRequested":
       return { ...state, assignedSinceRequest: undefined };
     case "certificateIssued":
-      // If the leader assigned a role while the certificate request was in flight, the assigned role takes precedence,
-      // because it may be newer than the certificate. If the assigned role is in fact outdated, the next certificate
-      // will carry the correct role.
+      // If the leader assigned a role while the certificate request was in flight, prefer that role, because it may be
+      // newer than the role in the certificate. If the assigned role turns out to be outdated, the next certificate
+      // corrects it.
       return { ...state, desired: state.assignedSinceRequest ?? event.role };
     case "joinedRaft":
       return { ...state, hasJoined: true };

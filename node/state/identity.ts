@@ -54,8 +54,8 @@ export interface DiskLock {
    */
   readonly unlockKeys: readonly string[];
   /**
-   * The version of the cluster object that the keys came from. It is used to ignore older versions of that object when
-   * the Raft log is replayed after a restart.
+   * The version of the cluster object that the keys came from. When the Raft log is replayed after a restart, cluster
+   * objects with a lower version are ignored.
    */
   readonly version: number;
   /** The certificate whose private key was stored unencrypted before autolock was enabled. */

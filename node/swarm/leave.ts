@@ -14,7 +14,7 @@ export function createManagerLeaveError(manager: Manager | undefined): SkeinErro
     return unavailable(`${intro}${noLeaderMessage}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
-  // Check the node objects for full disks, because Raft does not show a follower that another manager's disk is full.
+  // Read the disk status from the stored nodes, because a Raft follower cannot see that another manager's disk is full.
   const nodesWithFullDisk = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
   const hasFullDisk = (id: number): boolean => nodesWithFullDisk.some((node) => node.manager?.raftId === id);
   // Count the leaving manager as reachable, because `formatLeaveWarning` expects that manager to be included when it

@@ -175,8 +175,8 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * The managers that receive this node's API connections while the node cannot sign a server certificate. Undefined
-   * outside a swarm.
+   * The managers to which this node relays API connections while it cannot sign a server certificate. Undefined outside
+   * a swarm.
    */
   get apiRelayTarget(): ApiRelayTarget | undefined {
     const membership = this.#membership;
@@ -248,7 +248,7 @@ export class SwarmNode implements NodeBackend {
     if (membership.kind === "outside") throw new SkeinError("NOT_IN_SWARM", {});
     if (membership.kind === "changing") {
       membership.abort.abort(new SkeinError("UNAVAILABLE", { reason: "the attempt to join the swarm was canceled" }));
-      await membership.done.catch(() => undefined); // The aborted attempt is expected to fail.
+      await membership.done.catch(() => undefined); // Ignore the error, which is expected after the abort.
       return;
     }
     if (!force) this.#requireSafeToLeave(membership);
@@ -448,8 +448,8 @@ export class SwarmNode implements NodeBackend {
       // then crashed without a saved identity, the swarm could lose quorum.
       await member.save();
       await member.joinManagers(abortSignal).catch(async (error: unknown) => {
-        // Leave Raft after a failed join, because the leader may already have added this manager as a member. If the
-        // swarm has only one other manager, an offline second member would cause loss of quorum.
+        // Leave Raft after a failed join, because the leader may already have added this manager. In a swarm that had
+        // one manager, adding a second member that stays offline causes loss of quorum.
         await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftTimeoutMs));
         throw error;
       });

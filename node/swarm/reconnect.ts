@@ -17,7 +17,7 @@ export async function reconnect(member: Member, address: string, signal: AbortSi
   };
   const [leader, ...currentLeaders] = await Promise.all([
     fetchLeaderAddress(address).catch((error: unknown) => Promise.reject(toConnectError(address, error))),
-    // The previous managers are expected to be unreachable.
+    // Ignore errors from the previous managers, because they are expected to be unreachable.
     ...member.managerAddresses().map((manager) => fetchLeaderAddress(manager).catch(() => "")),
   ]);
   if (leader === "") throw new SkeinError("NO_LEADER", {});

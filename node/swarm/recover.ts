@@ -48,8 +48,8 @@ export async function prepareRecovery(
   const members = manager?.raft.status().members ?? [];
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
   // Sign a new certificate, because the old certificate may have expired while there was no quorum to renew it. Keep
-  // the existing private key, because the managers would have no record of a new key. They need the recorded key to
-  // identify this node if it later misses a CA rotation.
+  // the existing private key, because it is the key that the managers have on record. They need that record to identify
+  // this node if it later misses a CA rotation.
   const previous = { key, validity: getValidity(certificate) };
   return {
     addresses: { ...toAddressFields(addresses), managers: [addresses.advertise] },
