@@ -39,6 +39,7 @@ export function markUnreachableTasks(
  * - The oldest running task on a reachable node.
  * - Any task that was created to replace that task.
  * - Older tasks that are still `away`, because they take precedence if their node returns.
+ * - Tasks whose spec version differs from the version of the oldest running task.
  */
 export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));
