@@ -1,6 +1,6 @@
 /**
- * Names that an access grant cannot use. Events already use these names to identify the root user on a node, clients on
- * the loopback interface, and the managers.
+ * Reserved names, which cannot be given to an access grant. In events, "root" identifies the root user on a node,
+ * "localhost" identifies clients on the loopback interface, and "skein" identifies the managers.
  */
 const reservedNames: readonly string[] = ["root", "localhost", "skein"];
 

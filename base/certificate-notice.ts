@@ -1,5 +1,5 @@
 /**
- * A node serves a placeholder API certificate until it has a trusted certificate. This constant is the organization
- * name in the placeholder's issuer field. The issuer's common name explains why the trusted certificate is missing.
+ * The organization name in the issuer field of the placeholder API certificate. A node serves the placeholder until it
+ * has a trusted certificate. The issuer's common name explains why the trusted certificate is missing.
  */
 export const noticeOrganization = "skein-notice";

@@ -6,8 +6,8 @@ export function addToCount<Key>(counts: Map<Key, number>, key: Key, by: number):
 }
 
 /*
- * `Math.min(...numbers)` and `Math.max(...numbers)` throw on very long arrays, such as an array with one number per
- * task of a large service. Use `getMinimum` and `getMaximum` instead.
+ * Use `getMinimum` and `getMaximum` instead of `Math.min(...numbers)` and `Math.max(...numbers)`. The spread calls
+ * throw on very long arrays, such as an array with one number per task of a large service.
  */
 
 export function getMinimum(numbers: readonly number[]): number {
@@ -23,6 +23,6 @@ export function omit<Value extends object, Key extends keyof Value>(
   keys: readonly Key[],
 ): Omit<Value, Key> {
   const keptEntries = Object.entries(value).filter(([key]) => !keys.some((dropped) => dropped === key));
-  // The cast is safe because the remaining entries are exactly the fields of Value without the omitted keys.
+  // The cast is safe because `keptEntries` holds every field of Value except the omitted keys.
   return Object.fromEntries(keptEntries) as Omit<Value, Key>;
 }

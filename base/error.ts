@@ -2,8 +2,8 @@
  * Defines every error that a caller can handle, with its HTTP status and gRPC status name. `rpc: true` means that
  * Docker clients expect the message to have SwarmKit's prefix ("rpc error: code = X desc = …").
  *
- * Error codes are public, so never reuse a retired code. Each `text` is part of the wire format, because a node
- * identifies an error received over gRPC by matching its message against `text` (see proto/grpc-error.ts).
+ * Error codes are public, so never reuse a retired code. Each `text` is part of the wire format: when a node receives
+ * an error over gRPC, it identifies the error by comparing the message with `text` (see proto/grpc-error.ts).
  */
 export const errorDefinitions = {
   INVALID: { http: 400, grpc: "InvalidArgument", rpc: true, text: "{reason}" },

@@ -1,6 +1,6 @@
 /**
- * A binary heap with constant-time access to the first value. Equal values are returned in an unspecified order, so
- * `isBefore` should define a total order.
+ * A binary heap with constant-time access to the first value. `isBefore` should break all ties, because the order of
+ * equal values is unspecified.
  */
 export class Heap<Value> {
   readonly #values: Value[];

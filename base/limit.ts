@@ -22,8 +22,8 @@ export const limits = {
    */
   serviceTasksMax: 100_000,
   /**
-   * Maximum JSON size of a service spec. One Raft entry may hold three specs: the service's current spec, its previous
-   * spec, and the copy in a task. These specs and the service's ports must fit into `proposalBytesMax`.
+   * Maximum JSON size of a service spec. One Raft entry may hold the service's current spec, its previous spec, a
+   * task's copy of the spec, and the service's ports. Their total size must not exceed `proposalBytesMax`.
    */
   serviceSpecBytesMax: 1024 * 1024,
   /** Maximum JSON size of a network, node or swarm spec, and of a service's registry credentials. */
@@ -49,8 +49,8 @@ export const limits = {
   placementsPerCycleMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
   /**
-   * A list response is serialized in batches, one per event loop iteration. These two values limit the number of
-   * objects and JSON characters per batch, so that a batch takes about 5 ms.
+   * Large list responses are serialized in batches, one batch per event loop iteration. This limit and the next one cap
+   * the number of objects and JSON characters in a batch, so that a batch takes about 5 ms.
    */
   listBatchRowsMax: 1_000,
   listBatchLengthMax: 1024 * 1024,
@@ -71,7 +71,7 @@ export const limits = {
   portsMax: 65_535,
   /**
    * Maximum number of constraints, platforms and generic resources per service. The scheduler evaluates each of these
-   * rules for every node. The limit is high enough for one constraint per node.
+   * rules for every node. The limit still allows a service to have a separate constraint for each node.
    */
   placementRulesMax: 1_000,
   constraintLengthMax: 1_000,
@@ -146,7 +146,7 @@ export const limits = {
   connectionsPerCallerMax: 1_000,
   /** Maximum JSON size of a node description, which consists mostly of engine labels and generic resources. */
   descriptionBytesMax: 64 * 1024,
-  /** Each node keeps the IP addresses of at most this many stopped standalone containers reserved. */
+  /** Maximum number of stopped standalone containers per node whose IP addresses stay reserved. */
   stoppedContainersPerNodeMax: 100,
   /**
    * Maximum number of standalone containers that one node can attach to swarm networks, and the maximum JSON size of
@@ -192,8 +192,9 @@ export const limits = {
   /** Number of past runs that are stored with a scheduled job. */
   jobRunsMax: 10,
   /**
-   * Maximum number of concurrent DNS queries per container and per node. Each query may use up to four sockets. For
-   * comparison, a mail server has about 300 queries in flight if it sends 1,000 per second and 5% of them time out.
+   * Maximum number of concurrent DNS queries per container and per node. Each query may use up to four sockets. As an
+   * example of heavy use, a mail server that sends 1,000 queries per second has about 300 in flight if 5% of them time
+   * out.
    */
   dnsQueriesPerTaskMax: 500,
   dnsQueriesMax: 1_000,
@@ -224,13 +225,13 @@ export const times = {
   heartbeatMsMin: 100,
   heartbeatMsMax: 3_600_000,
   /**
-   * Minimum heartbeat period = this value × number of nodes. The leader therefore receives at most 1,000 heartbeats per
-   * second.
+   * The heartbeat period is at least this value multiplied by the number of nodes. The leader therefore receives at
+   * most 1,000 heartbeats per second.
    */
   heartbeatMsPerNode: 1,
   /**
-   * After a leader failure, workers reconnect at different times. The length of the reconnect window is this value
-   * multiplied by the number of nodes. The value is roughly the time that a manager needs to accept one worker.
+   * After a leader failure, workers spread their reconnection attempts over a time window. The window grows by this
+   * amount for each node, which is roughly the time that a manager needs to accept one worker.
    */
   spreadMsPerNode: 3,
   /**
@@ -248,8 +249,9 @@ export const times = {
   /** If there is no leader for longer than this, nodes start to back off between connection attempts. */
   leaderlessBackoffAfterMs: 5_000,
   /**
-   * A new leader gives nodes a grace period to reconnect. If the cluster had no leader for a long time, that period is
-   * multiplied by this factor, because a node may first fail one connection attempt and then back off.
+   * A new leader gives nodes a grace period to reconnect. If the cluster had no leader for a long time, the grace
+   * period is multiplied by this factor. Nodes then need more time, because they may have to wait for a failed
+   * connection attempt and a backoff delay.
    */
   lateLeaderGraceFactor: 4,
   /**
@@ -269,7 +271,7 @@ export const times = {
   requestMs: 20_000,
   /** How long the result of an idempotent request is kept for retries. */
   idempotencyKeyTtlMs: 10 * 60_000,
-  /** A stopping task is first removed from all load balancers. It receives its stop signal after this delay. */
+  /** The delay between removing a task from all load balancers and sending the task its stop signal. */
   drainMs: 500,
   /**
    * A container that is still running this long after SIGKILL is considered unkillable, and Skein stops waiting for it

@@ -38,8 +38,8 @@ export function advancePosition(
 }
 
 /**
- * Returns the time to resume from, in nanoseconds. This time is one second before the last line received. The margin is
- * needed because stdout and stderr lines may be written out of timestamp order.
+ * Returns the time to resume from, in nanoseconds. The result is one second before the timestamp of the last received
+ * line, because stdout and stderr lines may be written out of timestamp order.
  */
 export function getResumeNanos({ first, stdout, stderr }: LogPosition): bigint {
   const last = maxNanos(
@@ -77,8 +77,8 @@ export function formatSince(nanos: bigint): string {
 /** Drops the part of a resumed log that the reader has already received. */
 export class ReplayFilter {
   /**
-   * The last received position in each stream (stdout or stderr). A stream is removed from this map once the resumed
-   * log has passed that position.
+   * The position up to which the reader has already received stdout and stderr. Each entry is deleted once the resumed
+   * log has passed its position.
    */
   readonly #pendingPositions = new Map<TimestampedLogLine["stream"], { readonly nanos: bigint; bytes: number }>();
 

@@ -8,9 +8,11 @@ import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts"
 type ReadFile = (id: string) => string | undefined;
 
 /**
- * Converts a node's assignments into the desired state of its proxy. After a reboot, the files that routes need are
- * missing until the leader sends them again. A route with a missing file denies all clients, and is reported in
- * `rejections`. The `unresponsive` parameter lists the mesh addresses of tasks that do not respond.
+ * Converts a node's assignments into the desired state of its proxy. `unresponsive` lists the mesh addresses of tasks
+ * that do not respond.
+ *
+ * Some routes depend on files. After a reboot, these files are missing until the leader sends them again. In the
+ * meantime, the affected routes deny all clients and are reported in `rejections`.
  */
 export function buildProxyState(
   assignments: Assignments,

@@ -24,9 +24,9 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
   }
   if (stripPath === true && path !== "/") {
     const segments = path.split("/").length - 1;
-    // Reject requests whose prefix contains an encoded separator. Routes are matched against the decoded path, but
-    // segments are stripped from the raw path. For "/api%2fx/admin", stripping one segment would remove more than
-    // "/api".
+    // Reject the request if the path prefix contains an encoded separator, such as %2f. Route matching uses the decoded
+    // path, but prefix stripping uses the raw path. For the route "/api" and the path "/api%2fx/admin", stripping one
+    // segment would wrongly remove "/api%2fx".
     const unencodedPrefixPattern = `^(?:/+(?:[^/%;\\x5c]|%(?!2f|3b|5c))+){${segments}}(?:/|$)`;
     lines.push(`http-request return status 400 unless { path_reg -i '${unencodedPrefixPattern}' }`);
     lines.push(`http-request set-header X-Forwarded-Prefix ${path}`);

@@ -33,8 +33,8 @@ const maxConnections = 30_000;
 /** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
   const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
-  // Put all addresses on one `bind` line. For each additional line, HAProxy would create another TLS context for every
-  // certificate.
+  // Put all addresses on one `bind` line, because HAProxy creates a separate TLS context for every certificate on every
+  // `bind` line.
   const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
   const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
   return [
@@ -134,8 +134,9 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
     "http-request set-var(txn.url) base",
     // Match routes against the decoded, normalized and lowercased path, because many applications interpret paths that
     // way. Otherwise, "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of
-    // "/admin". Most paths need no normalization, so this first rule detects them with a single check, which saves CPU
-    // time.
+    // "/admin".
+    //
+    // The rule below is a fast path that saves CPU time. Most paths need no normalization, so it only lowercases them.
     "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
     "acl has_path var(txn.path) -m found",
     `acl is_ambiguous '${normalizedPath}' -m reg /[.][.]?(/|$)`,

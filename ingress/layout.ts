@@ -42,12 +42,12 @@ export interface LayoutChange {
 }
 
 /**
- * A placeholder endpoint where no server listens. While a route has no tasks, HAProxy tries to connect to this endpoint
- * once a second. Each request therefore waits until a task is available or the retries run out.
+ * A placeholder endpoint on which no server listens. While a route has no tasks, HAProxy tries to connect to this
+ * endpoint once a second. Each request therefore waits until a task is available or the retries run out.
  *
- * The placeholder is always the first slot of a backend, and is configured as a backup server. HAProxy skips the retry
- * delay if a backend has two active servers. If the placeholder were an active server and a task crashed, a request
- * would use up all its retries at once.
+ * The placeholder is always the first slot of a backend. It is configured as a backup server, because HAProxy skips the
+ * retry delay if a backend has two active servers. If the placeholder were active, a request to a crashed task would
+ * use up all its retries at once.
  */
 const placeholderEndpoint = "127.0.0.1:1";
 const freeSlot: Slot = { endpoint: placeholderEndpoint, isEnabled: false };
@@ -128,15 +128,15 @@ function assignSlots(
   busySlots: ReadonlySet<string>,
 ): readonly Slot[] | undefined {
   const unassignedEndpoints = new Set(endpoints);
-  // Match endpoints to enabled slots first, so that an endpoint is never moved to a disabled slot that has the same
-  // address.
+  // Check the enabled slots first. If an enabled slot and a disabled slot have the same address, the endpoint then
+  // stays in the enabled slot.
   const slots = backend.slots.map((slot) => ({
     ...slot,
     isEnabled: slot.isEnabled && unassignedEndpoints.delete(slot.endpoint),
   }));
   for (const slot of slots) slot.isEnabled ||= unassignedEndpoints.delete(slot.endpoint);
-  // Do not reuse a slot that has active connections. HAProxy would later return those connections to the slot's pool,
-  // and would then send requests for the new task to the old task.
+  // Do not reuse a slot that still has active connections to its old task. HAProxy would later add these connections to
+  // the slot's connection pool, so requests meant for the new task would reach the old task.
   const freeSlots = slots.filter(
     (slot, index) =>
       index > 0 &&

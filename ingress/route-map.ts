@@ -16,8 +16,8 @@ export function createRouteMap(routes: readonly ProxyRoute[], layout: Layout): R
     if (backend === undefined) continue;
     for (const host of hosts) {
       const url = `${host}${path === "/" ? "" : path.toLowerCase()}/`;
-      // A route without TLS needs an HTTPS entry too. Otherwise, HTTPS requests for its path would match a shorter
-      // prefix of the same host, and bypass its allow list and authentication.
+      // Add an HTTPS entry even for a route without TLS. Otherwise, an HTTPS request for this path would match another
+      // route with a shorter prefix, and bypass this route's allow list and authentication.
       map[`https://${url}`] ??= backend;
       map[`http://${url}`] ??= isHttps ? httpsRedirectBackend : backend;
     }

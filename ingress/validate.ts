@@ -51,9 +51,9 @@ export function validateState(state: ProxyState): {
 }
 
 /**
- * Returns a replacement route that responds with status 503 in place of an invalid route. Returns no route if the hosts
- * or the path are invalid. Simply removing the route would be unsafe: its requests would match a shorter prefix or a
- * wildcard, and bypass its allow list and authentication.
+ * Returns a replacement for an invalid route. The replacement responds with status 503. Simply removing the route would
+ * be unsafe: its requests would match a shorter prefix or a wildcard, and bypass its allow list and authentication. No
+ * replacement is returned if the hosts or the path are invalid.
  */
 export function toUnavailableRoute({ id, hosts, path, isHttps }: ProxyRoute): readonly ProxyRoute[] {
   const unavailableRoute = { id, hosts, path, isHttps, endpoints: [], replicas: 0 };

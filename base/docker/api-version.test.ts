@@ -8,6 +8,6 @@ test.each([
   ["1.99", 52],
   ["2.0", undefined],
   [undefined, undefined],
-])("negotiates the API version: if the engine offers %s, Skein uses 1.%s", (offered, negotiated) => {
+])("negotiates the API version (the engine offers %s, Skein uses 1.%s)", (offered, negotiated) => {
   expect(negotiateMinorVersion(offered)).toBe(negotiated);
 });

@@ -28,7 +28,8 @@ export function encodeControlFrame(type: number, value: unknown = null): Buffer 
 }
 
 /**
- * The error codes that are passed unchanged to the other end of a channel. NOT_FOUND and NO_LEADER are also passed on.
+ * When one end of a channel reports an error, the other end receives these error codes unchanged. NOT_FOUND and
+ * NO_LEADER are preserved too, although they are not in this list.
  */
 const preservedErrorCodes = [
   "INVALID",

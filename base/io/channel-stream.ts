@@ -27,7 +27,8 @@ type Callback = (error?: Error | null) => void;
 export async function sendChannelHeader(socket: Socket, header: object, signal: AbortSignal): Promise<void> {
   try {
     socket.write(encodeControlFrame(frameTypes.header, header));
-    // This timeout is longer than the leader's timeout, so that the leader's more specific error arrives first.
+    // Wait longer than the leader does. If both sides time out, the caller then receives the leader's error, which is
+    // more specific.
     await withTimeout(times.requestMs * 1.5, signal, (timeout) => readControlFrame(socket, frameTypes.ready, timeout));
   } catch (error) {
     const cause: NodeJS.ErrnoException | null = socket.errored;
@@ -53,8 +54,8 @@ export class ChannelStream extends Duplex {
   #remainingDataBytes = 0;
   #hasPeerEnded = false;
   /**
-   * True while a handler is running. During that time, destroying the stream leaves the socket open, so that the
-   * handler's error can still be sent to the peer.
+   * True while the handler passed to `serve` is running. If the stream is destroyed during that time, the socket stays
+   * open, so that the handler's error can still be sent to the peer.
    */
   #isHandlerRunning = false;
 
@@ -91,7 +92,7 @@ export class ChannelStream extends Duplex {
     let failure: unknown;
     try {
       await handle();
-      // Discard unread data, because the peer may not read until it has finished writing.
+      // Discard unread data. Otherwise the peer could block on a write, and never read the response.
       this.resume();
       if (!this.writableFinished) await new Promise((resolve) => this.end(resolve));
       if (!this.writableFinished) failure = this.errored ?? disconnectedError();
@@ -123,8 +124,8 @@ export class ChannelStream extends Duplex {
   }
 
   override _final(done: Callback): void {
-    // Ignore write errors. Either the peer has finished and needs no more data, or the "close" listener reports the
-    // failure.
+    // Write errors can be ignored. If the peer has finished, it needs no more data. If the connection has failed, the
+    // "close" listener reports the failure.
     this.#socket.write(encodeControlFrame(frameTypes.end), () => done());
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CoalescedJob } from "./coalesced-job.ts";
 
-test("resolves a request only when a run that started after the request has finished", async () => {
+test("resolves a request only after a new run has started and finished", async () => {
   let running = 0;
   let started = 0;
   let maxRunning = 0;
@@ -13,8 +13,8 @@ test("resolves a request only when a run that started after the request has fini
     running -= 1;
   });
   const requests: Promise<void>[] = [];
-  // Regression test for overlapping runs. Each iteration requests a new run a different number of microtasks after the
-  // current run finishes.
+  // Regression test for overlapping runs. Each iteration requests a new run shortly after the current run finishes.
+  // `offset` sets the delay, in microtasks.
   for (let offset = 0; offset < 200; offset += 1) {
     const before = started;
     requests.push(job.request().then(() => expect(started).toBeGreaterThan(before)));
@@ -44,7 +44,7 @@ test("combines all requests that arrive during a run into one follow-up run", as
   expect(started).toBe(2);
 });
 
-test("rejects only the requests that were waiting for the run that failed", async () => {
+test("rejects only the requests that were waiting for the failed run", async () => {
   let started = 0;
   const job = new CoalescedJob(async () => {
     started += 1;

@@ -13,8 +13,8 @@ export class CoalescedJob {
 
   /** Resolves when a run that started after this call has finished. Rejects if that run failed. */
   request(): Promise<void> {
-    // Check `#nextRun` first. Between two runs, there is a moment when no run is active but the next run is already
-    // scheduled.
+    // If a follow-up run is already scheduled, wait for that run. This check must come first, because `#currentRun` is
+    // briefly undefined between two runs.
     if (this.#nextRun !== undefined) return this.#nextRun;
     if (this.#currentRun === undefined) return this.#run();
     // Ignore the current run's error here, because the callers that requested that run already receive it. The next run

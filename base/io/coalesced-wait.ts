@@ -1,16 +1,16 @@
 /**
- * A wait may finish this much earlier or later than requested. The value is half the default heartbeat period, so at
- * least one heartbeat falls within the allowed range. The wait can then finish together with that heartbeat, and does
- * not have to wake the process separately.
+ * A wait may finish this much earlier or later than requested. The value is half the default heartbeat period, so a
+ * heartbeat always occurs within this tolerance. Finishing the wait during that heartbeat avoids waking the process a
+ * second time.
  */
 const toleranceMs = 500;
 
 const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();
 
 /**
- * Like `wait`, but may finish up to half a second early or late, so that several periodic jobs can run each time the
- * process wakes up. This saves CPU time, because an idle node spends most of its CPU time on waking up with cold
- * caches.
+ * Like `wait`, but may finish up to half a second early or late, so that several periodic jobs can share one wakeup of
+ * the process. This saves CPU time: on an idle node, most CPU time is spent on wakeups, because the CPU caches are
+ * cold.
  */
 export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -19,8 +19,8 @@ let offered: string | undefined;
 let requests: string[];
 let body: unknown;
 /**
- * The fake engine does not respond to requests whose URL contains this string. A test can respond later through
- * `pendingResponse`.
+ * The fake engine leaves a request unanswered if its URL contains this string. A test can send the response later
+ * through `pendingResponse`.
  */
 let ignored: string | undefined;
 let pendingResponse: ServerResponse;
@@ -67,7 +67,7 @@ function create(container: Partial<ContainerSpec>): Promise<string> {
   return engine.create({ name: "web.1.t1", labels: {}, spec, networking: { attachments: [], dns: [] }, files: [] });
 }
 
-test("sends a request field when the engine's API version supports the field", async () => {
+test("includes a field in the request if the engine supports that field", async () => {
   offered = "1.45";
   const bind = { Type: "bind", Source: "/a", Target: "/b", BindOptions: { CreateMountpoint: true } } as const;
   const volume = { Type: "volume", Source: "v", Target: "/v", VolumeOptions: { Subpath: "p" } } as const;
@@ -210,7 +210,7 @@ describe("a slow container start", () => {
   });
   afterEach(() => shortTimeoutEngine.close());
 
-  test("keeps waiting while the engine responds to pings, and returns the result", async () => {
+  test("waits for the start to finish as long as the engine responds to pings", async () => {
     pendingResponse.writeHead(500).end('{"message":"failed to mount local volume: connection timed out"}');
     await expect(start).rejects.toMatchObject({
       kind: "refused",
@@ -231,7 +231,7 @@ describe("a slow container start", () => {
 });
 
 test.each(['{"errorDetail":{"message":"no space left"}}', '{"error":"no space left"}'])(
-  "fails a pull whose response ends with %s",
+  "reports a failed image pull when the last line of the response is %s",
   async (line) => {
     offered = "1.52";
     ignored = "/images/create";

@@ -39,7 +39,7 @@ test("pauses the source until a slow destination has drained", async () => {
   }
 });
 
-test("flushes the pending chunks and forwards no more chunks after forwarding is stopped", async () => {
+test("writes the buffered chunks when forwarding is stopped, and ignores later chunks", async () => {
   const [from, { to, writes, complete }] = [new PassThrough(), createDestination()];
   const stop = forward(from, to);
   await nextIteration();

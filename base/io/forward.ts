@@ -1,9 +1,9 @@
 import type { Readable, Writable } from "node:stream";
 
 /**
- * The source is paused while the destination has this many unwritten bytes. A limit of several megabytes would allow
- * larger writes, but would be slower overall: the buffers would survive the minor garbage collections (see
- * streamed-bytes.ts), and freeing them would take expensive full collections.
+ * The source is paused when this many bytes are waiting to be written to the destination. A limit of several megabytes
+ * would allow larger writes, but would be slower overall. The buffers would survive minor garbage collections (see
+ * streamed-bytes.ts), so expensive full collections would be needed to free them.
  */
 const maxPendingBytes = 256 * 1024;
 

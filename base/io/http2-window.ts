@@ -24,8 +24,8 @@ const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
  */
 const windowDurationMs = 500;
 /**
- * If the round-trip time is below `rttMs`, the default window is already large enough. The next measurement is then
- * delayed by `pauseMs`.
+ * If the measured round-trip time is below `rttMs`, the default window is large enough, so measurements are suspended
+ * for `pauseMs`.
  */
 const lowLatencySettings = { rttMs: 10, pauseMs: 2_000 } as const;
 

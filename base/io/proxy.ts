@@ -31,8 +31,8 @@ const loopbackHosts: readonly string[] = ["localhost", "127.0.0.0/8", "::1"];
 function matchesExclusion(target: URL, entry: string): boolean {
   if (entry === "*") return true;
   const port = target.port || (target.protocol === "https:" ? "443" : "80");
-  // Strip the entry's port if it equals the target's port. Leave a bare IPv6 address unchanged, because its last group
-  // only looks like a port.
+  // Remove the port from the `no_proxy` entry if it equals the target's port. Skip this step for a bare IPv6 address,
+  // whose last group could be mistaken for a port.
   const pattern = withoutBrackets(isIP(entry) === 6 ? entry : entry.replace(new RegExp(`:${port}$`), ""));
   const host = withoutBrackets(target.hostname).replace(/\.$/, "");
   if (isIP(host) !== 0) return containsAddress(pattern, host);

@@ -6,8 +6,8 @@ export const realClock: Clock = { now: () => Date.now(), monotonic: () => perfor
 export const realRandom: Random = { bytes: takeBytes, fraction: () => Math.random() };
 
 /**
- * Random bytes are generated in bulk, because generating thousands of bytes takes as long as generating the 25 bytes of
- * one ID. The leader may need IDs for ten thousand new tasks at once.
+ * Random bytes are generated in bulk, because the leader may need IDs for ten thousand new tasks at once. Generating
+ * thousands of bytes takes no longer than generating the 25 bytes for one ID.
  */
 const poolBytes = 4096;
 let pool = randomBytes(poolBytes);

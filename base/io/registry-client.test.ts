@@ -29,7 +29,7 @@ test("falls back to HTTP only if an HTTP origin is configured", async () => {
   expect(await connect("opal", ["https", "http"]).resolveTag("latest", signal)).toBe(digest);
 });
 
-test("follows a redirect without sending the token to the other server", async () => {
+test("does not send the registry token when following a redirect to another server", async () => {
   const { digest } = registry.add(Buffer.from("layer"));
   expect(await text(await connect().openBlob(digest, signal))).toBe("layer");
   expect(registry.leakedHeaders).toEqual([]);

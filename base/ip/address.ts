@@ -17,8 +17,8 @@ export function isIpv4(text: string): boolean {
 export function isIpv6(text: string): boolean {
   if (text.length > limits.addressLengthMax) return false;
   const hex = toHexNotation(text);
-  // Reject two invalid forms that ipaddr.js accepts: a group with more than four digits, and a "::" in an address that
-  // already has eight groups.
+  // ipaddr.js accepts two invalid forms, so reject them here. The first is a group with more than four digits. The
+  // second is a "::" in an address that already has eight groups.
   const groups = hex.split(":").filter((group) => group !== "");
   if (groups.length > (hex.includes("::") ? 7 : 8) || !groups.every((group) => /^[\da-f]{1,4}$/i.test(group)))
     return false;

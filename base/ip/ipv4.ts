@@ -39,7 +39,7 @@ export function formatSubnet({ base, prefix }: Subnet): string {
 export function parseAddress(text: string): number {
   if (!isIpv4(text)) throw invalid(`"${text}" is not an IPv4 address such as 10.0.1.3`);
   let [highBytes, byte] = [0, 0];
-  // Use a plain loop for speed, because every change requires parsing the addresses of thousands of peers.
+  // This loop is written out for speed, because the addresses of thousands of peers are parsed on every change.
   for (let at = 0; at < text.length; at += 1) {
     const digit = text.charCodeAt(at) - 48;
     if (digit < 0) [highBytes, byte] = [highBytes * 256 + byte, 0];

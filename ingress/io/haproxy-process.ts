@@ -80,7 +80,8 @@ export class HaproxyProcess {
   /** Starts HAProxy, or reloads it without closing connections. Returns the new worker's PID once it accepts requests. */
   async startOrReload(): Promise<number> {
     const master = await this.waitUntilSettled();
-    // Record the workers from before the reload, because they may still respond on the runtime socket for a while.
+    // List the current workers before the reload, so that they are not mistaken for the new worker. They may keep
+    // responding on the runtime socket for a while.
     const previousWorkers = master === undefined ? [] : await this.#listWorkers();
     if (master === undefined) {
       const failure = await this.#run(["-W", "-D", "-p", this.#pidFile, "-S", `${this.#masterSocket},mode,600`]);

@@ -91,7 +91,7 @@ test("keeps WebSockets open and serves every request while changes to other rout
 test.each([
   ["without a reload", {}],
   ["across a reload", { isSticky: true }],
-])("reports a removed task as busy until its last request has finished, %s", async (_, change) => {
+])("reports a removed task as busy until its last request has finished (%s)", async (_, change) => {
   const { apply, get, proxy } = createProxy();
   const { task, arrived } = await startSlowTask();
   await apply([createRoute("shop.test", [task])]);
@@ -104,7 +104,7 @@ test.each([
   expect((await response).body).toBe("slow");
 });
 
-test("delays a request while the only replica restarts, but not when the service is scaled to zero", async () => {
+test("keeps a request waiting while the only replica restarts, but not when the service is scaled to zero", async () => {
   const { apply, get, proxy } = createProxy();
   await apply([createRoute("shop.test", [], { replicas: 1 }), createRoute("off.test", [])]);
   const response = get("http://shop.test/", { method: "POST" });
@@ -114,7 +114,7 @@ test("delays a request while the only replica restarts, but not when the service
   expect((await response).body).toBe("back /");
 });
 
-test("retries a failed request on another task, unless it is a POST request that was already sent", async () => {
+test("retries a failed request on another task, but never resends a POST request", async () => {
   const { apply, get } = createProxy();
   const methods = [];
   const crashing = await startTask("", (request) => {
@@ -257,7 +257,8 @@ test("keeps requests waiting when a crashed replica is removed from the route", 
   const healthy = await startTask("back");
   const crashed = { address: healthy.address, port: 2 };
   const responses = [];
-  // On a slow machine, stop early, because the proxy holds a request for only ten seconds.
+  // Limit the duration of the loop on a slow machine, because the proxy keeps a request waiting for at most ten
+  // seconds.
   const deadline = AbortSignal.timeout(3_000);
   for (let round = 0; round < 15 && !deadline.aborted; round += 1) {
     await apply([createRoute("shop.test", [crashed])]);

@@ -43,8 +43,8 @@ export class IngressProxy {
    */
   #rejectionReasons = new Map<string, string>();
   /**
-   * The counter totals of each route from before the last reload. A reload starts a new HAProxy worker, whose counters
-   * begin at zero.
+   * Each route's counter totals at the time of the last reload. They are saved here because a reload starts a new
+   * HAProxy worker, whose counters begin at zero.
    */
   #countersBeforeReload: ReadonlyMap<string, RouteCounters> = new Map();
   /**
@@ -84,7 +84,10 @@ export class IngressProxy {
     ];
   }
 
-  /** Returns true if HAProxy is still running with the applied state. Otherwise, call `apply` to repair it. */
+  /**
+   * Returns true if HAProxy is still running with the applied state. If the result is false, call `apply` to repair the
+   * proxy.
+   */
   async isHealthy(): Promise<boolean> {
     return (
       this.#appliedSnapshot !== undefined && (await this.#process.findWorker()) === this.#appliedSnapshot.workerPid

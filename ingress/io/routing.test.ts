@@ -29,7 +29,7 @@ test("routes by host, wildcard and the longest path prefix", async () => {
   for (const [url, body] of Object.entries(expected)) expect((await get(`http://${url}`)).body, url).toBe(body);
 });
 
-test("redirects HTTP to HTTPS and one host to another", async () => {
+test("redirects from HTTP to HTTPS, and from one host to another", async () => {
   const { apply, get, options } = createProxy();
   const certificates = [createCertificate("shop.test"), createCertificate("www.shop.test")];
   const routes = [

@@ -51,7 +51,7 @@ const eventClients = {
 };
 
 test.each(Object.keys(eventClients))(
-  "delivers each event without buffering over %s, even after a reload",
+  "streams events over %s without buffering them, even after a reload",
   async (version) => {
     const opened = Promise.withResolvers();
     const task = await startTask("", (_, response) => {

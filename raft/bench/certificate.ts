@@ -8,8 +8,9 @@ export interface Certificate {
 }
 
 /**
- * Returns the TLS server name (SNI) that the member `dialer` sends when it connects. SNI is unencrypted, so the link
- * proxy can use it to identify the caller. The benchmark's certificate is valid for every member's server name.
+ * Returns the TLS server name (SNI) that a member sends when it opens a connection. `dialer` names that member. SNI is
+ * unencrypted, so the link proxy can use it to identify the caller. The benchmark's certificate is valid for all of
+ * these server names.
  */
 export function getServerName(dialer: string): string {
   return `${dialer}.raft.bench`;

@@ -35,8 +35,8 @@ export async function measureWrites(bench: BenchContext): Promise<BenchResults> 
   for (const shape of listWorkloads(quick)) {
     if (shape.clients !== warmFor) await warmUp(bench, systems, shape.clients);
     warmFor = shape.clients;
-    // Also measure raft-ts without encryption, because etcd does not encrypt its log. Encryption matters most for
-    // single-client workloads. Of the multi-client workloads, only one is repeated without encryption.
+    // Also measure raft-ts without encryption, because etcd does not encrypt its log. This extra run covers the
+    // single-client workloads, where encryption matters most, and one multi-client workload.
     const isPlainShown = shape.clients === 1 || (shape.clients === 32 && shape.valueBytes === 256);
     const compared = systems.filter((system) => system !== plain || isPlainShown);
     const found = new Map<string, Measurement[]>(compared.map(({ name }) => [name, []]));
@@ -90,7 +90,8 @@ export async function measureInProcess(bench: BenchContext): Promise<BenchResult
 
 /**
  * Warms up each system. Node optimizes a function only after tens of thousands of calls, whereas etcd is compiled ahead
- * of time. The single-client workload has its own code paths, and takes longer to make enough calls.
+ * of time. The single-client workload needs a longer warm-up, because it uses different code paths and makes calls more
+ * slowly.
  */
 async function warmUp(bench: BenchContext, systems: readonly System[], clients: number): Promise<void> {
   const seconds = clients === 1 ? 45 : 10;

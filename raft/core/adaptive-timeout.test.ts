@@ -79,7 +79,7 @@ test("postpones the leader's quorum check for a limited time when responses are 
   expect(slow.core(1).soft.role).not.toBe("leader");
 });
 
-test("elects a new leader immediately when the process of a slow leader exits", () => {
+test("elects a new leader immediately when the leader process exits, even if timeouts were extended", () => {
   const net = createSlowCluster(8);
   for (const id of [2, 3]) net.core(id).suspectLeader(id - 2);
   net.tick(2, 1);

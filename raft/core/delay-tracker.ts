@@ -1,6 +1,6 @@
 /**
- * A recorded delay decays to zero over a period of (delay × this factor). For example, a delay of 1 tick has no effect
- * after 300 ticks.
+ * A recorded delay decays to zero over time. The decay takes this many times as long as the delay itself. For example,
+ * a delay of 1 tick has no effect after 300 ticks.
  */
 const decayFactor = 300;
 
@@ -9,7 +9,7 @@ const decayFactor = 300;
  * may have been a network outage. Works with any time unit.
  */
 export class DelayTracker {
-  /** The two longest delays at the time `#updatedAt`. The values do not include any decay after that time. */
+  /** The longest and second-longest delay as of `#updatedAt`. Decay since that time has not been subtracted. */
   #longestDelay = 0;
   #secondLongestDelay = 0;
   #updatedAt = 0;

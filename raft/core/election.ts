@@ -26,8 +26,8 @@ export function campaign(state: RaftState, kind: CampaignKind): void {
 }
 
 /**
- * Handles a TimeoutNow message from the leader by starting an election. If committed membership changes are not applied
- * yet, the election starts once they are.
+ * Starts an election in response to the leader's TimeoutNow message. The election is postponed until all committed
+ * membership changes have been applied.
  */
 export function handleTimeoutNow(state: RaftState): void {
   state.timeoutNowPending = hasUnappliedChange(state);
@@ -60,9 +60,10 @@ export function rejectVote(state: RaftState, request: VoteRequest): void {
 /**
  * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term.
  *
- * Without this step, a candidate might never learn that a member's removal is committed, and would keep waiting for
- * that member's vote. This can happen if a leader removes itself and crashes before announcing the commit. After a
- * restart, the old leader rejects all candidates because its log is longer, but it cannot be elected itself.
+ * Without this step, a candidate could wait forever for the vote of a removed member. For example, a leader removes
+ * itself, and crashes before announcing that the removal is committed. After a restart, it rejects all candidates
+ * because its log is longer, but it cannot be elected itself. Its rejections are then the only way for candidates to
+ * learn of the commit.
  */
 export function adoptCommitIndex(state: RaftState, { commit, commitTerm }: VoteReply): void {
   if (state.role !== "leader" && commitTerm > 0 && state.log.term(commit) === commitTerm) state.log.commitTo(commit);

@@ -62,8 +62,8 @@ function restore(state: RaftState, snapshot: SnapshotMark): boolean {
     becomeFollower(state, { term: state.term + 1, leader: nobody });
     return false;
   }
-  // The snapshot's configuration may not include this member, if the member joined after the snapshot was taken. Later
-  // log entries add the member.
+  // Accept the snapshot even if its configuration does not include this member. The member may have joined after the
+  // snapshot was taken, in which case later log entries add it.
   if (log.term(snapshot.index) === snapshot.term) {
     // The log already has these entries, so only the commit index needs to advance.
     log.commitTo(snapshot.index);

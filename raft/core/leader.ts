@@ -71,8 +71,8 @@ export function requestLeaseRead(state: RaftState, id: number): void {
 
 /**
  * Returns a read index for `member` without sending heartbeats. This works only if `member` and this leader together
- * form a quorum. A newer leader would have needed a vote from one of these two members, but both were still in this
- * term when `member` sent the request. No newer leader existed at that time, so this leader has every committed entry.
+ * form a quorum, because any newer leader would then need a vote from one of the two. Both were still in this term when
+ * `member` sent the request, so no newer leader existed at that time. This leader therefore has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
@@ -88,8 +88,8 @@ export function transferLeadership(state: RaftState, to: number): void {
   const progress = state.tracker.progress.get(to);
   if (progress === undefined || progress.learner || to === state.transferee) return;
   if (to === state.id) {
-    // If the target is the leader itself, cancel the pending transfer. The previous target may already have received
-    // TimeoutNow, and may still campaign.
+    // A transfer to the leader itself cancels the pending transfer. The target of the canceled transfer may still start
+    // an election, if it has already received TimeoutNow.
     state.transferee = nobody;
     return;
   }
@@ -123,9 +123,9 @@ export function reportSnapshot(state: RaftState, id: number, delivered: boolean)
 }
 
 /**
- * Completes the removal or demotion of the leader. The leader first waits for a successor that has all entries and has
- * learned that the removal is committed. Only then does the leader step down. If it stepped down earlier, the remaining
- * members might still need votes from removed members.
+ * Completes the removal or demotion of the leader. The leader steps down only when a successor has all entries and has
+ * learned that the removal is committed. If the leader stepped down earlier, the remaining members might still need
+ * votes from removed members.
  */
 export function completeRemoval(state: RaftState): void {
   const { incoming } = state.tracker.config;
@@ -167,8 +167,8 @@ function getQuorumContactTime({ id: self, now, tracker }: RaftState): number {
 }
 
 function checkQuorum(state: RaftState): void {
-  // A removed leader skips the quorum check and remains leader until a successor takes over. The removed leader may be
-  // the only member that has the latest entries.
+  // A leader that has been removed from the cluster skips the quorum check, because it may be the only member with the
+  // latest entries. It remains leader until a successor takes over.
   const hasLostQuorum = !state.isLeaving && !state.tracker.quorumActive();
   if (hasLostQuorum) becomeFollower(state, { term: state.term, leader: nobody });
   for (const [id, progress] of state.tracker.progress) {

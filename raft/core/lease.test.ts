@@ -90,7 +90,7 @@ test("revokes the lease for the rest of the term after sending TimeoutNow", () =
   expect(heartbeats(net)).toHaveLength(2);
 });
 
-test("makes a follower deny votes until the lease that it granted expires", () => {
+test("denies votes on a follower until the lease granted by that follower expires", () => {
   const net = createLedCluster();
   net.tick(1, 1);
   const follower = net.core(2);

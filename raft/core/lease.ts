@@ -3,10 +3,10 @@ const farFuture = Number.MAX_SAFE_INTEGER;
 const never = Number.MIN_SAFE_INTEGER;
 
 /**
- * The leader lease. When a member responds to a heartbeat, it promises not to vote for another candidate for one
- * election timeout. That promise starts when the member receives the heartbeat. The lease starts earlier, when the
- * leader sends the heartbeat, and is shorter than an election timeout. The lease therefore expires before the promises
- * do, so no other leader can exist during the lease. Times are in ticks of the leader's clock.
+ * The leader lease, during which no other leader can be elected. When a member responds to a heartbeat, it promises not
+ * to vote for another candidate for one election timeout after receiving that heartbeat. The lease starts earlier, when
+ * the leader sends the heartbeat, and is shorter than an election timeout. The lease therefore always expires before
+ * the promises do. Times are in ticks of the leader's clock.
  */
 export class Lease {
   /** The send time of each heartbeat round, oldest first. */
@@ -49,8 +49,8 @@ export class Lease {
   }
 
   /**
-   * The start time of the leader's own promise not to vote for another candidate. This promise never expires, because a
-   * leader always steps down before it votes for another member.
+   * The start time of the leader's own promise not to vote for another candidate. Unlike a follower's promise, it never
+   * expires, because a leader always steps down before voting for another member.
    */
   get ownPromiseAt(): number {
     return this.#isRevoked ? never : farFuture;

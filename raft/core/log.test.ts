@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test("does not mark entries as durable when only the entries that they replaced have been written", () => {
+test("does not mark replacement entries as durable when the write of the original entries completes", () => {
   const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);

@@ -29,7 +29,7 @@ export class Log {
   #maxApplyBytes = Number.POSITIVE_INFINITY;
   /**
    * While true, `takeApplicable` returns no entries. The flag is cleared once the caller has applied some of the
-   * entries that it already received.
+   * entries from earlier calls.
    */
   #applyPaused = false;
   committed: number;
@@ -154,8 +154,9 @@ export class Log {
   }
 
   /**
-   * Finds the last position where the two logs may still match: the highest index, up to `index`, whose term is at most
-   * `term`. This lets the caller skip whole terms. If the term at that position is unknown, the returned term is 0.
+   * Finds the last position at which this log may match a peer's log. That position is the highest index that is at
+   * most `index` and has a term of at most `term`. This lets the caller skip whole terms. If the term at that position
+   * is unknown, the returned term is 0.
    */
   findConflictByTerm(index: number, term: number): { readonly index: number; readonly term: number } {
     for (let at = index; at > 0; at -= 1) {
@@ -277,8 +278,8 @@ export class Log {
     this.#entries.length = index - this.#base.index - 1;
     this.#lastSavedIndex = Math.min(this.#lastSavedIndex, index - 1);
     this.#lastSavingIndex = Math.min(this.#lastSavingIndex, index - 1);
-    // A disk write that is already in progress still includes the truncated entries. That is harmless, because the
-    // replacement entries are written later and take precedence.
+    // Disk writes that are in progress still include the truncated entries. This is harmless, because the replacement
+    // entries are written later and override the truncated entries.
     for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, index - 1);
   }
 }

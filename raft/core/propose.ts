@@ -38,8 +38,8 @@ export function propose(state: RaftState, proposals: readonly Proposal[]): Propo
 }
 
 /**
- * Rejects a configuration change while an earlier change is pending. The new change must be validated against the
- * configuration that results from the earlier change.
+ * Validates a configuration change. The change is rejected while an earlier change is pending, because validation needs
+ * the configuration that the earlier change will produce.
  */
 function validateChange(state: RaftState, change: ConfigChange): ProposalResult | undefined {
   if (state.pendingChangeIndex > state.log.applied) {

@@ -242,7 +242,7 @@ test("allows only one pending membership change", () => {
   expect(net.core(4).config.voters).toEqual([1, 3, 4]);
 });
 
-test("sends its newer term to a stale leader when the member cannot campaign", () => {
+test("notifies a stale leader of the newer term if this member cannot campaign", () => {
   const withoutPreVote = { preVote: false, checkQuorum: false };
   const append = { kind: "heartbeat", from: 1, term: 2, commit: 1, read: 0 } as const;
   const responses = [2, 4].map((id) => {
@@ -282,7 +282,7 @@ test("requires both majorities of a joint configuration for commits and election
   expect(net.texts(1)).toEqual(["a"]);
 });
 
-test("uses a joint configuration to replace two voters, and leaves it automatically", () => {
+test("replaces two voters through a joint configuration, and exits the joint configuration automatically", () => {
   const net = new CoreNetwork([1, 2, 3, 4], threeVoters);
   net.elect(1);
   net.change(1, member("remove", 2), member("add-voter", 4));
@@ -332,7 +332,7 @@ test("sends a snapshot to a follower that needs compacted entries", () => {
   expect(net.texts(3)).toEqual(["d"]);
 });
 
-test("campaigns after the randomized timeout passed to tick", () => {
+test("starts an election after the randomized timeout that was passed to `tick`", () => {
   const core = createCore(1, threeVoters);
   for (let tick = 0; tick < 16; tick += 1) core.tick(17);
   expect(core.soft.role).toBe("follower");
@@ -385,7 +385,7 @@ test("limits the total size of entries that are being applied", () => {
   expect(core.ready().committed.map(({ index }) => index)).toEqual([3]);
 });
 
-test("includes the votes and acknowledgements that a member sends to itself in `Ready.promises`", () => {
+test("lists self-addressed votes and acknowledgements in `Ready.promises`", () => {
   const core = createCore(1, threeVoters, { preVote: false });
   core.campaign();
   const { messagesAfterSave, promises } = core.ready();

@@ -64,9 +64,11 @@ export class RaftCore {
   }
 
   /**
-   * Advances the logical clock by one tick. `randomizedTimeout` is a fresh random election timeout of at least
-   * `electionTicks`. It is only used if the election timer has just been reset. `now` is monotonic time in ticks, and
-   * must keep advancing even if ticks are dropped because the process stalled.
+   * Advances the logical clock by one tick.
+   *
+   * `randomizedTimeout` is a new random election timeout of at least `electionTicks`. It is used only if the election
+   * timer has just been reset. `now` is the monotonic time in ticks. It must include any ticks that were dropped while
+   * the process was stalled.
    */
   tick(randomizedTimeout: number, now = this.#state.now + 1): void {
     const state = this.#state;
@@ -113,9 +115,11 @@ export class RaftCore {
   }
 
   /**
-   * Requests a read index, identified by `id`. Returns false and does nothing if this member is not the leader. If the
-   * `lease` argument is given and the leader's lease is valid at `lease.now` (in ticks), the next Ready batch contains
-   * the result. Otherwise a quorum must confirm the read first.
+   * Requests a read index. `id` identifies the request. Returns false and does nothing if this member is not the
+   * leader.
+   *
+   * Normally, a quorum must confirm the read first. With the `lease` argument, that step is skipped if the leader's
+   * lease is valid at `lease.now` (in ticks). The next Ready batch then contains the result.
    */
   read(id: number, lease?: { readonly lease: true; readonly now: number }): boolean {
     const state = this.#state;
@@ -130,8 +134,8 @@ export class RaftCore {
   }
 
   /**
-   * Returns a read index for a request that `member` sent in `term`. This succeeds only if the request alone confirms
-   * that this member is still the leader. Otherwise the result is undefined, and the caller should use `read` instead.
+   * Returns a read index for a request that `member` sent in `term`, without contacting other members. This works only
+   * if the request itself proves that this member is still the leader. If the result is undefined, call `read` instead.
    */
   readIndexFor(member: number, term: number): number | undefined {
     return this.#state.role === "leader" ? readIndexFor(this.#state, member, term) : undefined;
@@ -155,8 +159,8 @@ export class RaftCore {
 
   /**
    * Call this when the leader's process is known to have exited. This member then starts or restarts a campaign within
-   * `ticks` + 1 ticks. The call is ignored when leases are enabled, because a leader that is in fact alive could still
-   * be serving reads under its lease.
+   * `ticks` + 1 ticks. The call is ignored when leases are enabled: if the report were wrong, the leader could still be
+   * serving reads under its lease.
    */
   suspectLeader(ticks: number): void {
     const state = this.#state;
@@ -284,7 +288,7 @@ export class RaftCore {
   }
 
   /**
-   * The current leader and role. This getter and the following getters may already show changes that `ready` has not
+   * The current leader and role. All getters from here on show the live state, including changes that `ready` has not
    * returned yet.
    */
   get soft(): SoftState {

@@ -50,8 +50,8 @@ export function sendAppend(
   const previousIndex = progress.next - 1;
   const previousTerm = state.log.term(previousIndex);
   if (previousTerm === undefined) return sendSnapshot(state, to, progress);
-  // When the in-flight window is full, send only empty appends. The responses to these appends show whether the
-  // in-flight messages were lost.
+  // When the in-flight window is full, send only appends without entries. The member's responses then reveal whether
+  // the earlier messages were lost.
   const isWindowFull = progress.state === "replicate" && progress.inflights.full;
   const { maxMessageBytes } = state.options;
   const entries = isWindowFull ? [] : state.log.slice(progress.next, state.log.lastIndex, maxMessageBytes);

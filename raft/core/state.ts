@@ -32,8 +32,8 @@ export interface RaftState {
   electionElapsed: number;
   heartbeatElapsed: number;
   /**
-   * Ticks since the last contact with the leader. Startup counts as a contact. Leases are not persisted, so the member
-   * must assume that it granted a lease just before the restart.
+   * The number of ticks since the last contact with the leader. The count also starts at 0 after a restart. Leases are
+   * not saved to disk, so the member must assume that it granted a lease just before it stopped.
    */
   promiseElapsed: number;
   /** The randomized election timeout in ticks. Undefined until the next tick supplies a fresh value. */
@@ -44,8 +44,9 @@ export interface RaftState {
   /** True on a leader that is no longer a voter. Such a leader steps down as soon as a successor has caught up. */
   isLeaving: boolean;
   /**
-   * Used only by a leader that has been removed from the cluster. A successor must acknowledge the heartbeat round with
-   * this number, which proves that it has the latest commit index. The value is 0 until a successor has all entries.
+   * The number of the heartbeat round that a successor must acknowledge before a removed leader steps down. The
+   * acknowledgement proves that the successor has the latest commit index. The value is 0 until a successor has all
+   * entries.
    */
   leaveMark: number;
   /** Set if this member received TimeoutNow but must first apply a committed configuration change. */
@@ -103,10 +104,10 @@ export function newState(options: CoreOptions, saved: SavedState): RaftState {
 }
 
 /**
- * Queues a message. Votes and append acknowledgements are not sent until the state that they report is durable.
+ * Queues a message. Votes and append acknowledgements are held back until the vote or the entries are on disk.
  * Otherwise a member could lose its vote in a crash, vote again in the same term, and elect a second leader.
  *
- * Vote requests are delayed too, because they depend on the candidate's own vote and log. Otherwise a candidate could
+ * Vote requests are held back too, because they depend on the candidate's own vote and log. Otherwise a candidate could
  * lose its vote and its newest entries in a crash, and campaign again in the same term. It could then win with a
  * shorter log, using the votes from its first attempt.
  */

@@ -54,7 +54,7 @@ test("elects a new leader immediately when the leader's process exits", () => {
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("follows the leader again after the leader was wrongly reported as exited", () => {
+test("resumes following the leader after a false report that the leader has exited", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).suspectLeader(3);

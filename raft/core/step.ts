@@ -83,12 +83,12 @@ function hasActiveLeader(state: RaftState): boolean {
 
 function handleStaleMessage(state: RaftState, message: Message): void {
   const { checkQuorum, preVote } = state.options;
-  // If checkQuorum and preVote are both off, an electable member does not need to notify the stale leader, because the
-  // member's next campaign announces the higher term.
+  // The stale leader must learn of the higher term. If checkQuorum and preVote are both off and this member is
+  // electable, its next campaign announces the term. In all other cases, the leader must be notified explicitly.
   const mustNotifyLeader = checkQuorum || preVote || !isPromotable(state);
   if (mustNotifyLeader && (message.kind === "append" || message.kind === "heartbeat")) {
     // Send the higher term to the stale leader, which may be the only reachable member. This member ignores messages
-    // from older terms. Unless the stale leader moves to the higher term, this member could never follow it again.
+    // from older terms, so it can follow that leader again only after the leader has adopted the higher term.
     notifyStaleLeader(state, message.from);
   } else if (message.kind === "pre-vote") {
     // Send the newer term to a stale candidate, or the cluster could wait for that candidate forever.

@@ -180,9 +180,9 @@ export interface Ready {
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadPoint[];
   /**
-   * All messages that must wait until this batch is saved, in order: `messagesAfterSave`, plus the votes and
-   * acknowledgements that this member sends to itself. The caller must not send messages from this list. Calling
-   * `saved` delivers the self-addressed messages.
+   * All messages that must wait until this batch is saved, in order. The list contains `messagesAfterSave`, and the
+   * votes and acknowledgements that this member sends to itself. Do not send messages from this list: send
+   * `messagesAfterSave` instead. The core delivers the self-addressed messages when `saved` is called.
    */
   readonly promises: readonly Message[];
 }
@@ -225,10 +225,11 @@ export interface CoreOptions {
    */
   readonly checkQuorum: boolean;
   /**
-   * The lease duration in ticks. After a quorum confirms its leadership, the leader serves reads locally for this long.
-   * 0 disables leases. This value plus the possible clock drift must be less than `electionTicks`. With leases, a
-   * member does not vote for another candidate for `electionTicks` after its last leader contact, or after its own
-   * startup.
+   * The lease duration in ticks, or 0 to disable leases. After a quorum has confirmed the leader, the leader serves
+   * reads locally for this long. The duration plus the possible clock drift must be less than `electionTicks`.
+   *
+   * With leases enabled, a member denies votes to other candidates for `electionTicks` after each contact with the
+   * leader, and also after it starts.
    */
   readonly leaseTicks: number;
   /**
@@ -243,8 +244,8 @@ export interface CoreOptions {
    */
   readonly checkChanges: boolean;
   /**
-   * If true, a Ready batch may list an entry as `committed` before that entry has been saved. Set this to true only if
-   * the caller always saves a batch before applying it.
+   * If true, a Ready batch may list an entry as `committed` before that entry has been saved. Enable this option only
+   * if the caller always saves a batch before applying it.
    */
   readonly applyUnsaved: boolean;
   /** Maximum size of the entries in one append. At least one entry is always sent, regardless of its size. */

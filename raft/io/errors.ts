@@ -152,9 +152,8 @@ export class DamagedError extends RaftError {
 }
 
 /**
- * The recovery advice in a DamagedError. The advice warns against restoring an older copy of the data directory. An
- * older copy lacks votes and entries that this member has already acknowledged, so starting from it could result in two
- * leaders.
+ * The recovery advice in a DamagedError. It warns against restoring an older copy of the data directory. Such a copy
+ * lacks votes and entries that this member has already acknowledged, which could lead to two leaders.
  */
 const recoveryAdvice =
   "Do not repair the file or replace it with an older copy. Remove this member from the cluster, empty its " +

@@ -39,7 +39,8 @@ export interface FileLayer {
 }
 
 /**
- * These functions use plain file descriptors, because a call on Node's promise-based FileHandle costs twice as much.
+ * These functions use plain file descriptors, because calls through Node's promise-based FileHandle are twice as
+ * expensive.
  */
 const fileSystemCalls = {
   open: promisify(open),

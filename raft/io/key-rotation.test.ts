@@ -79,7 +79,7 @@ test("completes a key rotation that a restart interrupted", async () => {
   expect(member.recorder.values).toEqual(values);
 });
 
-test('reads unencrypted files and encrypts them only if the allowed keys include "plain"', async () => {
+test("encrypts existing unencrypted files only if `olderKeys` allows reading them", async () => {
   await bootstrapMember({});
   expect(member.running.keysInUse()).toEqual([plain]);
   const values = [...member.recorder.values];

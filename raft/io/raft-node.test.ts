@@ -22,7 +22,7 @@ async function followers(): Promise<readonly TestMember[]> {
   return cluster.members.filter((member) => member !== leader && member.node !== undefined);
 }
 
-test("makes the only member of a cluster leader immediately, and applies its proposals", async () => {
+test("elects the sole member of a cluster immediately, and applies its proposals", async () => {
   const member = await cluster.bootstrap();
   const first = await member.running.propose(bytes("a"));
   const second = await member.running.propose(bytes("b"));
@@ -31,7 +31,7 @@ test("makes the only member of a cluster leader immediately, and applies its pro
   expect(await member.running.readIndex()).toBeGreaterThanOrEqual(second);
 });
 
-test("replicates entries to three members, and followers report the leader and the members", async () => {
+test("replicates entries to three members, and reports the leader and the member list on each follower", async () => {
   const members = await threeMembers();
   const leader = await cluster.leader();
   await Promise.all(Array.from({ length: 50 }, (_, at) => leader.running.propose(bytes(String(at)))));
@@ -286,7 +286,7 @@ test("ignores messages from an unauthorized peer", async () => {
   expect(first.running.status().members.find(({ id }) => id === untrusted.id)?.learner).toBe(true);
 });
 
-test("rejects a peer and notifies it of its removal when `authorize` reports the peer as removed", async () => {
+test("rejects a peer with a removal notice when `authorize` reports that the peer was removed", async () => {
   const members = await threeMembers();
   const [victim] = await followers();
   if (victim === undefined) throw new Error("two of three follow");

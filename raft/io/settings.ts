@@ -127,8 +127,8 @@ export function coreOptions(settings: Settings): CoreOptions {
 }
 
 /**
- * Returns the lease duration in ticks: 90% of the election timeout, minus two ticks. The 10% margin allows for clock
- * drift. The two ticks allow for a follower whose timer fires early, or that runs two ticks back to back.
+ * Returns the lease duration in ticks: 90% of the election timeout, minus two ticks. The 10% margin covers clock drift.
+ * The two-tick margin covers a follower whose timer fires early or runs two ticks in a row.
  */
 function leaseTicks(electionTicks: number): number {
   return Math.max(0, Math.floor(electionTicks * 0.9) - 2);

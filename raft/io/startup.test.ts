@@ -182,7 +182,7 @@ test.each([
   { label: "that conflicts with the log", log: [1, 1, 1, 1, 1, 1], index: 4, next: [2] },
   { label: "in an empty log", log: [], index: 4, next: [2] },
 ])(
-  "keeps the entries after a snapshot when a crash lost the snapshot marker in the log (snapshot $label)",
+  "keeps the entries after a snapshot whose log marker was lost in a crash (snapshot $label)",
   async ({ log, index, next }) => {
     const before = await start();
     await append(before.log, entries(1, log), 1);

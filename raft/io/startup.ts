@@ -69,8 +69,8 @@ export function combineLogAndSnapshot(
   const isSavedTermOutdated = hard.term < lastTerm;
   return {
     hard: {
-      // The saved term can be older than the term of the last snapshot or entry. This happens if the member crashed
-      // before it saved the hard state. In that case, the member cannot have voted in the newer term yet.
+      // If the member crashed before it saved the hard state, the last snapshot or entry may have a newer term than the
+      // saved term. Use the newer term and clear the vote, because the member cannot have voted in that term yet.
       term: isSavedTermOutdated ? lastTerm : hard.term,
       vote: isSavedTermOutdated ? 0 : hard.vote,
       commit: Math.min(Math.max(hard.commit, header.index), lastIndex),
@@ -84,9 +84,9 @@ export function combineLogAndSnapshot(
 }
 
 /**
- * Returns the snapshot's marker if it is missing from the log. The marker is missing if the member crashed after
- * publishing the snapshot but before writing the marker. Without the marker, entries after the snapshot would appear to
- * follow older entries, and the next startup would reject or drop them.
+ * Returns the marker for the snapshot if the log does not contain it yet. This happens if the member crashed between
+ * publishing the snapshot and writing the marker. The marker must be added. Otherwise, the entries after the snapshot
+ * would appear to follow older entries, and the next startup would reject or drop them.
  */
 export function findMissingSnapshotMark(
   recovered: Pick<ReplayedLog, "entries" | "mark">,

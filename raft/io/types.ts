@@ -85,8 +85,10 @@ export interface RaftOptions {
   /**
    * Forces a new cluster after a permanent loss of quorum. Start the surviving member with a new `id`, and list the IDs
    * of all previous members here, including the survivor's previous ID. The survivor becomes the only member and
-   * commits its whole log, including unacknowledged entries. Keep this option set while old members may still return,
-   * so that they are notified of their removal. Once `id` is a member, later restarts do not force another new cluster.
+   * commits its whole log, including unacknowledged entries.
+   *
+   * Keep this option set as long as old members might reconnect, so that they are notified of their removal. This is
+   * safe across restarts: no new cluster is forced if `id` is already a member.
    */
   readonly formerIds?: readonly number[];
   /** An empty state machine. The member restores it from disk. */
@@ -111,14 +113,14 @@ export interface RaftOptions {
   /** The heartbeat interval in ticks. Must be less than `electionTicks`. */
   readonly heartbeatTicks?: number;
   /**
-   * Lets `readIndex` use the leader's lease instead of contacting a quorum. A member grants leases only if it has this
-   * option enabled. It then does not vote for one election timeout after each contact with the leader, and after its
-   * own startup.
+   * Lets `readIndex` use the leader's lease instead of contacting a quorum. Only members with this option enabled grant
+   * leases. Such a member denies votes for one election timeout after each contact with the leader, and also after it
+   * starts.
    */
   readonly leaseReads?: boolean;
   /**
-   * A snapshot is taken after this many entries. A snapshot is also taken when the total size of the new entries
-   * reaches a threshold. That threshold is 64 MiB or the size of the last snapshot, whichever is larger.
+   * A snapshot is taken after this many entries. It is taken earlier if the total size of the new entries reaches 64
+   * MiB or the size of the last snapshot, whichever is larger.
    */
   readonly snapshotEntries?: number;
   /**
@@ -212,7 +214,10 @@ export interface CallOptions {
 
 /** The options of calls that wait for a new member. */
 export interface MembershipOptions extends CallOptions {
-  /** How long a new member may take to catch up before it is removed again, in milliseconds. The default is 60,000. */
+  /**
+   * The time in milliseconds that a new member has to catch up. If it takes longer, it is removed from the cluster. The
+   * default is 60,000.
+   */
   readonly catchUpMs?: number;
 }
 
@@ -230,9 +235,9 @@ export interface ReadOptions extends CallOptions {
    */
   readonly consistency?: "quorum" | "lease";
   /**
-   * Set this when a follower has requested the read. It holds the follower's ID and the term in which the follower sent
-   * the request. The request itself proves that the follower still accepts this leader, so a three-member cluster needs
-   * no further round trip. The leader may not have applied the returned index yet.
+   * Set this option when serving a read for a follower. Pass the follower's ID and the term in which it sent the
+   * request. The request proves that the follower still accepts this leader, which saves a round trip in a three-member
+   * cluster. With this option, the call may return an index that the leader has not applied yet.
    */
   readonly reader?: { readonly id: number; readonly term: number };
 }

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 
 /**
- * This port range is below the ephemeral port range. The kernel may assign ephemeral ports to outgoing connections and
- * to `listen(0)` at any time.
+ * Tests use ports below the ephemeral range, because the kernel may assign an ephemeral port to an outgoing connection
+ * or to `listen(0)` at any time.
  */
 const ports = { first: 20_000, end: 30_000 };
 const attemptsMax = 100;

@@ -16,7 +16,7 @@ let project: string;
 let modules: string;
 
 /**
- * Packs the package offline and installs it like npm. The package is installed in a directory from which imports cannot
+ * Packs the package offline and installs it as npm would. The installation directory is chosen so that imports cannot
  * resolve to the repository's sources.
  */
 beforeAll(async () => {

@@ -36,7 +36,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // Probe from the end of a delivered snapshot, or otherwise from the match index.
+    // If a snapshot was delivered, start probing after the snapshot. Otherwise start after the match index.
     const from = this.state === "snapshot" ? Math.max(this.match, this.pendingSnapshot) : this.match;
     this.#enter("probe");
     this.next = from + 1;
@@ -74,9 +74,8 @@ export class Progress {
   }
 
   /**
-   * Returns true if sending `commit` could advance the member's commit index. Two conditions must hold: `commit` is
-   * higher than the last commit index sent to the member, and the leader has already sent entries beyond that earlier
-   * commit index.
+   * Returns true if sending `commit` could advance the member's commit index. This requires that both `commit` and the
+   * last entry sent to the member are beyond `#sentCommit`, the commit index that was last sent.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
@@ -92,8 +91,8 @@ export class Progress {
   }
 
   /**
-   * Handles a rejected append. `rejected` is the index that preceded the entries of that append. Returns false if the
-   * rejection is stale.
+   * Handles a rejected append. `rejected` is the `previousIndex` of that append. Returns false if the rejection is
+   * stale.
    */
   retreatTo(rejected: number, hint: number): boolean {
     if (this.state === "replicate") {

@@ -231,9 +231,9 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Updates whether this member is electable. Called when free disk space changes or this member is removed. A member
-   * with a full disk is not electable, because as leader it would block all commits. A removed member is not electable
-   * either, because members that have not seen the removal could still elect it.
+   * Updates whether this member may become leader. Called when free disk space changes or this member is removed. A
+   * member with a full disk must not become leader, because it would block all commits. A removed member must not
+   * campaign either, because it could win the votes of members that have not seen the removal.
    */
   updateElectability(): void {
     const { full } = this.#disk;
@@ -271,7 +271,7 @@ export class Driver implements RaftNode {
 
   /**
    * Returns true if the member `id` was removed from the cluster while it was offline. Called when that member requests
-   * votes. Only a leader can answer, and a quorum must confirm its leadership first, because a stale leader could
+   * votes. Only a leader returns true, and only after a quorum has confirmed its leadership. A stale leader could
    * mistake a newly added member for a removed member.
    */
   async isRemovedMember(id: number): Promise<boolean> {

@@ -17,7 +17,7 @@ function collectReactions(states: readonly (readonly [leader: number, role: Role
   });
 }
 
-test("reacts when the leader exits, but not when another member exits", () => {
+test("triggers an early election when the leader exits, but not when another member exits", () => {
   expect(collectReactions([[2, "follower"]])).toEqual(["waits"]);
   expect(collectReactions([[0, "follower"]])).toEqual(["waits"]);
   expect(collectReactions([[1, "leader"]])).toEqual(["waits"]);

@@ -1,7 +1,7 @@
 /**
- * Schedules the driver's next iteration. Each iteration costs a write, an fdatasync and a message per follower,
- * regardless of batch size. Under load, the driver therefore runs once per event loop iteration and batches all input.
- * With at most one pending proposal there is nothing to batch, so the driver runs in a microtask for lower latency.
+ * Schedules the driver's next iteration. Each iteration has a fixed cost: a write, an fdatasync and one message per
+ * follower. Under load, the driver therefore batches all input and runs once per event loop iteration. If at most one
+ * proposal is pending, there is nothing to batch, so the driver runs in a microtask to reduce latency.
  */
 export class IterationScheduler {
   readonly #runIteration: () => void;

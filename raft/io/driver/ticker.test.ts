@@ -37,7 +37,7 @@ test("ticks at a steady rate, individually or in batches", () => {
   expect([single.times.length, triple.times.length]).toEqual([6, 6]);
 });
 
-test("catches up on at most one missed tick", () => {
+test("runs at most one missed tick after the event loop was blocked", () => {
   const { times, ticker } = recordTicks(1);
   advanceTime(99);
   now += 120; // Simulate a blocked event loop.

@@ -9,8 +9,8 @@ export interface TickerOptions {
 }
 
 /**
- * Calls `tick` at a steady rate. If the event loop was blocked, most missed ticks are dropped. Running all missed ticks
- * would trigger an election, although messages from a healthy leader may be waiting to be read.
+ * Calls `tick` at a steady rate. If the event loop was blocked, most of the missed ticks are dropped. Running them all
+ * would trigger an election before this member has read the waiting messages, even if the leader is healthy.
  */
 export class Ticker {
   readonly #options: TickerOptions;

@@ -148,7 +148,7 @@ test("keeps writing to the current segment when the next segment cannot be preal
   const appender = new Appender(log);
   await eventually(() => created === 2, "the second segment to be created");
   isFailing = true;
-  // These entries go into the second segment, because the third segment cannot be created.
+  // The third segment cannot be created, so these entries are written to the second segment.
   await appender.appended(1, 12);
   await eventually(() => refused > 0, "a failed write");
   await appender.appended(13, 14);

@@ -189,8 +189,8 @@ test.each(variants)("detects or tolerates every single-bit flip ($name)", (varia
   console.info(`bit flips, ${variant.name}: ${JSON.stringify(Object.fromEntries(counts))}`);
   expect(wrong).toEqual([]);
   expect(counts.get("refused")).toBeGreaterThan(5_000);
-  // Corruption can be mistaken for a torn write only in the last write. When the log becomes idle, it adds a frame that
-  // proves that the last write was durable. After that, corruption in the last write is detected too.
+  // Corruption in the last write can be mistaken for a torn write, unless the log became idle afterwards. An idle log
+  // appends a frame that proves that the last write was durable. Corruption in earlier writes is always detected.
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const lastIsUnproven = inLastFile > 0 && !variant.idleAtEnd;
   expect([...losses]).toEqual(lastIsUnproven ? [contentAfter(log, variant, inLastFile - 1)] : []);

@@ -35,9 +35,11 @@ export interface QueuedSave extends Save {
 }
 
 /**
- * Controls when queued data is written to disk. "after-sending" waits for the next event loop iteration, so that queued
- * messages reach the kernel before the write blocks the loop. "with-next" is for data that no caller is waiting for.
- * Such data is included in the next write, or is written after an idle timeout.
+ * Controls when queued data is written to disk.
+ *
+ * "after-sending" delays the write until the next event loop iteration, so that outgoing messages reach the kernel
+ * before the write blocks the event loop. "with-next" delays the data until the next write or an idle timeout. Use
+ * "with-next" only when no caller is waiting for the data.
  */
 export type WriteTiming = "now" | "after-sending" | "with-next";
 
@@ -169,7 +171,8 @@ export class DiskLog {
       file = this.#segments.findRemovable(index)
     ) {
       await files.unlink(join(directory, file.name));
-      // Sync after each removal. Otherwise a crash could persist only a later removal and leave a gap in the log.
+      // Sync the directory after each removal. Otherwise, after a crash, a later segment could be gone while an earlier
+      // segment still exists, which would leave a gap in the log.
       await files.syncDirectory(directory);
       this.#segments.removeOldest();
     }

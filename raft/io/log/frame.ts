@@ -23,8 +23,8 @@ export interface Frame {
   readonly index: number;
   readonly term: number;
   /**
-   * The offset up to which the file was durable when this frame was written. Invalid data before this offset is
-   * corruption, not a torn write.
+   * The offset up to which the file was durable when this frame was written. Invalid data before this offset cannot
+   * come from a torn write, so it indicates corruption.
    */
   readonly synced: number;
   readonly payload: Buffer;
@@ -115,7 +115,9 @@ export function decodeFileHeader(
   return { kind: "fileContext", fileContext };
 }
 
-/** A position between two frames. It consists of the running checksum and the number of frames up to that position. */
+/**
+ * A position between two frames. `chain` is the running checksum of all preceding frames, and `count` is their number.
+ */
 export interface FramePosition {
   readonly chain: number;
   readonly count: number;
@@ -300,8 +302,8 @@ function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
 }
 
 /**
- * Computes a frame's checksum, seeded with the file's salt. Because of the salt, the check fails for a frame from
- * another file, and for payload bytes that happen to look like a frame.
+ * Computes a frame's checksum, seeded with the file's salt. The salt prevents false matches: a frame copied from
+ * another file fails the check, and so do payload bytes that happen to look like a frame.
  */
 function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   const head = crc32(frame.subarray(0, 12), crc32(salt));

@@ -26,8 +26,8 @@ export async function recoverLog(options: RecoverOptions): Promise<ReplayedLog> 
       throw new DiskError(`reading ${file}`, error);
     });
     const cut = replay.take({ file, sequence: Number(name.slice(4, 14)), bytes, last });
-    // Reuse the buffer only if no entry was retained, because retained entries point into it. Keeping the buffer in
-    // memory for a short time is cheaper than copying each entry.
+    // Retained entries point into this buffer, so reuse it only if there are none. Keeping the buffer in memory for a
+    // short time is cheaper than copying each entry out of it.
     reusableBuffer = replay.isBufferInUse ? Buffer.alloc(0) : bytes;
     if (cut !== undefined) await truncateSegment(cut, file, options);
   }

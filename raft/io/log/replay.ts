@@ -76,8 +76,8 @@ export class LogReplay {
     if (previous !== undefined && sequence !== previous.sequence + 1) {
       throw createDamagedError(file, 0, `the previous segment ${segmentName(previous.sequence + 1)} is missing`);
     }
-    // The newest segment can be removed if its first frame is incomplete. No data is lost: either the frame only
-    // repeats the previous segment's hard state, or the log is brand new.
+    // The newest segment can be removed if its first frame is incomplete. This loses no data, because the first frame
+    // only repeats the previous segment's hard state. If this is the very first segment, the log is still empty.
     const isRemovable = last && (previous !== undefined || sequence === 1);
     if (isRemovable && bytes.length < fileHeaderBytes) return { offset: 0, reason: "the file ends inside its header" };
     const fileContext = this.#readHeader(read);

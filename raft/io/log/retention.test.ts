@@ -43,8 +43,8 @@ test.each([
 });
 
 /**
- * Use a large payload, so that the missing entries do not fit into one append. Otherwise that append could stay queued,
- * and deliver all entries when the follower reconnects.
+ * Use a large payload, so that the follower's missing entries do not fit into one append. A single append could stay in
+ * the send queue, and bring the follower up to date as soon as it reconnects.
  */
 const large = Buffer.alloc(100_000, "x");
 

@@ -18,7 +18,8 @@ export interface RetentionInput {
 
 /**
  * Returns the index up to which the log can be compacted. Up to `keepBytes` of entries are kept for members that are
- * slow but reachable. If a member is further behind, no entries are kept for it, because sending a snapshot is cheaper.
+ * slow but reachable. A member that needs more than that receives a snapshot instead, which is cheaper, so no entries
+ * are kept for it.
  */
 export function getCompactionIndex(input: RetentionInput): number {
   const { snapshotIndex, keepEntries, keepBytes, matches } = input;
@@ -39,8 +40,8 @@ export function getCompactionIndex(input: RetentionInput): number {
 const keptBytesMax = 32 * 1024 * 1024;
 
 /**
- * Searches backward from the snapshot index, and returns the lowest index at which the entries still fit into `bytes`.
- * The result is never below `lowest`.
+ * Searches backward from the snapshot index, and adds up the entry sizes. Returns the index of the first entry that no
+ * longer fits into `bytes`. The search stops at `lowest` or at the start of the log.
  */
 function findLowestIndexWithin(
   { snapshotIndex, entries }: RetentionInput,

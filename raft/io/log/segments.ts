@@ -8,8 +8,8 @@ export interface SegmentFile {
 /** The log segments, oldest first. The newest segment is the one being written. */
 export class Segments {
   /**
-   * The segment files. `maxIndex` is the highest valid entry index in a segment or in any earlier segment, so it never
-   * decreases from one segment to the next.
+   * The segment files. For each segment, `maxIndex` is the highest valid entry index in that segment and all earlier
+   * segments. The values therefore never decrease along the list.
    */
   readonly #list: (SegmentFile & { maxIndex: number })[] = [];
 

@@ -30,9 +30,8 @@ export interface MembershipDriver {
 }
 
 /**
- * A learner is promoted when two conditions hold: it is at most this many entries behind, and it has every entry that
- * existed when it started catching up. The second condition is needed because even a few large entries can take minutes
- * on a slow link.
+ * A learner is promoted once it is at most this many entries behind the leader. It must also have every entry that
+ * existed when it started catching up, because even a few large entries can take minutes to send over a slow link.
  */
 const maxPromotionLag = 64;
 const defaultCatchUpMs = 60_000;

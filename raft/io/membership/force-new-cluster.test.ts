@@ -42,14 +42,14 @@ test.each([10_000, 2])(
     await newMember.start();
     await node.addMember({ id: newMember.id, address: newMember.address });
     await eventually(() => newMember.recorder.values.length === 4, "the new member to catch up");
-    // The new member finds the old members' addresses in its log and connects to them. It must not conclude from their
-    // responses that it was removed.
+    // The new member finds the old members' addresses in its log and connects to them. Their responses must not make
+    // the new member conclude that it was removed.
     await node.transferLeadership(newMember.id);
     await newMember.running.propose(bytes("e"));
   },
 );
 
-test("keeps members that joined the new cluster when the survivor restarts with the same `formerIds`", async () => {
+test("does not remove newly added members when the survivor restarts with the same `formerIds`", async () => {
   const [survivor] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
@@ -64,7 +64,7 @@ test("keeps members that joined the new cluster when the survivor restarts with 
   expect(again.status().members.map(({ id }) => id)).toEqual([newMember.id, newId]);
 });
 
-test("notifies members of the old cluster that they were removed when they reconnect", async () => {
+test("sends a removal notice to members of the old cluster when they reconnect", async () => {
   const [survivor, ...lost] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });

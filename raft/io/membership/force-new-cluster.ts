@@ -10,9 +10,9 @@ export interface SurvivingMember {
 }
 
 /**
- * Returns the log records that turn the surviving member into a single-member cluster. The records are a hard state
- * that commits the survivor's whole log, and entries that remove all other members. Returns undefined if the survivor's
- * new ID is already a member, or if `formerIds` matches no member.
+ * Returns the log records that turn the surviving member into a single-member cluster. A hard state commits the
+ * survivor's whole log, and additional entries remove all other members. Returns undefined if the survivor's new ID is
+ * already in the configuration, or if none of the `formerIds` is.
  */
 export function planForceNewCluster(
   saved: SavedState,

@@ -44,8 +44,8 @@ test("replaces two of three members in one step and notifies the removed members
     [4, false],
     [5, false],
   ]);
-  // Members 4 and 5 join as learners, one at a time. Then members 2 and 3 are removed in a single step, so no
-  // configuration contains member 2 without member 3, or the reverse.
+  // Members 4 and 5 join as learners, one at a time. Members 2 and 3 are then removed in a single step, so every
+  // configuration contains either both of them or neither.
   expect([...new Set(seen)]).toEqual(["1,2,3,4", "1,2,3,4,5", "1,4,5"]);
   expect([...addresses].sort()).toEqual(cluster.members.map(({ address }) => address).sort());
   await eventually(() => removed.length === 2, "both members to be notified of their removal");

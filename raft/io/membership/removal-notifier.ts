@@ -36,8 +36,8 @@ export class RemovalNotifier {
   }
 
   /**
-   * Adds a listener. The listener is called even if the removal was already reported, because a restarted member may
-   * detect its removal before any listener is added.
+   * Adds a listener. If this member has already been removed, the listener is still called. This matters because a
+   * restarted member may detect its removal before any listener is added.
    */
   listen(listener: () => void): () => void {
     if (this.#isNotified) queueMicrotask(listener);

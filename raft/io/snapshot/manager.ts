@@ -182,8 +182,8 @@ export class SnapshotManager {
   #isSnapshotDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
-    // The threshold grows with the snapshot size. With a fixed threshold, snapshots would become larger but not less
-    // frequent, so the average snapshot cost per write would keep rising.
+    // The threshold grows with the snapshot size, so that larger snapshots are taken less often. With a fixed
+    // threshold, the average snapshot cost per write would keep rising as the state grows.
     const exceedsSizeThreshold =
       applier.bytesSinceSnapshot >= Math.max(snapshotThresholdBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((exceedsSizeThreshold || this.#isCorrupt) && index > last);

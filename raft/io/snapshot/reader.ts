@@ -94,9 +94,9 @@ export class SnapshotReader {
   }
 
   /**
-   * Returns a frame reader that starts at the offset `at`. In the middle of the file, the running checksum of the
-   * earlier frames is unknown. The reader therefore trusts the checksum stored in the first frame that it reads, and
-   * verifies all later frames against that checksum.
+   * Returns a frame reader that starts at the offset `at`. A reader that starts in the middle of the file cannot
+   * compute the running checksum of the earlier frames. It therefore trusts the checksum stored in the frame at `at`,
+   * and verifies all later frames against that checksum.
    */
   async #createReaderAt(pieces: number, at: number): Promise<FrameReader> {
     const { fileContext, path } = this.#openSnapshot;

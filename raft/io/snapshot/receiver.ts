@@ -114,9 +114,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Aborts the active transfer so that a new transfer can start. A transfer from the leader of a later term is never
-   * aborted. Aborting is safe, because a new transfer means that the previous transfer has failed, even if this member
-   * has not detected the failure yet.
+   * Aborts the active transfer so that a new transfer can start, unless the active transfer belongs to a later term.
+   * Aborting is safe: a new transfer implies that the previous transfer has failed, even if this member has not
+   * detected the failure yet.
    */
   async #preemptActiveTransfer(term: number): Promise<void> {
     for (let active = this.#activeTransfer; active !== undefined; active = this.#activeTransfer) {

@@ -92,7 +92,7 @@ export class Snapshots {
     // compacted, so data would be lost if the new snapshot were corrupt.
     await verifySnapshot(this.store, snapshotFile, { source, signal: this.#stopping });
     const index = this.current?.header.index ?? 0;
-    // A snapshot may replace another snapshot with the same index only if it uses a different encryption key.
+    // Discard the new snapshot if the current snapshot is newer, or has the same index and the same encryption key.
     if (index > header.index || (index === header.index && this.current?.keyName === snapshotFile.keyName)) {
       await removeFile(this.store, snapshotFile.path);
       return undefined;

@@ -244,7 +244,7 @@ test.each([
   { label: "in its snapshot header", at: 110, kept: 0 },
   { label: "in its first chunk", at: 2_000, kept: 0 },
   { label: "in its fifth chunk", at: 4 * snapshotChunkBytes + 5_000, kept: 4 },
-])("resends the data after a bit flips in the partial file ($label)", async ({ at, kept }) => {
+])("resends the corrupt data when the partial file has a flipped bit $label", async ({ at, kept }) => {
   const content = randomBytes(10 * mebibyte);
   const { snapshot, path } = await createPartialSnapshot(content);
   const file = await open(path, "r+");

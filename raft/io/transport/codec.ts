@@ -153,8 +153,8 @@ export function toBuffer(bytes: Uint8Array): Buffer {
 }
 
 /**
- * Converts a decoded 64-bit field to a number. If the `long` package is installed, protobufjs decodes an absent field
- * as a Long object with the value 0, although the declared type is a number.
+ * Converts a decoded 64-bit field to a number. The field is declared as a number, but may hold a Long object.
+ * protobufjs returns a Long with the value 0 for an absent field if the `long` package is installed.
  */
 export function toNumber(value: number | null | undefined): number {
   return typeof value === "number" ? value : Number(value ?? 0);

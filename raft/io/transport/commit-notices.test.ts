@@ -42,7 +42,7 @@ test("replaces a delayed empty append with an append that has entries", () => {
   expect(sent).toEqual([append(3, 7)]);
 });
 
-test("delays an empty append for the full period, regardless of earlier empty appends", () => {
+test("restarts the delay for an empty append that follows an append with entries", () => {
   notices.tryDelay(append(2, 7));
   vi.advanceTimersByTime(4);
   notices.tryDelay(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]));

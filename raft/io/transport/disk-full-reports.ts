@@ -4,8 +4,8 @@ export class DiskFullReports {
   readonly #reportTtlMs: number;
 
   /**
-   * A report expires after `validMs`. Followers do not send messages to each other while they have a leader, so without
-   * expiry a follower might keep an outdated report forever.
+   * A report expires after `validMs`. Without expiry, a follower could keep an outdated report from another follower
+   * forever, because followers do not exchange messages while they have a leader.
    */
   constructor(validMs: number) {
     this.#reportTtlMs = validMs;

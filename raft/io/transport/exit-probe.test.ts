@@ -77,7 +77,7 @@ test("elects a new leader immediately when the leader's process exits", async ()
   await waitForNewLeader(others);
 });
 
-test("elects a new leader immediately when the leader stops but its process keeps running", async () => {
+test("elects a new leader immediately when the leader shuts down its Raft node without exiting the process", async () => {
   const { leader, others } = await threeMembers();
   await leader.stop();
   await waitForNewLeader(others);

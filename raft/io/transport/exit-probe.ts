@@ -2,9 +2,9 @@ import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 /**
- * The delays before each probe of the peer's port. A single probe is not enough, for two reasons. First, a dying
+ * The delays before each probe of the peer's port. The port is probed repeatedly for two reasons. First, a dying
  * process closes its sockets one by one, so the port may still accept connections after the stream has broken. Second,
- * the peer's last messages may be read after its exit was reported, which makes the peer appear alive again.
+ * this member may read the peer's last messages after the exit was reported, which makes the peer appear alive again.
  */
 const probeDelaysMs = [0, 20, 100, 300, 1_000] as const;
 /**

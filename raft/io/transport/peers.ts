@@ -44,8 +44,8 @@ export class Peers {
   /** Updates the addresses from the configuration. Links to removed members are flushed and closed. */
   setMembers(members: ReadonlyMap<number, string>): void {
     for (const [id, address] of this.#members) {
-      // Keep the addresses of removed members. A leader that has removed itself still needs responses from this member
-      // to transfer leadership.
+      // Keep the address of a removed member. If that member is the leader, it cannot transfer leadership unless this
+      // member still responds to it.
       if (!members.has(id) && !this.#addressHints.has(id)) this.#addressHints.set(id, address);
     }
     for (const [id, address] of members) {

@@ -31,8 +31,8 @@ export class ProbeFilter {
   }
 
   /**
-   * Called when all appends have been flushed. Blocks retransmissions for at least as long as the flush took, because a
-   * retransmission would take just as long.
+   * Called when all appends have been flushed. Retransmissions are then blocked for at least the duration of that
+   * flush, because sending the data again would take just as long.
    */
   markWritten(now: number): void {
     const last = this.#lastProbe;

@@ -80,9 +80,8 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
   if (!Number.isSafeInteger(from) || from < 1)
     throw new CallRejectedError(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
-  // If this cluster was created by forcing a new cluster, send the "removed" response only to members of the old
-  // cluster. A member that joined later also connects to the old IDs while it replays the log, but that member has not
-  // been removed.
+  // After a new cluster has been forced, respond with "removed" only if the caller belonged to the old cluster. Members
+  // that joined later also call the old IDs while they replay the log, and must not be told that they were removed.
   const isFromOldCluster = formerIds.includes(to) && formerIds.includes(from);
   if (to !== id && !isFromOldCluster) {
     throw new CallRejectedError(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);

@@ -116,7 +116,7 @@ test("uses a renewed certificate for the next connection without a restart", asy
   await eventually(() => cluster.members[1]?.recorder.values.length !== 0, "the entry at the renewed member");
 });
 
-test("rejects a member whose certificate is from another CA, and the cluster keeps working", async () => {
+test("keeps the cluster working while it rejects a member with a certificate from another CA", async () => {
   const [leader, , third] = await threeMembers();
   await leader?.running.propose(bytes("before"));
   await third?.stop();

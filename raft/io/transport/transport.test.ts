@@ -184,7 +184,7 @@ test("keeps retrying when the wrong member responds at a peer's address", async 
   ]);
 });
 
-test("sends removal notices only to members of the old cluster after a new cluster is forced", async () => {
+test("notifies old members of their removal after a new cluster is forced, but not members that joined later", async () => {
   const { address } = await listener(2, [1, 9]);
   createLink(9, address);
   await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");

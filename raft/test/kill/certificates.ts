@@ -15,8 +15,8 @@ export async function createCa(directory: string): Promise<void> {
 }
 
 /**
- * Issues a member's certificate. The common name identifies the member when it acts as a client. The DNS name matches
- * every server name that peers use for the member (see `callName`).
+ * Issues a member's certificate. When the member acts as a client, the common name identifies it. When it acts as a
+ * server, the DNS name matches all server names that peers use for it (see `callName`).
  */
 export async function issueCertificate(directory: string, id: number): Promise<void> {
   const authority = ["-CA", join(directory, "ca.pem"), "-CAkey", join(directory, "ca.key")];

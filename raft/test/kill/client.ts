@@ -56,8 +56,8 @@ export class Client {
   }
 
   /**
-   * Every fourth client is read-only. A read-only client keeps using a leader that may have been replaced, while the
-   * writing clients move to the new leader. This tests that a stale leader does not serve reads.
+   * Every fourth client is read-only. After a leader change, these clients keep reading from the old leader, while the
+   * writing clients move to the new leader. This checks that the old leader serves no stale reads.
    */
   get #readsOnly(): boolean {
     return this.#options.id % 4 === 0;

@@ -101,9 +101,9 @@ export class ProcessCluster {
   }
 
   /**
-   * Waits until there is a leader and all members have the same state and membership. A quorum read is done first.
-   * Without that read, all members could agree on an outdated state, because a new leader may not have committed an
-   * entry in its term yet.
+   * Waits until there is a leader and all members have the same state and membership. This method starts with a quorum
+   * read, which waits until a new leader has committed an entry in its term. Before that point, all members could agree
+   * on an outdated state.
    */
   async waitForConvergence(): Promise<Dump> {
     const read = { kind: "read", key: "", consistency: "quorum" } as const;
@@ -146,8 +146,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Marks a member as removed. Its process keeps running until `terminateRemoved` is called, because a real operator
-   * might leave a removed member running too.
+   * Marks a member as removed. Its process keeps running until `terminateRemoved` is called, which simulates an
+   * operator who does not stop a removed member.
    */
   #markRemoved(member: MemberProcess): void {
     this.#members = this.#members.filter((other) => other !== member);

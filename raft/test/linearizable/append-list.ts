@@ -4,10 +4,10 @@ import { formatOperation, getEndTime, type Operation, quote } from "./operation.
  * Checks an append-only list with distinct items. Returns a description of the violation, or undefined if the history
  * is linearizable.
  *
- * Only one order of operations is possible. The read with the longest result determines the order of the appends in
- * that result. The length of every other read's result determines the position of that read among the appends. An
- * append that is in no result comes last, or never happened if its outcome is unknown. The order is invalid if and only
- * if some operation A finished before an operation B started, but A is placed after B.
+ * Only one order of operations is possible. The longest read result gives the order of the appends. Each other read is
+ * placed among the appends according to the length of its result. Appends that no read has seen come last, or are
+ * ignored if their outcome is unknown. The order is invalid if and only if it places an operation A after an operation
+ * B, although A finished before B started.
  */
 export function checkAppendList(operations: readonly Operation[]): string | undefined {
   const appends = new Map<string, Operation>();
@@ -52,8 +52,8 @@ function checkOrder(steps: readonly Step[]): string | undefined {
     (left, right) => left.step - right.step || getEndTime(right.operation) - getEndTime(left.operation),
   );
   /**
-   * The operations with the latest call time so far. `latestBefore` considers only earlier steps, and `latest` also
-   * considers the current step.
+   * Track the operation that started last. `latestBefore` covers only the earlier steps, and `latest` also covers the
+   * current step.
    */
   let latestBefore: Step | undefined;
   let latest: Step | undefined;

@@ -9,8 +9,8 @@ export type HistoryCheckResult =
   | { readonly kind: "undecided"; readonly key: string; readonly reason: string };
 
 /**
- * Checks whether a history is linearizable. That requires an order of the operations that explains every read. In that
- * order, A must precede B whenever A finished before B started.
+ * Checks whether a history is linearizable. It is linearizable if the operations can be ordered so that every read
+ * returns the correct value, and A precedes B whenever A finished before B started.
  *
  * Each key is checked separately. For a register or append-only list with distinct values, the check is exact and takes
  * near-linear time. Other keys need a search, which stops after `maxStates` configurations.

@@ -37,8 +37,8 @@ interface Group {
 }
 
 /**
- * The time interval of a group (a write and the reads that saw its value), between the group's earliest return and its
- * latest call. If the return comes first, the register must have held this value throughout the interval.
+ * A zone is the interval between the earliest return and the latest call in a group. A group is a write and the reads
+ * that saw its value. If the return comes before the call, the register must have held the value throughout the zone.
  */
 interface Zone {
   readonly value: string;
@@ -74,8 +74,8 @@ function findConflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined
     if (before !== undefined && zone.firstEnd < before.lastBegin) return [before, zone];
   }
   for (const zone of zones.filter((item) => !isLong(item))) {
-    // A zone is "long" if its earliest return precedes its latest call. Long zones do not overlap, so only one long
-    // zone can contain the current zone: the last long zone that starts before it.
+    // Find the long zone that could contain this zone. A zone is "long" if its earliest return precedes its latest
+    // call. Long zones do not overlap, so the only candidate is the last long zone that starts before this zone.
     const around = lastStartingBefore(long, zone.lastBegin);
     if (around !== undefined && zone.firstEnd < around.lastBegin) return [around, zone];
   }

@@ -14,7 +14,8 @@ const seedsMax = 60;
 
 const examined = soakSize({ sample: mutants.filter((_, index) => index % 15 === 0), full: mutants });
 /**
- * The number of seeds to run against the unmodified sources. No failure stops this run early, so it uses every seed.
+ * The number of seeds to run against the unmodified sources. All of these seeds run, because there is no bug that would
+ * end the run early.
  */
 const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 

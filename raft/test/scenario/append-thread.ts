@@ -13,8 +13,8 @@ export interface AppendWork {
 
 /**
  * Simulates etcd's asynchronous append thread. It reports completed disk writes according to etcd's rules, which are
- * stricter than our core requires. A write is not reported if it is from an older term, or if its last entry was
- * replaced. The report for a later write then covers both writes.
+ * stricter than the raft-ts core requires. The thread skips the report for a write that is from an older term, or whose
+ * last entry has been replaced. The report for a later write then covers the skipped write too.
  */
 export class AppendThread {
   readonly #core: RaftCore;

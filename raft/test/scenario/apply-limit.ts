@@ -2,8 +2,8 @@ import { totalEntryBytes } from "../../core/entry.ts";
 import type { ConfigChange, Entry, Ready } from "../../core/types.ts";
 
 /**
- * Emulates etcd's size limit on entries that are waiting to be applied. etcd computes entry sizes differently from our
- * core. Each time the core reads the option, this class converts etcd's limit to the equivalent limit for the core.
+ * Emulates etcd's size limit on entries that are waiting to be applied. etcd and the raft-ts core compute entry sizes
+ * differently. This class therefore converts etcd's limit to an equivalent limit each time the core reads the option.
  */
 export class ApplyLimit {
   readonly #bytesMax: number;

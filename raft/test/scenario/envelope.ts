@@ -1,8 +1,8 @@
 import type { Entry, Message, Proposal, SnapshotMark } from "../../core/types.ts";
 
 /**
- * A message in flight. It is either a message from a core, a proposal or transfer request that a follower forwards, or
- * a response from the member's own append or apply thread.
+ * A message in flight. There are three kinds: a message from a core, a proposal or transfer request forwarded by a
+ * follower, and a response from the member's own append or apply thread.
  */
 export type Envelope =
   | CoreEnvelope
@@ -12,9 +12,9 @@ export type Envelope =
   | { readonly kind: "applied"; readonly to: number; readonly entries: readonly Entry[] };
 
 /**
- * A message from a RaftCore. The `saves` field holds the sequence number of a Ready batch, which is marked as saved
- * when the message is delivered. The field is set only if the member sends the message to itself, and no other response
- * marks that batch as saved.
+ * A message from a RaftCore. If `saves` is set, delivering the message marks the Ready batch with that sequence number
+ * as saved. `saves` is set only on a message that a member sends to itself, and only if no other response marks the
+ * batch as saved.
  */
 interface CoreEnvelope {
   readonly kind: "message";

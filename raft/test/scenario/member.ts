@@ -63,8 +63,8 @@ export class Member {
     const { role } = this.#core.soft;
     const result = call(this.#core);
     const after = this.#core.soft.role;
-    // Keep the election timeout that the scenario has set when a pre-vote starts, because a pre-vote does not change
-    // the term.
+    // Clear the scenario's election timeout when the term or role changes. Starting a pre-vote is an exception, because
+    // a pre-vote does not change the term.
     if (term !== this.#core.hard.term || (role !== after && after !== "pre-candidate"))
       this.#randomizedTimeout = undefined;
     return result;
@@ -82,10 +82,7 @@ export class Member {
     }
   }
 
-  /**
-   * Returns this member's time in ticks. `late` is the number of additional ticks that have elapsed but that the member
-   * has not processed yet.
-   */
+  /** Returns this member's time in ticks. `late` adds ticks that have elapsed but have not been processed yet. */
   now(late: number): number {
     return this.#ticks + late;
   }

@@ -75,8 +75,8 @@ function isComment(line: string): boolean {
 }
 
 /**
- * Parses the expected output that follows a `----` line. `dashes` is the index of that line. The output normally ends
- * at a blank line. If the output starts with a second `----` line, it ends at two consecutive `----` lines instead.
+ * Parses the expected output after the `----` line at index `dashes`. The output normally ends at a blank line. If a
+ * second `----` line follows immediately, the output instead ends at the next pair of `----` lines.
  */
 function expectedAfter(lines: readonly string[], dashes: number): { expected: readonly string[]; end: number } {
   const first = dashes + 1;

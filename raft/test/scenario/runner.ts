@@ -49,8 +49,8 @@ function runCommand(cluster: ScenarioCluster, command: Command): readonly string
 }
 
 /**
- * Returns the message of any error, including an invariant violation in the core. Violations are reported like other
- * errors, because an earlier output difference often explains them.
+ * Returns the message of any error, including an invariant violation in the core. A violation is reported together with
+ * the output differences, because an earlier difference often explains it.
  */
 function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

@@ -87,7 +87,8 @@ export class Disk {
   failPower(random: Random): boolean {
     this.failures += 1;
     const restoredCount = random.below(this.removed.length + 1);
-    // Removals become durable oldest first, so a power failure undoes the newest removals.
+    // Bring back the most recently removed files. Removals become durable oldest first, so a power failure can undo
+    // only the newest removals.
     this.files = [...this.removed.slice(this.removed.length - restoredCount), ...this.files];
     this.removed = [];
     // Directory entries also become durable in order, so losing a file loses all files created after it.
@@ -106,8 +107,8 @@ export class Disk {
 }
 
 /**
- * Simulates a power failure for one file. All, none, a prefix or random sectors of the unsynced bytes survive. Returns
- * true if the write was torn.
+ * Simulates a power failure for one file. The unsynced bytes either survive completely, are lost completely, or survive
+ * in part (a prefix or random sectors). Returns true if the write was torn.
  */
 function tear(file: LogFile, random: Random): boolean {
   const { synced, written } = file;

@@ -228,8 +228,8 @@ function createMixedProfile(random: Random): FaultProfile {
 }
 
 /**
- * Returns the longest safe lease in ticks: the election timeout, minus the clock drift, minus two ticks. The two ticks
- * are a margin for a follower that runs two ticks back to back.
+ * Returns the longest safe lease duration in ticks. This is the election timeout, reduced by the clock drift and by a
+ * margin of two ticks. The margin covers a follower that runs two ticks in a row.
  */
 function getMaxLeaseTicks(drift: number): number {
   return Math.floor(((electionTicks - 2) * (1 - drift)) / (1 + drift));

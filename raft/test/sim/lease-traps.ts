@@ -53,8 +53,7 @@ export class LeaseTraps {
 
   /**
    * Disconnects one voter from the leader until that voter's election timeout has passed. Then isolates the leader and
-   * restarts the remaining voters. After the restart, these voters have no record of their recent contact with the
-   * leader.
+   * restarts the other voters, so that they lose the record of their recent contact with the leader.
    */
   #restartVoters(leader: Member, successor: Member, otherMembers: readonly Member[]): void {
     const { random } = this.#context;

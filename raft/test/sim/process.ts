@@ -392,9 +392,9 @@ export class Process {
 
 /**
  * Returns the core options for a member. After all faults are repaired, pre-vote and check-quorum are always enabled,
- * because the cluster might not converge otherwise. Without these options, a member ignores a stale leader, and
- * announces its higher term only by campaigning. If the member's vote requests reach only non-members, it may ignore
- * the leader forever. That is safe, but the member never catches up.
+ * because the cluster might not converge without them. A member would ignore a stale leader, and would announce its
+ * higher term only in its vote requests. If these requests reached only non-members, the member could ignore the leader
+ * forever. That would be safe, but the member would never catch up.
  */
 function coreOptions(id: number, { profile, faultsEnabled }: SimContext): CoreOptions {
   const forceElectionGuards = !faultsEnabled && lacksElectionGuards(profile);

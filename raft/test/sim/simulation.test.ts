@@ -8,8 +8,8 @@ import { Summary } from "./summary.ts";
 const seedsPerTest = 50;
 const seeds = soakSize({ sample: 50, full: 500 });
 /**
- * The fraction of `minimumCounts` that this run must reach. A small run only has to reach half of its proportional
- * share, because counts vary more when there are few seeds.
+ * The fraction of `minimumCounts` that this run must reach. A small run uses 10% of the seeds but must reach only 5% of
+ * the counts, because counts vary more with few seeds.
  */
 const share = soakSize({ sample: 0.05, full: 1 });
 const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({

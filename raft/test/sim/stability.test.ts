@@ -119,7 +119,7 @@ const cases: readonly Case[] = [
 ];
 
 test.each(cases)(
-  "holds the expected number of elections ($label: $elections)",
+  "runs the expected number of elections ($label: $elections)",
   ({ members, seeds, profile, script, elections }) => {
     const merged = { ...createQuietProfile(members), ...profile };
     const options: SimOptions = { profile: merged, ...(script === undefined ? {} : { script }) };

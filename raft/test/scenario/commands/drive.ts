@@ -60,8 +60,8 @@ function deliver(cluster: ScenarioCluster, selection: Selection, mode = { revers
   for (const envelope of mode.reverse ? taken.toReversed() : taken) {
     const [head = "", ...rest] = describeEnvelope(envelope);
     cluster.output.print(`${selection.drop === true ? "dropped: " : ""}${head}`, ...rest);
-    // Do not look up the receiver when dropping a message. The lookup throws if the member does not exist yet, and
-    // messages to such a member can still be dropped.
+    // When dropping a message, do not look up the receiver. Scenarios may drop messages to a member that does not exist
+    // yet, and the lookup would throw.
     const response = selection.drop === true ? undefined : cluster.member(selection.to).receive(envelope);
     if (response !== undefined) cluster.output.print(response);
   }

@@ -88,7 +88,8 @@ export class Checks {
     );
     const leads = core.soft.role === "leader";
     const elected = leads && !(seen.leads && seen.term === term);
-    // A leader may commit its own removal and step down in a single call.
+    // Include a member that was leader before this call, because a leader may commit its own removal and step down in a
+    // single call.
     const led = leads || (seen.leads && seen.term === term);
     seen.term = term;
     seen.leads = leads;
@@ -124,8 +125,7 @@ export class Checks {
     if (first === undefined) return;
     const { core, id } = process;
     this.logs.checkAppend(id, entries, core.termAt(first.index - 1));
-    // An index may already be committed when this member appends an entry there. In that case, the new entry must be
-    // the committed entry.
+    // If this member appends an entry at an index that is already committed, the entry must be the committed entry.
     for (const { index, term } of entries) {
       const committed = index <= core.hard.commit ? this.commits.termAt(index) : undefined;
       checkInvariant(

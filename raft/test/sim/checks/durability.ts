@@ -58,7 +58,8 @@ export class DurabilityCheck {
       from,
       () => `${from} responds in term ${term}, but its disk has term ${disk.term}`,
     );
-    // A later leader may have overwritten the entry in the same write, which makes this acknowledgement irrelevant.
+    // Skip the check if the disk already has a later term. The leader of that term may have overwritten the entry in
+    // the same write, which makes this acknowledgement irrelevant.
     if (disk.term > term) return;
     const kept = durable.termAt(index);
     checkInvariant(

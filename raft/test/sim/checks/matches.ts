@@ -2,8 +2,8 @@ import { checkInvariant } from "../invariant.ts";
 import type { Process } from "../process.ts";
 
 /**
- * Checks that a member has every entry on disk up to the match index that the leader recorded for it. Members that have
- * moved to a later term are exempt.
+ * Checks the leader's match indexes: each member must have all entries up to its match index on disk. Members that have
+ * moved to a later term are not checked.
  */
 export class MatchCheck {
   readonly #onDisk: (id: number, index: number, term: number) => boolean;
