@@ -62,7 +62,7 @@ test.each([
   ["a component fails to start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
 ])("reports the startup error to clients when %s", expectStartupError);
 
-test.runIf(process.getuid?.() === 0)("reports to clients that a required command is missing on the host", async () => {
+test.runIf(process.getuid?.() === 0)("sends clients an error when a required command is missing on the host", async () => {
   const programs = mkdtempSync(join(directory, "programs-"));
   for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
     symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
@@ -91,7 +91,7 @@ async function expectStartupError(
 async function holdSocket(path: string, environment: Readonly<Record<string, string>> = {}) {
   const server = createServer().listen(`${path}.first`);
   await once(server, "listening");
-  renameSync(`${path}.first`, path); // Node.js deletes the socket's original path when it closes the socket.
+  renameSync(`${path}.first`, path); // Move the socket so that it survives `close`, which deletes the original path.
   // Node.js has no public API for a socket's file descriptor.
   const { fd } = (server as unknown as { readonly _handle: { readonly fd: number } })._handle;
   const flags = ["--state-dir", directory, "--engine-socket", join(directory, "none")];

@@ -15,8 +15,8 @@ export class ActivatedSocket {
   }
 
   /**
-   * Returns the next socket. Each socket is returned only once, because two servers cannot share a socket. As in the
-   * unit file, the full API socket comes first and the read-only socket second. Returns undefined if no socket is left
+   * Returns the next socket. Each socket is returned only once, because two servers cannot share a socket. The order
+   * matches the unit file: first the full API socket, then the read-only socket. Returns undefined if no socket is left
    * or socket activation is not in use.
    */
   take(): { readonly fd: number } | undefined {

@@ -55,7 +55,7 @@ async function waitForEngine(engine: DockerEngine): Promise<void> {
       return await engine.ping();
     } catch (error) {
       if (timeout.aborted) throw error;
-      await wait(retryDelayMs, timeout).catch(() => undefined); // Ignore the timeout here. After the timeout, the loop sends one last ping, which throws the engine's error if it fails.
+      await wait(retryDelayMs, timeout).catch(() => undefined); // Ignore the timeout error, so that the loop sends one last ping. If that ping fails, it throws the engine's own error.
     }
   }
 }

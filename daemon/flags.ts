@@ -193,8 +193,8 @@ function readArguments(argv: readonly string[]): Readonly<Record<string, Value>>
   } as const;
   const options = Object.fromEntries(allFlags.map(({ name }) => [name, { type: "string" } as const]));
   const host = { type: "string", short: "H", multiple: true } as const;
-  // Boolean flags are declared as string flags, because Docker users also write --tlsverify=true. A string flag needs a
-  // value, so append "=true" to each boolean flag that is given without a value.
+  // Boolean flags are declared as string flags, so that the Docker-style --tlsverify=true is accepted. Because a string
+  // flag requires a value, turn a bare --tlsverify into --tlsverify=true, and likewise for the other boolean flags.
   const args = argv.map((argument) =>
     argument === "--tlsverify" || argument === "--dashboard" ? `${argument}=true` : argument,
   );

@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
 import { createIdleMemoryCheck } from "./idle-memory.ts";
 
-/** Returns the action taken at each check, given the process's load and memory size in megabytes. */
+/**
+ * Runs a series of memory checks, and returns the actions taken in each check. Each word in `checks` gives the
+ * process's load and its memory size in megabytes.
+ */
 function actions(checks: string): string {
   let [state, done] = ["", [] as string[]];
   const check = createIdleMemoryCheck({

@@ -13,7 +13,7 @@ export interface MemoryControl {
 
 const checkIntervalMs = 15_000;
 /**
- * The number of checks for which V8's memory saver mode stays on. This must give V8's memory reducer time to run. The
+ * V8's memory saver mode stays on for this many checks, which must be long enough for V8's memory reducer to run. The
  * reducer decides every eight seconds whether to run, and then performs two garbage collections.
  */
 const memorySaverCheckCount = 2;
@@ -26,10 +26,10 @@ const maxIdleLoad = 0.05;
 const maxGrowthRatio = 1.05;
 
 /**
- * Returns a periodic check that releases memory once the process is idle. V8's memory reducer normally runs in an idle
- * process, but heartbeats keep V8 from ever considering skeind idle. The check therefore enables V8's memory saver
- * mode, which also lets the reducer run. The mode is enabled only temporarily, because it would slow down a busy
- * leader. Forcing a garbage collection instead would pause the process.
+ * Returns a periodic check that releases memory once the process is idle. V8 normally does this with its memory
+ * reducer, but because of heartbeats, V8 never considers skeind idle. The check therefore enables V8's memory saver
+ * mode, which makes the reducer run anyway. The mode is enabled only temporarily, because it would slow down a busy
+ * leader. The check does not force a garbage collection, because that would pause the process.
  */
 export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let bytesAfterLastRelease = 0;

@@ -78,7 +78,7 @@ test("reports a clear error when the metrics port is in use", async () => {
   );
 });
 
-test("does not keep the event loop monitoring timer running between scrapes", async () => {
+test("stops the event loop monitoring timer between scrapes", async () => {
   const monitor = vi.spyOn(hooks, "monitorEventLoopDelay");
   cleanups.push(async () => monitor.mockRestore());
   const scrape = await scraper(new FakeNode());

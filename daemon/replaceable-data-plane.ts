@@ -8,8 +8,8 @@ import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overl
 import { getAddressBehindNat } from "../overlay-net/io/host/links.ts";
 
 /**
- * A data plane that is torn down and replaced when the node leaves a swarm. A replacement is necessary, because Docker
- * Engine needs the network driver even when the node is not in a swarm.
+ * A data plane that is torn down and replaced when the node leaves a swarm. The data plane cannot simply be stopped,
+ * because it provides the network driver, which Docker Engine needs even outside a swarm.
  */
 export class ReplaceableDataPlane {
   readonly #options: DataPlaneOptions;

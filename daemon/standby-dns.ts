@@ -10,7 +10,7 @@ import { StateStore } from "../worker/io/state/store.ts";
 import type { Settings } from "./flags.ts";
 
 /**
- * The time that a new skeind process has to restore the data plane. After this time, the managers would mark the node
+ * How long a new skeind process may take to restore the data plane. If it took longer, the managers would mark the node
  * as down.
  */
 const startupTimeoutMs = 15_000;

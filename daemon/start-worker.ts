@@ -78,7 +78,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       connectChannel: context.connectChannel,
       describe: async () => {
         const identity = context.identity();
-        const tls = await readTlsDescription(identity.root); // Await the TLS details before building the description, because the node's key may change while they are being parsed.
+        const tls = await readTlsDescription(identity.root); // Parse the TLS details first, and build the description afterwards, because the node's key may change during the `await`.
         return { ...(await describe(identity)), tls };
       },
       onAssignments: (assignments) => {
@@ -108,8 +108,8 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
 }
 
 /**
- * Returns a function for use while the manager is locked and waiting for its unlock key. The function keeps networking
- * and DNS working for this node's containers.
+ * Returns a function that keeps networking and DNS working for this node's containers while the manager is waiting for
+ * its unlock key.
  */
 export function createContainerKeeper(
   options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "proxy" | "clock" | "log">,

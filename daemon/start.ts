@@ -49,8 +49,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   };
   const isInSwarm = (await readIdentity(stateDir)) !== undefined;
   const hostCheck = checkHost(log, isInSwarm);
-  // Wait for the host check only if the node is not in a swarm. On a node that is in a swarm, the check only logs
-  // problems. Waiting would also delay the network driver, which the engine may already need.
+  // Wait for the host check only if the node is not in a swarm. In a swarm, the check only logs problems, and waiting
+  // for it would delay the network driver, which the engine may already need.
   if (!isInSwarm) await hostCheck;
   const dataplane = new ReplaceableDataPlane({
     stateDir: getStatePaths(stateDir).network,
@@ -105,8 +105,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const extraSockets = getExtraSocketPaths(settings);
   const tcp = settings.hosts.filter((host) => host.kind === "tcp");
   if (tcp.length > 0) {
-    // Start the remote API before taking the local socket from systemd. If the remote API fails to start, the error can
-    // then still be reported on the local socket. Import the module lazily, because few nodes need it.
+    // Start the remote API before taking the local socket from systemd, so that the local socket is still available for
+    // reporting a startup error. The module is imported lazily, because few nodes need it.
     const { serveRemoteApi } = await import("../node/api/remote-server.ts");
     await serveRemoteApi({
       ...sharedOptions,

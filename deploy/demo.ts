@@ -115,8 +115,8 @@ async function fetchProgress(manager: HostPlan): Promise<readonly ServiceProgres
 }
 
 /**
- * Returns the task states. The caller treats any state change as progress, because a task can stay in each state for a
- * long time on a slow host.
+ * Returns the task states. The caller treats any state change as progress, because tasks can take a long time to start
+ * on a slow host.
  */
 async function fetchTaskStates(manager: HostPlan): Promise<string> {
   // The cast follows Docker's API schema.

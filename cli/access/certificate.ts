@@ -16,8 +16,8 @@ interface Validity {
 }
 
 /**
- * Generates a key and a self-signed certificate. No CA signature is needed, because managers trust the key itself. For
- * the same reason, the validity dates are only informational.
+ * Generates a key and a self-signed certificate. Managers trust the public key directly, so the certificate needs no CA
+ * signature, and its validity dates are only informational.
  */
 export function createClientCertificate(name: string, { notBefore, notAfter }: Validity): ClientCertificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });

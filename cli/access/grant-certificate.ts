@@ -47,8 +47,8 @@ export async function grantWithContextOnStdout(context: Context, request: GrantR
 
 /**
  * Generates a certificate, saves it with `write`, and then submits the grant to the managers. The files are written
- * first, so that the user's previous grant still works if writing fails. `write` must return a function that undoes the
- * write.
+ * first, so that the user's previous grant still works if writing fails. `write` must return a function that removes
+ * what it wrote.
  */
 async function grantWithCertificateFiles(
   context: Context,

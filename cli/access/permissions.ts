@@ -76,8 +76,8 @@ function parseLifetime(text: string): number {
 const maxLifetimeNanos = 36_500 * 24 * 3_600e9;
 
 /**
- * Describes the permissions as a phrase that follows a user name, such as "has the role deploy in stack shop until
- * 2027-03-23 07:00 UTC".
+ * Describes the permissions in a phrase that can be appended to a user name. Example: "has the role deploy in stack
+ * shop until 2027-03-23 07:00 UTC".
  */
 export function formatPermissions({ Role, Stacks = [], Privileged, ExpiresAt }: Omit<Whoami, "Name">): string {
   const scope = Stacks.length === 0 ? "" : ` in ${Stacks.length === 1 ? "stack" : "stacks"} ${Stacks.join(", ")}`;

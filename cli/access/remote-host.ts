@@ -3,7 +3,7 @@ import type { Api } from "../api/client.ts";
 import { CliError } from "../error.ts";
 import { compareNatural } from "../text/strings.ts";
 
-/** The label in which a node advertises its remote API addresses, separated by commas. */
+/** The node label that holds a comma-separated list of the node's remote API addresses. */
 const apiLabel = "skein.api";
 
 /** Returns the managers' remote API addresses (tcp://host:port), preferred address first. Throws if there are none. */

@@ -3,9 +3,9 @@ import { noticeOrganization } from "../../base/certificate-notice.ts";
 const handshakeTimeoutMs = 5_000;
 
 /**
- * Returns the reason why a node has no trusted certificate. Such a node presents a placeholder certificate, and puts
- * the reason in the issuer name. Returns undefined for any other certificate. This function cannot verify the
- * connection, so it sends no credentials or requests.
+ * Returns the reason why a node has no trusted certificate. In that case, the node presents a placeholder certificate
+ * with the reason in its issuer name. Returns undefined if the node presents any other certificate. The connection
+ * cannot be verified, so this function sends no credentials or requests over it.
  */
 export function readCertificateNotice({
   host,

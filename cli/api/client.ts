@@ -30,8 +30,8 @@ interface SendOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
   /**
-   * The error from an earlier attempt at this request. The daemon may have applied that attempt. If the daemon does not
-   * support idempotency keys, the client reports this error instead of resending the request.
+   * The error from an earlier attempt that the daemon may already have applied. If the daemon does not support
+   * idempotency keys, resending the request is unsafe, so the client reports this error instead.
    */
   readonly unknownOutcome?: UnavailableError;
 }
@@ -135,8 +135,8 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
         if (!(error instanceof UnavailableError)) throw error;
         const isSafeToRetry =
           !isWriteRequest || error.isUnapplied || (idempotentOptions !== options && supportsIdempotencyKeys);
-        // Wait and retry only if the managers have already responded during this command, or if they may already be
-        // applying the change.
+        // Wait and retry in only two cases: the managers have responded earlier in this command, or this is a write
+        // request that may have been applied.
         shouldWait ||= hasResponded || (isWriteRequest && !error.isUnapplied);
         if (!isSafeToRetry || !shouldWait) throw error;
         if (isWriteRequest && !error.isUnapplied) {
@@ -175,16 +175,16 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
 }
 
 /**
- * Whether the managers handle the request. Returns false if the local node handles it, such as a request to join a
- * swarm.
+ * Whether the request is handled by the managers. Some requests, such as joining a swarm, are handled by the local node
+ * instead.
  */
 function isManagerRequest(path: string): boolean {
   return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
 }
 
 /**
- * If several hosts are configured, rejects requests that change the connected node itself. A failover could send such a
- * request to the wrong node.
+ * Rejects requests that modify the node that receives them, if several hosts are configured. After a failover, such a
+ * request could reach the wrong node.
  */
 function requireSingleHost(hosts: readonly SshAddress[], method: string, path: string): void {
   const changesConnectedNode = /^\/(?:swarm\/(?:init|join|leave|unlock)|skein\/v1\/(?:restore|reconnect))$/.test(path);
@@ -220,8 +220,8 @@ async function negotiateCapabilities(endpoint: Endpoint): Promise<DaemonCapabili
 }
 
 /**
- * Converts an error response to an error. A 503 response is temporary if it has a Retry-After header. Older managers do
- * not send that header, so a response with their "no leader" message is also treated as temporary.
+ * Converts an error response to a CliError. A 503 response is treated as temporary if it has a Retry-After header or
+ * the "no leader" message. The message is checked because older manager versions do not send the header.
  */
 export async function toResponseError(response: IncomingMessage): Promise<CliError> {
   const status = response.statusCode ?? 0;
@@ -295,7 +295,7 @@ const agents = new WeakMap<Endpoint, Agent>();
 function getConnectionOptions(endpoint: Endpoint): Pick<RequestOptions, "agent" | "createConnection" | "protocol"> {
   if (endpoint.kind === "ssh") return { agent: endpoint.transport.agent };
   const { connect, isIP } = process.getBuiltinModule("node:net");
-  // Bypass the HTTP agent. Its lookup of the TLS server name would take as long as the request itself.
+  // Bypass the HTTP agent, because the agent looks up the TLS server name, which takes as long as the request itself.
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return { createConnection: () => connect(endpoint) };
   const { host, port, tls } = endpoint;
   const protocol = "https:";

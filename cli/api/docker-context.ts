@@ -32,8 +32,8 @@ export function readContextEndpoint(
   const metadata = parseMetadata(text, name);
   const { Host: host = "", SkipTLSVerify: isUnverified } = metadata.Endpoints?.docker ?? {};
   const managers = metadata.Metadata?.[managersKey];
-  // Use the list of managers only if it contains the context's host. Otherwise, `docker context update` has changed the
-  // host, and the list may describe a different cluster.
+  // Use the stored list of managers only if it contains the context's host. If the host is missing from the list,
+  // `docker context update` has changed the host, and the list may describe a different cluster.
   if (host.startsWith("ssh://") && Array.isArray(managers) && managers.includes(host))
     return { host, otherHosts: managers.map(String).filter((other) => other !== host) };
   if (isUnverified === true)

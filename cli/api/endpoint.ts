@@ -77,8 +77,8 @@ export function chooseEndpoint(
 
 /**
  * Returns the context to use when there is no --context flag. Only TCP and SSH contexts are used, because a Unix socket
- * usually belongs to a Docker Engine, such as Docker Desktop. On a swarm node, this function ignores the context
- * selected with `docker context use`. Otherwise, scripts on the node could accidentally manage a different swarm.
+ * usually belongs to a Docker Engine, such as Docker Desktop. On a swarm node, the context selected with `docker
+ * context use` is ignored, so that scripts on the node cannot accidentally manage a different swarm.
  */
 function findImplicitContext(environment: Environment, isNode: () => boolean): string {
   const configuredHost = environment["DOCKER_CONTEXT"] ?? "";

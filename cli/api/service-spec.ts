@@ -2,10 +2,11 @@ import type { Labels } from "../../model/cluster/meta.ts";
 import type * as stored from "../../model/service/spec.ts";
 
 /*
- * Service spec types for requests. They differ from the stored types in two ways. Enum fields accept any string,
- * because the managers validate them. Fields are optional if the managers supply a default value.
+ * Service spec types for requests. They differ from the stored types in two ways:
+ * - Enum fields accept any string, because the managers validate the values.
+ * - Fields are optional if the managers supply a default value.
  *
- * An update copies the existing spec, so it preserves unknown fields.
+ * An update request is a copy of the existing spec, so fields that these types do not declare are preserved.
  */
 
 /** Fields for which the managers supply a default value. */

@@ -81,7 +81,7 @@ async function restoreService(
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
   if (values["dry-run"] === true) return 0;
   if (needsConfirmation && !(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
-  // Name the exact backup and node in the request, so that the restore matches the plan that the user has seen.
+  // Specify the backup ID and the node in the request, so that the restore matches the plan that was shown to the user.
   const confirmedRequest = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
   const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);
   const exitCode = await waitForRuns(context, Runs, values);

@@ -97,7 +97,7 @@ export function toRunRequest(values: {
   };
 }
 
-/** Starts the backups. Prints the warnings in the response, unless they are already in `shown`. */
+/** Starts the backups, and prints each warning from the response that is not already in `shown`. */
 export async function startRuns(
   context: Context,
   service: string,

@@ -55,8 +55,9 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
 type StoredImages = readonly ImageSummary[] | ApiError;
 
 /**
- * Lists the images in the cluster's image store. If the daemon has no image store, returns the error instead. That
- * error may be a 403 instead of a 404, because older versions deny unknown routes to users with the deploy role.
+ * Lists the images in the cluster's image store. If the daemon has no image store, returns the daemon's error instead.
+ * The status can be 403 as well as 404, because older versions respond with 403 when a user with the deploy role
+ * requests an unknown route.
  */
 async function listStoredImages({ api }: Context, stack: string): Promise<StoredImages> {
   try {
@@ -68,9 +69,9 @@ async function listStoredImages({ api }: Context, stack: string): Promise<Stored
 }
 
 /**
- * Decides whether to build an image. Compose files are often copied to a server without the source code. If an image
- * cannot be built but the compose file names it, the image is therefore deployed without a build. Records an error if
- * no image is available.
+ * Decides whether to build an image. If the image cannot be built but the compose file gives it a name, it is deployed
+ * without a build. This is allowed because compose files are often copied to a server without the source code. Records
+ * an error if no image is available.
  */
 function shouldBuild(
   { terminal }: Context,

@@ -71,7 +71,7 @@ describe("stack deploy", () => {
     ],
     ["its platform", { platform: "linux/arm64/v8" }, ["arm64"]],
     ["build.platforms", { build: { platforms: ["linux/amd64"] } }, ["amd64"]],
-  ])("builds a service for %s", async (_, keys, expected) => {
+  ])("chooses the build platforms of a service from %s", async (_, keys, expected) => {
     const { deploy, docker, store, takeBuilds, getTask } = await setUp({ web: { build: ".", ...keys } });
     store.architectures = ["x86_64", "aarch64", "x86_64"];
     docker.setImage(["arm"], "arm64");
@@ -209,7 +209,7 @@ describe("the docker build command", () => {
     });
   });
 
-  test("is not created for a file that is pasted into the dashboard", () => {
+  test("does not build an image for a file that is pasted into the dashboard", () => {
     const files = [{ name: "compose.yml", text: "services: { web: { build: ., image: app } }" }];
     const { compose, warnings } = loadCompose({
       files,

@@ -56,7 +56,7 @@ export interface SourceFile extends LoadContext, Diagnostics {
   /** The file name shown in messages. */
   readonly file: string;
   readonly path: string;
-  /** Paths at which this file replaces the values of earlier files instead of merging with them. */
+  /** The paths whose values replace the values from earlier files instead of being merged with them. */
   readonly replaced: readonly Path[];
   /**
    * Finds the path's position in the file, or the position of its nearest existing ancestor. `depth` is the length of
@@ -86,8 +86,8 @@ export function recordLocation<Value>(value: Value, location: SourceLocation): V
 }
 
 /**
- * Returns the recorded location of `part`, which is a parsed list item or mapping value. If no location was recorded,
- * returns the location of `path` in the last file that contains that path.
+ * Returns the recorded location of `part`, which is a parsed list item or mapping value. Falls back to the location of
+ * `path` in the last file that contains that path.
  */
 export function findLocation(files: readonly SourceFile[], path: Path, part?: unknown): SourceLocation {
   const [first, ...rest] = files.toReversed();

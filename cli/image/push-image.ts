@@ -99,8 +99,8 @@ function findSameImage({ stored, stack = "" }: UpdateRequest, ids: readonly stri
 }
 
 /**
- * Whether enough nodes have a copy of the image. If not, the caller pushes the image again. That push restores any lost
- * layers, and waits until a second node has a copy.
+ * Whether enough nodes have a copy of the image. If not, the caller pushes the image again, which restores any lost
+ * layers and waits until a second node has a copy.
  */
 async function hasEnoughCopies({ api }: Context, { Nodes }: ImageSummary): Promise<boolean> {
   const copies = Nodes.filter(({ Available }) => Available).length;

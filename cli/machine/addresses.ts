@@ -57,8 +57,9 @@ export function parseDestination(text: string): Destination {
 }
 
 /**
- * Chooses the address that each host advertises. A host advertises the source address of its route to the first
- * manager. In a new cluster, the first manager advertises its highest-ranked address that all other hosts can reach.
+ * Chooses the address that each host advertises. Each host uses the source address of its route to the first manager.
+ * In a new cluster, the first manager itself uses the highest-ranked of its addresses that are reachable from all other
+ * hosts.
  */
 export async function chooseAddresses(request: AddressRequest): Promise<AddressPlan> {
   const { machines, newManagers, managers, subnet, dataPort } = request;
@@ -134,8 +135,8 @@ function listCandidateAddresses({ facts }: Machine, subnet: Subnet | undefined):
   const publicDevices = usableAddresses
     .filter(({ address }) => isPublicAddress(address) && !isIPv6(address))
     .map(({ device }) => device);
-  // Rank a private address lower if it is on a public interface, because some providers add such an address for
-  // internal use.
+  // A private address ranks lower if its interface also has a public IPv4 address. Some hosting providers add such
+  // private addresses for internal use.
   const getAddressRank = ({ device, address }: (typeof usableAddresses)[number]): number =>
     (isPublicAddress(address) ? 4 : publicDevices.includes(device) ? 2 : 0) + (isIPv6(address) ? 1 : 0);
   return usableAddresses

@@ -41,8 +41,8 @@ export function describeMissingPackage(architecture: string): string {
 /** Returns the reasons why a host cannot become a node. Each entry of `ports` has the form "2377/tcp". */
 export function checkNewNode({ host, facts }: Machine, ports: readonly string[]): readonly string[] {
   const skewSeconds = Math.round(Math.abs(facts.clockAheadMs) / 1_000);
-  // Do not report port conflicts on a Docker Swarm node. They would be redundant: Swarm uses the same ports, and
-  // another check already reports that the node is in a Swarm.
+  // Skip the port check on a Docker Swarm node. Swarm uses the same ports, and another check already reports that the
+  // node is in a Swarm.
   const usedPorts = facts.isInDockerSwarm ? [] : ports.filter((port) => facts.usedPorts.includes(port));
   return withHostName(host.name, [
     facts.isInDockerSwarm &&

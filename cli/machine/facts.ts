@@ -57,7 +57,8 @@ function parseFacts(output: string, nowMs: number) {
     /** Docker Engine is installed, but not from a Debian package. */
     hasForeignEngine: flag("foreignEngine"),
     /**
-     * Whether the engine is in a Docker Swarm. If the engine is stopped, this is determined from its swarm state files.
+     * Whether the engine is in a Docker Swarm. A stopped engine cannot be queried, so its swarm state files are checked
+     * instead.
      */
     isInDockerSwarm: swarm === "" ? flag("swarmFiles") : swarm !== "inactive",
     /** The ID of the installed build. Empty if the package is missing or only partly installed. */

@@ -72,8 +72,8 @@ interface RootAccess {
 
 const inputMarker = "skein-input-follows";
 /**
- * Discards the input up to the marker line. If sudo does not need the password, the password stays in the input, and
- * must not reach the command.
+ * A script that discards its input up to the marker line. If sudo does not prompt for the password, the password
+ * remains unread in the input. Discarding it prevents the command from reading it.
  */
 const skipPasswordScript = `while IFS= read -r line && [ "$line" != ${inputMarker} ]; do :; done; exec "$@"`;
 const detectAccessScript = `if [ "$(id -u)" = 0 ]; then echo root
@@ -152,7 +152,8 @@ export class SshHost implements Host {
     if (password === undefined)
       throw new CliError(`${this.name}: sudo needs a password. Use a terminal, or pass it with --password-stdin`);
     const sudo = ["sudo", "-k", "-S", "-p", "", "--"];
-    // Check the password with no other input, because sudo would treat each further line as another password attempt.
+    // Send only the password during this check, because sudo would treat each additional line of input as another
+    // password attempt.
     const passwordCheck = await this.#execute({ prefix: sudo, preamble: `${password}\n` }, ":", [], {});
     if (passwordCheck.exitCode !== 0) {
       const cause = summarizeOutput(passwordCheck.stderr);

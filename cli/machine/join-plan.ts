@@ -21,8 +21,8 @@ export interface JoinRequest {
   /** The number of managers. The first hosts in the list become the managers. */
   readonly managerCount: number;
   /**
-   * The cluster to join. If undefined, the first host creates a new cluster, or reuses the cluster that it created
-   * earlier.
+   * The cluster to join. If undefined, a new cluster is created on the first host, unless an earlier run has already
+   * created one there.
    */
   readonly cluster: NodeApi | undefined;
   readonly catalog: PackageCatalog;

@@ -46,7 +46,7 @@ test("reports the problems of all hosts at once, and changes nothing", async () 
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
-  "finishes creating the cluster when run again after an interruption at change %i",
+  "finishes creating the cluster when rerun after being interrupted at step %i",
   async (count) => {
     const fleet = new FakeFleet("a b c");
     expect(await interruptAfter(fleet, count, () => join(fleet, "a b c", { managerCount: 2 }))).toBe(true);
@@ -101,7 +101,7 @@ test("adds a host with a public address to an unencrypted cluster only if --encr
   expect(notes).toEqual([expect.stringContaining("without encryption"), expect.stringContaining("odd number")]);
 });
 
-test("names the cluster's configured data path ports in the error when a manager is unreachable", async () => {
+test("lists the configured data path ports in the error when a manager is unreachable", async () => {
   const fleet = new FakeFleet("m1 a");
   fleet.dataPathPort = 4791;
   fleet.blocked.add("a 10.0.0.1");

@@ -9,9 +9,9 @@ import { getCliMessage, type Session } from "./session.ts";
 
 /*
  * A lease that allows only one command at a time to restart or remove nodes. The lease is stored as a swarm config.
- * That works with every Skein version, because they all create configs atomically and reject updates that are based on
- * an outdated version. Expiry does not need synchronized clocks. A waiting command treats the lease as expired when the
- * config's version stops changing.
+ * This works with every Skein version, because config creation is always atomic and conflicting updates are always
+ * rejected. A waiting command considers the lease expired when the config's version number stops changing, so the
+ * clocks do not have to be synchronized.
  */
 
 export const lockName = "skein-machine-lock";
@@ -45,8 +45,8 @@ export async function withLock<Result>(
   let pendingRenewal: Promise<unknown> = Promise.resolve();
   const confirm = (): Promise<void> => {
     const renewal = pendingRenewal.then(renew);
-    // Ignore a failed renewal, because renewals are expected to fail while the managers restart. If the lease was lost,
-    // the caller's next call to `confirm` detects the loss.
+    // Ignore a failed renewal, which is expected while the managers restart. If the lease was lost as a result, the
+    // next call to `confirm` throws.
     pendingRenewal = renewal.catch(() => undefined);
     return renewal;
   };

@@ -45,7 +45,7 @@ describe("upgrade", () => {
   });
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
-    "can be run again or rolled back after an interruption at change %i",
+    "can be rerun or rolled back after being interrupted at step %i",
     async (count) => {
       for (const isRollback of count > 5 ? [false, true] : [false]) {
         const fleet = new FakeFleet("m1 m2 m3 w1");
@@ -62,7 +62,7 @@ describe("upgrade", () => {
     },
   );
 
-  test("stops at a node that fails to start, even on a second attempt, and rolls back only that node", async () => {
+  test("stops every attempt at the node that fails to start, and then rolls back only that node", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1");
     for (const _ of ["first", "repeated"])
       await expect(upgrade(fleet, { target: catalogOf("broken") })).rejects.toThrow(
@@ -79,7 +79,7 @@ describe("upgrade", () => {
     expect(listBuilds(fleet)).toBe("old old");
   });
 
-  test.each(["m1 w1", "m1 m2"])("requires --allow-quorum-loss for the cluster %s", async (names) => {
+  test.each(["m1 w1", "m1 m2"])("requires --allow-quorum-loss when the cluster consists of the nodes %s", async (names) => {
     const fleet = new FakeFleet(names);
     await expect(upgrade(fleet)).rejects.toThrow(/Found 1 problem:.*\n.*--allow-quorum-loss/);
     expect(fleet.events).toEqual([]);
@@ -166,7 +166,7 @@ describe("lock", () => {
     return fleet.lease;
   }
 
-  test("rejects a second command as long as the first command keeps renewing its lease", async () => {
+  test("rejects a second command while the first command holds the lease", async () => {
     const fleet = new FakeFleet("m1 m2 m3");
     const lease = lockBy(fleet, "laptop", 1);
     fleet.onSleep = () => {
@@ -207,7 +207,7 @@ describe("reboot", () => {
     expect([fleet.hasLostQuorum, fleet.server("w1").labels]).toEqual([false, { "skein.ssh": "w1" }]);
   });
 
-  test.each([1, 2])("reboots the host only once when run again after an interruption at change %i", async (count) => {
+  test.each([1, 2])("does not reboot the host twice when rerun after being interrupted at step %i", async (count) => {
     const fleet = new FakeFleet("m1 m2 m3");
     expect(await interruptAfter(fleet, count, () => reboot(fleet, ["m2"]))).toBe(true);
     await reboot(fleet, ["m3", "m2"]);
@@ -254,7 +254,7 @@ describe("rm", () => {
     ]);
   });
 
-  test("when removing several nodes, does not drain the last node that can run a service", async () => {
+  test("does not drain a node if earlier removals have left no other node that can run its service", async () => {
     const fleet = new FakeFleet("m1 w1 w2");
     const stuck = { ServiceID: "s", ServiceName: "web", Tasks: 1, Moves: [], Reasons: [] };
     fleet.respond = (route) =>

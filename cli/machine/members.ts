@@ -38,7 +38,7 @@ export async function connectNode({ createHost }: MaintenanceContext, node: Node
   try {
     const machine = await inspectHost(createHost(parseSshAddress(address)));
     // Verify that the host is still the expected node, because the hosting provider may have reassigned the address to
-    // another server. A host has no node ID if an earlier removal was interrupted.
+    // another server. The node ID may be missing if an earlier removal of the node was interrupted.
     const { nodeId, hostname } = machine.facts;
     const hasLeft = nodeId === "" && hostname === name && node.Spec.Availability === "drain";
     if (nodeId === node.ID || hasLeft) return toMember(machine, node);
@@ -58,8 +58,8 @@ export function connectManagers(
   members: readonly Member[],
   fallback: NodeApi,
 ): NodeApi {
-  // If a manager's skeind is not responding, try that manager last. Each request to it would have to wait for a
-  // timeout.
+  // Put managers whose skeind is not responding at the end of the list, because each request to them would have to time
+  // out.
   const connectedManagerApis = members
     .filter(({ node }) => isManager(node))
     .toSorted((left, right) => Number(left.status === undefined) - Number(right.status === undefined))

@@ -29,8 +29,8 @@ export interface RebootRequest extends MaintenanceContext {
 }
 
 /**
- * This node label is set during a reboot. If the command is interrupted, running it again finishes the reboot. The
- * label's value is "AVAILABILITY BOOT_ID", which are the node's values from before the reboot.
+ * A node label that is set during a reboot, so that an interrupted command can finish the reboot when it is run again.
+ * The value has the form "AVAILABILITY BOOT_ID". Both parts are recorded before the reboot.
  */
 const rebootLabel = "skein.reboot";
 
@@ -42,8 +42,8 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   const members = results
     .filter((result) => typeof result !== "string")
     .sort((left, right) => getRebootRank(left) - getRebootRank(right) || left.name.localeCompare(right.name));
-  // If a manager's reboot was interrupted, treat that manager as reachable in the quorum check. The command finishes
-  // that reboot before it starts any other reboot.
+  // In the quorum check, treat a manager as reachable if an earlier command was interrupted while rebooting it. This is
+  // safe, because that reboot is completed before any other reboot starts.
   const nodesAfterRecovery = assumeReachable(
     nodes,
     members.map(({ node }) => node).filter((node) => readInterruptedReboot(node) !== undefined),
@@ -60,7 +60,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   }
   if (request.isDryRun) return;
 
-  // Send requests to the manager that reboots last, because each request to a rebooting host has to wait for a timeout.
+  // Prefer the manager that will be rebooted last, because each request to a host that is rebooting has to time out.
   const cluster = connectManagers(request, nodes, members.toReversed(), request.api);
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
@@ -83,7 +83,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   });
 }
 
-/** Reboots one node. Returns the number of running tasks that each service must have again afterwards. */
+/** Reboots one node. Returns the number of running tasks to wait for in each service after the reboot. */
 async function rebootNode(
   request: RebootRequest,
   cluster: NodeApi,
@@ -135,8 +135,8 @@ async function rebootNode(
 }
 
 /**
- * Returns the saved state of an interrupted reboot. Returns undefined if the node is no longer drained, because a user
- * cancels the reboot by changing the node's availability.
+ * Returns the saved state of an interrupted reboot. Returns undefined if the node is no longer drained, because
+ * changing the node's availability is how a user cancels the reboot.
  */
 function readInterruptedReboot({ Spec }: Node) {
   const [text, bootId] = Spec.Labels?.[rebootLabel]?.split(" ") ?? [];

@@ -67,8 +67,8 @@ async function removeNode(
 ): Promise<void> {
   const { session, timeoutMs } = request;
   const name = getNodeName(node);
-  // Check again. The first check assumed that tasks could move to any other node, but this command may have removed
-  // some of those nodes since.
+  // Check again for data and tasks that would be lost. The earlier check assumed that tasks could move to any other
+  // node, but this command may have removed some of those nodes in the meantime.
   const losses = request.force ? [] : await describeLostDataAndTasks(cluster, node);
   if (losses.length > 0) throw new CliError(losses.map(withForceHint).join("\n"));
   const runningTaskCounts = await countRunningTasks(cluster);
@@ -90,8 +90,8 @@ async function removeNode(
     );
   }
   if (member?.status !== undefined && (await readStatus(member.host)).Node.State !== "inactive") {
-    // Force the node to leave, because it may not have received its demotion yet. This is safe, because the node is no
-    // longer a Raft member.
+    // Force the node to leave, because it may not have been notified of its demotion yet. This is safe, because the
+    // node is no longer a Raft member.
     await createNodeApi(member.host).post("/swarm/leave?force=1");
   }
   await undefinedIfNotFound(cluster.delete(`/nodes/${node.ID}?force=1`));

@@ -89,8 +89,8 @@ require("http").request({ socketPath, method, path, headers, agent: false }, (re
 }).on("error", fail).end(body);`;
 
 /**
- * Reads a description of an HTTP request from standard input, and sends the request using the Node.js bundled with
- * Skein. Prints the status and the body.
+ * Sends an HTTP request with the Node.js binary that is bundled with Skein. The request's parameters are read from
+ * standard input. Prints the response's status and body.
  */
 const request = `exec /usr/lib/skein/node_modules/node-linux-*/bin/node -e '${httpClient}'`;
 
@@ -180,9 +180,9 @@ done
 systemctl start skeind.socket skeind.service docker.service`;
 
 /**
- * A script for `runJob`. Argument: BUILD. Downloads the dependencies of the new build, and saves a package of the
- * installed build for a rollback. If that build was installed manually, the package is rebuilt from the installed
- * files.
+ * A script for `runJob`. Argument: BUILD. Downloads the dependencies of the new build. Also saves the currently
+ * installed build as a package, so that it can be restored by a rollback. If the current build was installed manually,
+ * the package is recreated from the installed files.
  */
 const prepareUpgrade = `${aptFunctions}
 apt_install --download-only "${store}/$1.deb"
@@ -218,8 +218,7 @@ done`;
 
 /**
  * A script for `runJob`. Argument: NAME. Archives the state directory of a manager that has no backup API. skeind is
- * suspended during the copy, so the archive is crash-consistent. skeind is not restarted, because a restart would drop
- * DNS queries.
+ * suspended during the copy, so the archive is crash-consistent. Restarting skeind instead would drop DNS queries.
  */
 const copyState = `
 umask 077

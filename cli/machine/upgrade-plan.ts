@@ -48,8 +48,8 @@ export function checkUpgrade(
   target: UpgradeTarget,
   allowQuorumLoss: boolean,
 ): readonly string[] {
-  // In the quorum check, treat every manager that is being upgraded as reachable. The upgrade stops if such a manager
-  // does not become healthy. Only managers that are not being upgraded can stay unreachable for the whole upgrade.
+  // In the quorum check, treat every manager that will be upgraded as reachable. This is safe, because the upgrade
+  // stops if one of these managers does not become healthy.
   const nodesAfterRecovery = assumeReachable(
     nodes,
     members.map(({ node }) => node),
@@ -93,8 +93,8 @@ function checkPackage(member: Member, catalog: PackageCatalog): readonly string[
 }
 
 /**
- * Checks that the last upgrade included this node. If the node was skipped, its saved previous build dates from an
- * earlier upgrade, and is too old to roll back to.
+ * Checks that the last upgrade included this node. If that upgrade skipped the node, the node's saved rollback package
+ * comes from an earlier upgrade and is too old.
  */
 function checkIncludedInLastUpgrade({ name, facts }: Member, members: readonly Member[]): readonly string[] {
   const wasSkippedByLastUpgrade =

@@ -144,8 +144,8 @@ async function prepareRollout(rollout: Rollout, members: readonly Member[], cata
 
 async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<void> {
   const { session, backup } = rollout.request;
-  // The leader creates backups, and any manager can become the leader. If some manager has no backup API, copy that
-  // manager's state directory instead of using the API.
+  // Use the backup API only if every manager supports it, because backups are created by the leader and any manager can
+  // become the leader. Otherwise, copy the state directory of a manager that lacks the API.
   const legacyManager = managers.find(({ facts }) => facts.isLegacy);
   if (legacyManager !== undefined)
     return restart(rollout, legacyManager, () => copyStateDirectory(session, legacyManager));
@@ -215,8 +215,8 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], spec
 }
 
 /**
- * Returns the cluster API to use. If the command line names managers, uses the cluster of those managers. The command
- * then works without a context.
+ * Returns the API of the cluster to upgrade. If managers are specified on the command line, connects to those managers,
+ * so that no Docker context is needed.
  */
 function selectClusterApi({ api }: UpgradeRequest, specifiedHosts: readonly Machine[]): NodeApi {
   const managers = specifiedHosts.filter(({ status }) => status?.Node.Role === "manager");
@@ -232,7 +232,7 @@ async function isClusterDown(request: UpgradeRequest, specifiedHosts: readonly M
 }
 
 /**
- * Used when the cluster has no leader. Restores only the hosts whose skeind is down. Does not take the lock or check
+ * Restores the hosts whose skeind is down, for use when the cluster has no leader. Does not take the lock or check
  * quorum, because both steps require a leader.
  */
 async function restoreFailedHosts(

@@ -34,7 +34,7 @@ test("shows each node's version during a rolling upgrade", () => {
   expect(lines[2]).toMatch(/28\.0\.1$/);
 });
 
-test("shows an empty hostname for a node that has not reported its description", () => {
+test("shows an empty hostname for a node that has not reported its hostname yet", () => {
   const { Description: _, ...unnamed } = node("w2", {});
   expect(formatNodes([node("w1", {}), { ...unnamed, Description: {} }])[1]).toMatch(/^id-w2 +Ready/);
 });

@@ -34,8 +34,8 @@ export async function findVolumesWithData({ api }: Context, node: string): Promi
         (Content === "data" || Content === "mounted") && !Stale && Availability !== "removed",
     );
   } catch (error) {
-    // If the lookup fails, skip the warning about the node's data. Older managers do not have this route. If the
-    // failure has another cause, the following remove request reports it.
+    // If the lookup fails, skip the warning about the node's data. Managers that run an older version do not have this
+    // route. Any other problem is reported by the remove request that follows.
     if (error instanceof CliError) return [];
     throw error;
   }

@@ -19,7 +19,7 @@ test.each([
   expect(cursor.advance(response)).toEqual(expected);
 });
 
-test("returns no duplicate entries after one response has omitted a node", () => {
+test("returns no duplicate entries when a node is temporarily missing from the responses", () => {
   const cursor = new AccessLogCursor();
   cursor.advance([entry("a", 1)]);
   cursor.advance([]);

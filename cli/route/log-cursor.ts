@@ -1,8 +1,8 @@
 import type { AccessLogLine } from "../../model/api/route-responses.ts";
 
 /**
- * A proxy may log requests slightly out of order. Timestamps therefore cannot identify the duplicates among a node's
- * most recent entries. Within this time window, entries are compared by content instead.
+ * A proxy may log requests slightly out of order, so a recent entry can be new even if its timestamp is not the latest.
+ * Within this time window, duplicates are detected by comparing content instead of timestamps.
  */
 const reorderWindowMs = 5_000;
 

@@ -37,7 +37,7 @@ function getMountedContent(service: string): string {
   return atob((file && cluster.world.state.secret(file.SecretID)?.spec.Data) ?? "");
 }
 
-test("gives every service the new secret with the same target, owner and mode", async () => {
+test("switches every service to the new secret, and keeps the target, owner and mode", async () => {
   await run("secret create key old");
   await run("secret create other old");
   await createService("a", "--secret key --secret other");
@@ -125,7 +125,7 @@ test.each([
   },
 );
 
-test("warns that the ingress settings still use the older version", async () => {
+test("warns that the ingress settings still refer to the previous version", async () => {
   await run("secret create token old");
   await run("ingress update --dns-provider cloudflare --dns-secret token");
   expect((await run("secret rotate token new")).stderr).toContain("skein ingress update --dns-secret token.2");

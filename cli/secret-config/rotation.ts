@@ -10,9 +10,9 @@ import { getNextVersionName, listVersions, storeFile, versionLabel } from "../st
 import type { SecretConfigKind } from "./commands.ts";
 
 /*
- * Rotates a secret or config. A rotation stores a new version, as `stack deploy` does, and updates every service to use
- * that version. The rotation itself stores no state: it is incomplete as long as any service uses an older version. Any
- * client can therefore resume it. The dashboard also runs this code.
+ * Rotates a secret or config: stores a new version in the same way as `stack deploy`, and then updates every service to
+ * use that version. No progress is recorded. A rotation is simply incomplete as long as any service uses an older
+ * version, so any client can resume it. The dashboard also runs this code.
  */
 
 const stackLabel = "com.docker.stack.namespace";
@@ -29,8 +29,8 @@ export interface RotationPlan {
   /** The services that use any version, sorted by name. */
   readonly users: readonly RotationUser[];
   /**
-   * The ingress settings that refer to one of the versions, as flags of `skein ingress update`. A rotation does not
-   * change these settings.
+   * The ingress settings that refer to any version of this secret or config. Each setting is given as a flag of `skein
+   * ingress update`. A rotation does not change these settings.
    */
   readonly ingressFlags: readonly string[];
 }
@@ -59,8 +59,8 @@ export async function planRotation(api: Api, kind: SecretConfigKind, nameOrId: s
     api.get<readonly Service[]>("/services"),
     kind === "secret" ? readIngress(api) : undefined,
   ]);
-  // Find the versions by filtering the list, instead of inspecting the first version by name. If the first version was
-  // removed, the API could treat its name as the ID prefix of an unrelated object.
+  // Find the versions by filtering the list. Inspecting the original version by name would be unsafe: if that version
+  // has been removed, the API could match the name against the ID prefix of an unrelated object.
   const versions = found.filter(({ Spec }) => (Spec.Labels[versionLabel] ?? Spec.Name) === baseName);
   const newest = versions.at(-1) ?? selectedVersion;
   const names = new Set(versions.map(({ Spec }) => Spec.Name));
@@ -133,7 +133,8 @@ export function listRotationWarnings(plan: RotationPlan, newName: string): reado
 /** Stores the base64 content as a new version, unless the newest version has that content. Returns the version's name. */
 export async function storeVersion(context: Context, plan: RotationPlan, content: string): Promise<string> {
   const { kind, baseName, newest, nextName } = plan;
-  // The managers treat empty content as unchanged content, so the rotation would silently do nothing.
+  // Reject empty content. The managers would interpret it as "keep the existing content", so the rotation would
+  // silently do nothing.
   if (content === "") throw new CliError(`the new content of ${kind} ${baseName} is empty`);
   if (nextName.length > maxNameLength)
     throw new CliError(

@@ -40,7 +40,7 @@ export interface Convergence {
   readonly monitorMs: number;
   /**
    * Set while a release command is running or canary tasks are being monitored. These phases have their own time
-   * limits, which are set by the service's labels.
+   * limits, which are configured in the service's labels.
    */
   readonly hasOwnTimeout?: true;
 }
@@ -52,23 +52,26 @@ const defaultMonitorNanos = 5e9;
 /** A service that a command waits for. */
 export interface WaitTarget {
   readonly id: string;
-  /** The StartedAt time of the last update before this command. The wait ignores the result of that update. */
+  /**
+   * The StartedAt time of the update that preceded this command. The result of that earlier update is ignored while
+   * waiting.
+   */
   readonly previousUpdateStartTime?: string | undefined;
   /** The user requested a rollback, so a completed rollback is a success. */
   readonly isRollback?: boolean;
   /** Set if the requested tag could not be resolved. The service then keeps this pinned image. */
   readonly keptImage?: string | undefined;
   /**
-   * Set if the command only scaled or started the service. Such a command waits only for the replicas. It does not wait
-   * for an update that is still running its release command or canary tasks.
+   * Set if the command only scaled or started the service. The command then waits only for the replicas, even if an
+   * update is still running its release command or canary tasks.
    */
   readonly ignoresReleaseAndCanary?: boolean;
 }
 
 /**
- * Returns the start time of the service's last update, so that a command that sends a new spec can ignore that update's
- * result. Returns undefined if that update is running its release command or canary tasks. Such an update continues
- * after the command, so its result must not be ignored.
+ * Returns the start time of the service's last update. A command that sends a new spec uses this time to ignore the
+ * result of the earlier update. Returns undefined if the earlier update is still running its release command or canary
+ * tasks, because it then continues and its result still matters.
  */
 export function getPreviousUpdateStartTime({ UpdateStatus }: Service): string | undefined {
   return UpdateStatus?.Phase === undefined ? UpdateStatus?.StartedAt : undefined;
@@ -174,8 +177,8 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
   const isDone = isFinished && state === "complete";
   if (newest === undefined || !(hasActiveTask || hasFailed || isDone)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
-  // Images are pulled in the "preparing" and "starting" states. In these states, the status message reports the pull's
-  // progress, unless it only repeats the name of the state.
+  // Images are pulled in the "preparing" and "starting" states. During a pull, the status message shows the progress. A
+  // message that only repeats the state's name is not a progress report.
   const isPulling = (state === "preparing" || state === "starting") && message !== "" && message !== state;
   return {
     state,
@@ -252,7 +255,7 @@ function evaluateStatus(
 
 function getFailedReleaseTask({ UpdateStatus }: Service): { readonly releaseTaskId?: string } {
   const { ReleaseTaskID: releaseTaskId, Phase } = UpdateStatus ?? {};
-  // The log of a task on a down node cannot be read.
+  // Omit the release task if its node is down, because the task's log cannot be read.
   return releaseTaskId === undefined || Phase === "release_unknown" ? {} : { releaseTaskId };
 }
 

@@ -62,8 +62,8 @@ class LogProgress {
   readonly #positions = new Map<string, LogPosition>();
   #replays = new Map<string, ReplayFilter>();
   /**
-   * The cutoff time for tasks that have no recorded log position. After a reconnect, such a task's lines are dropped if
-   * they are older than this time.
+   * After a reconnect, log lines older than this time are dropped. This applies only to tasks that have no recorded log
+   * position.
    */
   #floorNanos = 0n;
 
@@ -74,7 +74,7 @@ class LogProgress {
 
   /**
    * Prepares for a new stream after a reconnect, and returns the query parameters that resume the log. The API accepts
-   * only one `since` value for all tasks, so this uses the earliest position of any task.
+   * only one `since` value for all tasks, so the log resumes from the earliest of the tasks' positions.
    */
   rewind(): Query {
     this.#replays = new Map([...this.#positions].map(([taskId, position]) => [taskId, new ReplayFilter(position)]));

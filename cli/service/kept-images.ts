@@ -3,7 +3,7 @@ import { escapeLine } from "../text/escape.ts";
 import type { Convergence, WaitTarget } from "./convergence.ts";
 
 /**
- * Warns about services that kept their previous image. If there are any, returns exit code 1, so that a CI pipeline
+ * Warns about services that kept their previous image. Returns exit code 1 if any service did, so that a CI pipeline
  * does not report a successful release.
  */
 export function reportKeptImages({ terminal }: Context, targets: readonly WaitTarget[]): number {

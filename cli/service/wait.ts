@@ -23,8 +23,8 @@ export interface WaitOptions {
   /** The timeout in nanoseconds. 0 disables the timeout. */
   readonly timeout?: number | undefined;
   /**
-   * If true, skips the monitor period. A deploy sets this while it waits for dependencies, because it monitors all of
-   * its services at the end.
+   * If true, skips the monitor period. A deploy sets this option while it waits for dependencies, because all of the
+   * stack's services are monitored at the end of the deploy.
    */
   readonly skipsMonitor?: boolean;
 }
@@ -64,7 +64,8 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
     const views = await poll();
     const now = context.now();
     if (views instanceof UnavailableError) {
-      // The services' state is unknown during the outage. Restart the progress display below the outage warning.
+      // The state of the services is unknown during the outage, so reset their timers. Also start a new progress
+      // display below the outage warning.
       showProgress = createDisplay(context, isQuiet);
       for (const clock of statusTimesById.values()) Object.assign(clock, { settledAt: 0, failedAt: 0 });
       last = { ...last, outage: views };
@@ -142,8 +143,8 @@ function createPoller(
 ): () => Promise<readonly Convergence[] | UnavailableError> {
   const ids = targets.map(({ id }) => id);
   const nodesById = new Map<string, Node>();
-  // Allow the last response to arrive slightly after the timeout. Managers that have no leader delay their responses
-  // while they wait for an election.
+  // Allow the last response to arrive slightly after the timeout, because managers delay their responses during a
+  // leader election.
   const deadlineMs = Math.ceil(timeoutMs) + finalResponseGraceMs;
   const deadline = timeoutMs > 0 && deadlineMs < maxTimerMs ? AbortSignal.timeout(deadlineMs) : undefined;
   const pollSignal = deadline === undefined ? signal : AbortSignal.any([signal, deadline]);

@@ -31,7 +31,7 @@ interface SharedLogin {
 
 /**
  * By default, sshd allows 10 sessions per connection. Stay below that limit, because a session that has just exited may
- * still be counted.
+ * still count toward it.
  */
 const maxSessionsPerLogin = 8;
 

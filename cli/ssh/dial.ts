@@ -36,11 +36,12 @@ const sudoNotice = "skein-trying-sudo";
 const pingTimeoutMs = 30_000;
 
 /**
- * The remote script that connects its stdin and stdout to the API socket. It prefers the docker CLI, because some
- * versions of skein lack `system dial-stdio`.
+ * The remote script that connects its stdin and stdout to the API socket. The script prefers the docker CLI, because
+ * some versions of skein lack `system dial-stdio`.
  *
- * The first line of input is the sudo password. The shell reads that line, so the password can never reach the socket.
- * The last sudo command must not be run with `exec`, because sudo caches credentials per parent process.
+ * The first line of input is the sudo password. The shell consumes that line, so the password can never reach the
+ * socket. Do not run the last sudo command with `exec`: sudo caches credentials per parent process, so the parent must
+ * stay the same.
  */
 const dialScript = `
 IFS= read -r password
@@ -58,8 +59,8 @@ sudo -n -- "$@"
 exit $?`;
 
 /**
- * Connects to an API socket on the host, and pings the daemon. Throws SshError or DaemonError before any of the
- * caller's requests is sent. The signal has no effect after this function returns.
+ * Connects to an API socket on the host, and pings the daemon. If this throws SshError or DaemonError, none of the
+ * caller's requests has been sent. The signal has no effect after this function returns.
  */
 export async function dialSocket(
   ssh: SshConnection,

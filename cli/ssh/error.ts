@@ -2,8 +2,8 @@ import { CliError } from "../error.ts";
 import { formatSshTarget, type SshAddress } from "./address.ts";
 
 /**
- * The kind of SSH failure. "disconnected" is the only kind for which the remote command may have run. "no-session"
- * means that the login succeeded, but the host did not start the command.
+ * The kind of SSH failure. The remote command can have run only if the kind is "disconnected". "no-session" means that
+ * the login succeeded, but the host did not start the command.
  */
 type SshFailure =
   | "no-client"

@@ -16,8 +16,8 @@ export interface Login {
 }
 
 /**
- * These options override SSH settings that are meant for interactive logins. None of them affects host key checks or
- * authentication.
+ * These options override settings in the user's SSH configuration that are meant for interactive logins. The options do
+ * not affect host key checks or authentication.
  */
 const commonOptions = [
   "RemoteCommand=none",

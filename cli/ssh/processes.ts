@@ -66,8 +66,8 @@ function startWatchdog(): NonNullable<typeof watchdog> {
 }
 
 function createDirectory(): string {
-  // Use the temporary directory only if its path is short and simple. macOS limits a socket path to 104 bytes, and ssh
-  // uses 17 of them for a suffix. ssh also expands "%" and "$" in the path.
+  // Use the temporary directory only if its path is short and has no special characters. macOS limits a socket path to
+  // 104 bytes, and ssh needs 17 of those bytes for a suffix. ssh also expands "%" and "$" in the path.
   const parent = /^\/[\w./-]{1,58}$/.test(tmpdir()) ? tmpdir() : "/tmp";
   try {
     return mkdtempSync(`${parent}/skein-ssh-`);

@@ -37,7 +37,8 @@ export function startSession(
   argv: readonly string[],
   environment: Environment,
 ): { readonly process: SshProcess; readonly started: Promise<SshSession> } {
-  // If the server rejects another session on the shared connection, ssh opens a separate connection.
+  // Reuse the shared connection. If the server rejects an additional session on it, ssh falls back to a separate
+  // connection.
   const options = ["ControlMaster=no", `ControlPath=${controlPath}`, "BatchMode=yes", "PermitLocalCommand=no"];
   const commandLine = `exec ${quoteCommand(["sh", "-c", launcherScript, "sh", ...argv])}`;
   const child = spawnSsh([...formatSshArguments(address, options), commandLine], environment);
@@ -63,8 +64,8 @@ export function toDisconnectError(address: SshAddress, stderr: string): SshError
 }
 
 /**
- * Reads up to and including `delimiter`, and leaves the rest of the stream unread. `text` is the last part of the data
- * that preceded the delimiter.
+ * Reads up to and including `delimiter`, and leaves the rest of the stream unread. The returned `text` is the tail of
+ * the data before the delimiter.
  */
 export function readUntil(stream: Readable, delimiter: string): Promise<{ isFound: boolean; text: string }> {
   let data = Buffer.alloc(0);

@@ -22,8 +22,8 @@ const maxAttempts = 5;
 export async function applyStack(context: Context, request: DeployRequest): Promise<readonly WaitTarget[] | undefined> {
   for (let attempts = 1; ; attempts += 1) {
     const progress: DeployProgress = { touchedPaths: [], hasWaited: false };
-    // Do not retry if this deploy has already waited for a service. A client may have removed the stack during that
-    // wait. The removal is then more recent than this deploy, and a retry would wrongly recreate the stack.
+    // Do not retry if this deploy has already waited for a service. Another client may have removed the stack during
+    // the wait, and a retry would undo that more recent removal.
     const isLastAttempt = (): boolean => progress.hasWaited || attempts === maxAttempts;
     try {
       const waitTargets = await attemptApplyStack(context, request, progress);
@@ -87,8 +87,8 @@ async function fetchNetworksByName(api: Api, stack: string): Promise<ReadonlyMap
 }
 
 /**
- * Whether another client has removed some of the deployed services, but not all of them. If all services are gone, the
- * removal is assumed to have happened after the deploy.
+ * Whether another client has removed some, but not all, of the deployed services. If all services are gone, this
+ * function assumes that the stack was removed after the deploy, and returns false.
  */
 async function isPartiallyRemoved(api: Api, stack: string, waitTargets: readonly WaitTarget[]): Promise<boolean> {
   const existingIds = new Set((await listStackServices(api, stack)).map(({ ID }) => ID));

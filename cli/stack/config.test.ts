@@ -82,7 +82,7 @@ describe("output", () => {
     });
   });
 
-  test("yields the same configuration when it is parsed again", async () => {
+  test("can be parsed back to the same configuration", async () => {
     const text = `services:
       web:
         image: a

@@ -137,9 +137,9 @@ function concurrentCreateError({ Name }: ServiceSpec): CliError {
 }
 
 /**
- * Returns the query parameters that prevent this deploy from overwriting concurrent changes. The parameters are needed
- * only after this deploy has waited for a dependency. From that point on, any concurrent deploy is considered more
- * recent than this deploy.
+ * Returns the query parameters that prevent this deploy from overwriting concurrent changes. The parameters are sent
+ * only after this deploy has waited for a dependency, because any change made since then is considered newer than this
+ * deploy.
  */
 function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string, string>> {
   return hasWaited ? { overwrite: "false" } : {};
@@ -193,7 +193,7 @@ async function updateService(context: Context, before: Service, update: ServiceU
 }
 
 /**
- * Returns the spec from the compose file, after adding the image digest and the fields that are kept from the existing
+ * Returns the spec to send: the spec from the compose file, plus the image digest and some fields from the existing
  * service.
  */
 export async function prepareSpec(

@@ -12,8 +12,8 @@ import { skein } from "../test/session.ts";
 import { type Stub, startStub } from "../test/stub.ts";
 
 /*
- * A typical compose file from the example fixtures. The field `means` is the relevant part of the expected `stack
- * config` output. `problem` and `warnings` are prefixes of the expected messages.
+ * A typical compose file from the example fixtures. The `means` field holds the relevant part of the expected `stack
+ * config` output. The `problem` and `warnings` fields hold the beginnings of the expected messages.
  */
 
 interface Example {
@@ -91,7 +91,7 @@ describe.each(examples)(
 
     if (problem !== undefined) return; // An invalid file is neither printed nor deployed.
 
-    test("produces output that yields the same configuration when it is parsed again", async () => {
+    test("prints output that can be parsed back to the same configuration", async () => {
       const { stdout } = await run("config");
       writeFileSync(join(directory(), "printed.yml"), stdout);
       expect(await run("config", "-c", "printed.yml")).toEqual({ exitCode: 0, stdout, said: [] });

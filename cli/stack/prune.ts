@@ -10,9 +10,9 @@ import { listStackObjects, removeIfExists, type StackObject } from "./remove.ts"
 import { versionLabel } from "./secret-config.ts";
 
 /**
- * Returns the stack's networks, secrets and configs that neither the compose file nor any service needs. If the file
- * declares an object as external, that object is needed, even if the stack created it. `isUser` selects the services
- * whose references are checked.
+ * Returns the stack's unused networks, secrets and configs. An object is unused if neither the compose file nor any
+ * service refers to it. An object that the file declares as external is considered used, even if the stack created it.
+ * `isUser` selects the services whose references are checked.
  */
 export async function findUnusedObjects(
   api: Api,
@@ -43,9 +43,9 @@ export async function findUnusedObjects(
 }
 
 /**
- * Returns the specs that the service may still run. Includes the previous spec if an unfinished update could still roll
- * back automatically, which can happen with `--detach`. Also includes it while the update is running its release
- * command or canary tasks.
+ * Returns the specs that the service's tasks may still use. The previous spec is included in two cases:
+ * - An unfinished update could still roll back automatically, which can happen with `--detach`.
+ * - The update is still running its release command or canary tasks.
  */
 function getActiveSpecs({ Spec, PreviousSpec, UpdateStatus }: Service): readonly Service["Spec"][] {
   const mayRollBack = UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";

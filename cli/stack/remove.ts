@@ -11,8 +11,8 @@ import { compareStrings } from "../text/strings.ts";
 
 const pollMs = 200;
 /**
- * The maximum number of attempts to remove the stack's objects. `stack deploy` has a higher limit. If the two commands
- * run concurrently, the deploy therefore finishes last and leaves a complete stack.
+ * The maximum number of attempts to remove the stack's objects. `stack deploy` makes more attempts than this. If the
+ * two commands run concurrently, the deploy therefore finishes last and leaves a complete stack.
  */
 const maxRounds = 3;
 

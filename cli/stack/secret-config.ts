@@ -11,7 +11,8 @@ import { removeIfExists } from "./remove.ts";
 type Kind = "secret" | "config";
 
 /**
- * The label that marks the second and later versions of a secret or config. Its value is the name of the first version.
+ * The label on every version of a secret or config except the original. The label's value is the name of the original
+ * version.
  */
 export const versionLabel = "skein.version-of";
 
@@ -85,9 +86,9 @@ export interface FilePreview extends StoredFile {
 }
 
 /**
- * Predicts the result of `storeFile`. The managers never return a secret's content, so this function cannot compare the
- * content directly. Instead, it sends an update that has the file's content and the existing labels. The managers
- * reject that update if the content differs. Otherwise the update changes nothing.
+ * Predicts the result of `storeFile`. The content cannot be compared directly, because the managers never return a
+ * secret's content. Instead, this function sends an update with the file's content and the existing labels. If the
+ * content differs, the managers reject the update. If it is the same, the update changes nothing.
  */
 export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
   const versions = await listVersions(api, kind, spec.Name);

@@ -150,7 +150,7 @@ describe("secrets and configs", () => {
     expect(await deployed("four")).toEqual(["shop_app.4", ["shop_app.3", "shop_app.4"]]);
   });
 
-  test("do not reveal their value in `stack config` when it comes from an environment variable", async () => {
+  test("have their value hidden by `stack config` when it comes from an environment variable", async () => {
     write({ "compose.yaml": text, ".env": "TOKEN=hush\nUSER_NAME=me" });
     expect(await readStackConfig()).toMatchObject({
       secrets: { token: { environment: "TOKEN" } },

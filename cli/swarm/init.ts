@@ -69,8 +69,8 @@ export const init = command({
 });
 
 /**
- * Lists the fields that the user explicitly set to their default value. The daemon needs this list to distinguish an
- * explicit default from an omitted flag, because the docker CLI sends default values for omitted flags too.
+ * Lists the fields that the user explicitly set to their default value. The docker CLI also sends default values for
+ * omitted flags, so the daemon needs this list to distinguish the two cases.
  */
 function getExplicitDefaults(
   autolock: boolean | undefined,

@@ -146,8 +146,8 @@ export const finish = command({
   run: async (context, values, names) => {
     const takeover = await connect(context, values, names);
     if (!isSwarmRemoved(takeover.state)) {
-      // Hold the lock only while saving the decision to finish the takeover. The lock is stored in Docker Swarm, and
-      // the later steps remove Docker Swarm.
+      // Hold the lock only while recording that the takeover is being finished. The lock cannot be held longer, because
+      // it is stored in Docker Swarm, which the later steps remove.
       await runWithLock(takeover, "finish", async () => {
         if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase));
         const container = await findContainer(takeover, (side) => side === "Swarm");

@@ -49,7 +49,7 @@ async function importNetworks(networks: readonly Network[]): Promise<readonly Ne
   return await skein.get<readonly Network[]>("/networks");
 }
 
-it("imports a network whose subnet is the same as that of Skein's ingress network", async () => {
+it("imports a network that uses the same subnet as Skein's ingress network", async () => {
   const networks = await importNetworks([
     createNetwork("ingress", "10.255.0.0/16", { Ingress: true }),
     createNetwork("app", "10.0.0.0/24"),

@@ -108,7 +108,7 @@ export async function importObjects(
     });
   }
   if (!keepsIngress) {
-    // Skein chooses a subnet that none of the imported networks uses.
+    // The request specifies no subnet, so Skein chooses one that does not overlap the imported networks.
     const Options = hasEncryptedIngress(snapshot.networks) ? { encrypted: "" } : {};
     const Name = snapshot.networks.find(({ Ingress }) => Ingress)?.Name ?? "ingress";
     const request = { Name, Driver: "overlay", Ingress: true, Options };
@@ -165,8 +165,8 @@ export async function abandonUnusedCopies({ skein, state, session }: Takeover, {
 }
 
 /**
- * Whether Skein's ingress network can be kept. By default, it uses the first subnet of the address pool. In a Swarm
- * with an older or a custom ingress network, another network may already use that subnet.
+ * Whether Skein's ingress network can be kept. By default, that network uses the first subnet of the address pool. One
+ * of the Swarm's networks may already use this subnet if the Swarm has an older or a custom ingress network.
  */
 function canKeepIngressNetwork(ingress: Network, snapshot: Snapshot): boolean {
   const importedSubnets = getUserNetworks(snapshot).flatMap(listIpv4Subnets);

@@ -110,7 +110,7 @@ describe("createPlan", () => {
     ]);
   });
 
-  it("rejects the takeover of a job only while the job is running", () => {
+  it("allows a job to be taken over unless the job is running", () => {
     const services = [createService(0, undefined, { Mode: { ReplicatedJob: {} } })];
     expect(plan({ services }).problems).toEqual([]);
     expect(plan({ services, tasks: createTasks("a") }).problems).toEqual([expect.stringContaining("job is running")]);
@@ -148,7 +148,7 @@ describe("stages", () => {
 });
 
 describe("specs", () => {
-  it("keeps an automatically assigned port, but releases the port while the service is stopped", () => {
+  it("preserves an automatically assigned port, and omits it from the specs of the stopped service", () => {
     const port = { Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" } as const;
     const service = createService(1, undefined, { EndpointSpec: { Ports: [port] } });
     const Ports = [{ ...port, PublishedPort: 30_000 }];

@@ -19,7 +19,7 @@ import {
   toNetworkRequest,
 } from "./specs.ts";
 
-/** Skein uses these ports instead of the default ports, which Docker Swarm occupies until it is removed. */
+/** Skein uses these ports because Docker Swarm occupies the default ports until Swarm is removed. */
 export const ports = { cluster: 2378, dataPath: 4791, encryption: 4792 } as const;
 
 export interface Plan {
@@ -181,8 +181,8 @@ function checkService(service: Service, { tasks }: Snapshot): readonly (string |
 }
 
 /**
- * Detects services that run only once, such as database migrations. Before Docker 20.10, such a service was the usual
- * way to run a job.
+ * Detects services that run only once, such as database migrations. Before Docker 20.10 added jobs, this was the usual
+ * way to run a one-off task.
  */
 function hasFinishedTask({ spec, running }: ServiceRecord, tasks: readonly Task[]): boolean {
   const { Condition = "any" } = spec.TaskTemplate.RestartPolicy ?? {};

@@ -11,8 +11,8 @@ export interface ServiceRecord {
   /** The node of each replica that was running, by slot number. Empty unless the service is replicated. */
   readonly slots: Readonly<Record<string, string>>;
   /**
-   * The number of tasks that were running. The service has fully moved to the other orchestrator when this many tasks
-   * are running again.
+   * The number of tasks that were running. The move to the other orchestrator is complete when the same number of tasks
+   * is running there.
    */
   readonly running: number;
 }
@@ -68,9 +68,9 @@ export interface ScalingStep {
 
 /**
  * Returns the scaling steps that put each replica back on its original node, or undefined if that is impossible.
- * Neither API can assign a replica slot to a node directly. However, both schedulers fill the lowest free slot, and
- * choose the node that has the fewest tasks of the service. Each step therefore adds one replica and allows one more
- * node, which has the same effect.
+ * Neither Swarm nor Skein can assign a replica slot to a node directly. However, both schedulers fill the lowest free
+ * slot, and choose the node that has the fewest tasks of the service. Each step therefore controls the placement by
+ * adding one replica and allowing one more node.
  */
 export function getScalingSteps({ spec, slots }: ServiceRecord): readonly ScalingStep[] | undefined {
   const replicas = spec.Mode.Replicated?.Replicas ?? 0;
@@ -130,7 +130,7 @@ export function toStoppedSwarmSpec(spec: ServiceSpec): ServiceSpec {
 
 /**
  * Returns a spec that makes Skein stop the service's tasks. Also removes the published ports that Swarm needs, because
- * a stopped service would keep them reserved.
+ * Skein keeps ports reserved even while a service is stopped.
  */
 export function toStoppedSkeinSpec(spec: ServiceSpec, swarmPorts: readonly number[]): ServiceSpec {
   const Ports = (spec.EndpointSpec?.Ports ?? []).filter(({ PublishedPort = 0 }) => !swarmPorts.includes(PublishedPort));

@@ -60,7 +60,7 @@ it.each([
   ["active", "b"],
   ["pause", "a"],
 ])(
-  "a repeated `takeover back` looks up the data's location again only if Skein has kept running (availability %s)",
+  "rerunning `takeover back` locates the data again only if Skein is still active (availability %s)",
   async (skein, node) => {
     const takeover = createTakeover("returning", "pause", skein);
     await saveSkeinState(takeover);

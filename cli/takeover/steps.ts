@@ -53,9 +53,9 @@ export async function saveSwarmState(
 }
 
 /**
- * Resets the phase to "swarm" if a takeover was interrupted while Swarm still had its original specs. Swarm has kept
- * running since the interruption. The saved specs and task locations may therefore be out of date, because of a
- * deployment or a rescheduled task.
+ * Resets the phase to "swarm" if a takeover was interrupted while Swarm still had its original specs. In that case
+ * Swarm has kept running the services, so a deployment or a rescheduled task may have made the saved specs and task
+ * locations out of date.
  */
 export async function discardOutdatedState(takeover: Takeover): Promise<void> {
   const { phase } = takeover.state;
@@ -96,8 +96,8 @@ export function getStartSteps(takeover: Takeover): readonly Step[] {
 /** Checks that Swarm can run the services again, and saves which nodes currently have each service's data. */
 export async function saveSkeinState(takeover: Takeover): Promise<void> {
   const { skein, swarm, state, session } = takeover;
-  // When resuming after an interruption, save the state again only if Skein has kept running. Otherwise no data can
-  // have moved.
+  // When resuming after an interruption, save the state again only if Skein is still active. If Skein is no longer
+  // active, the data cannot have moved since the state was saved.
   if (state.phase === "returning" && !(await isSkeinActive(takeover))) return;
   const [services, nodes, swarmServices] = await Promise.all([
     skein.get<readonly Service[]>("/services"),
@@ -188,7 +188,7 @@ async function locateReplicas(takeover: Takeover, orchestrator: Orchestrator): P
     for (const [slot, before] of Object.entries(record.slots)) {
       const task = started.findLast(({ Slot }) => `${Slot}` === slot);
       // On Swarm, consider only running tasks. Swarm's task history includes tasks from before the takeover, and the
-      // data may have moved from their nodes since then.
+      // nodes of those old tasks may no longer have the data.
       const isCurrent = task !== undefined && (orchestrator === "Skein" || isRunning(task));
       slots[slot] = isCurrent ? toSwarmId(task.NodeID) : before;
       const outdatedCopy = copies.find(

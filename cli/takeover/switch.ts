@@ -71,8 +71,8 @@ export async function isSwarmPaused({ swarm, state }: Takeover): Promise<boolean
 }
 
 /**
- * Sets the availability of the nodes that were originally active in Swarm. In the cluster that is not running the
- * services, the nodes stay paused.
+ * Sets the availability of the nodes that were originally active in Swarm. Only one of the two clusters runs the
+ * services at a time, and the nodes of the other cluster stay paused.
  */
 async function setAvailability(
   takeover: Takeover,
@@ -87,14 +87,14 @@ async function setAvailability(
 }
 
 /**
- * Waits until the stopped services can no longer write to a volume. This covers all tasks in the source cluster, and
- * the tasks of stopped services in the target cluster.
+ * Waits until the stopped services can no longer write to a volume. In the source cluster, all tasks must have stopped.
+ * In the target cluster, only the tasks of stopped services are checked.
  */
 export async function waitUntilStopped(takeover: Takeover, source: Orchestrator, target: Orchestrator): Promise<void> {
   const services = await getApi(takeover, target).get<readonly Service[]>("/services");
   const stoppedServices = services.filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped");
   await waitFor(takeover.session, "the containers to stop", takeover.timeoutMs, async () => {
-    // The tasks are checked first, because an active task can still start a container.
+    // Check the tasks before the containers, because an active task can still start a container.
     const [sourceTasks, targetTasks] = await Promise.all(
       [source, target].map((orchestrator) => getApi(takeover, orchestrator).get<readonly Task[]>("/tasks")),
     );

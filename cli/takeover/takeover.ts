@@ -54,9 +54,9 @@ export async function runSteps({ session, confirmLock }: Takeover, steps: readon
 }
 
 /**
- * Connects over SSH to every node of the Swarm. The first entry of `hosts` must be a manager. For each other node, uses
- * the node's saved SSH address. If no address is saved, uses the node's Swarm address with the manager's SSH user and
- * port.
+ * Connects over SSH to every node of the Swarm. The first entry of `hosts` must be a manager. The other nodes are
+ * reached at their saved SSH addresses. A node without a saved address is reached at its Swarm address, with the same
+ * SSH user and port as the manager.
  */
 export async function connectMembers(
   hosts: readonly [Host, ...Host[]],

@@ -32,8 +32,8 @@ export function printTemplate(terminal: Terminal, template: string, object: unkn
 
 /**
  * Formats a list as a table with column titles, or as one line per row. Quiet mode prints only IDs. `sanitize` escapes
- * values for a terminal. Values in a table are escaped even when the output is piped, because tables are meant for
- * people to read.
+ * values for a terminal. Table cells are always escaped, even in piped output, because tables are meant to be read by
+ * people.
  */
 export function formatList(listing: Listing, options: ListOptions, sanitize?: (text: string) => string): string {
   const format = options.format ?? "table";

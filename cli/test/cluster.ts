@@ -72,8 +72,8 @@ export class Cluster {
   }
 
   /**
-   * Runs the commands concurrently. Delays each write until all other commands have also read the state and are ready
-   * to write.
+   * Runs the commands concurrently. To force a race, each command's write is delayed until all other commands have read
+   * the state and are also ready to write.
    */
   async runConcurrently(runs: readonly (() => Promise<Outcome>)[]): Promise<readonly Outcome[]> {
     this.#running = runs.length;

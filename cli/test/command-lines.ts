@@ -1,7 +1,7 @@
 /**
- * A command line for which docker and skein must send the same requests. `before` sets up the test, and only the
- * requests from `args` are compared. Do not use two secrets or a port range in a command line, because docker sends
- * those items in random order.
+ * A command line for which docker and skein must send the same requests. `before` only sets up the test, and its
+ * requests are not compared. Do not use two secrets or a port range in a command line, because docker sends those items
+ * in random order.
  */
 export interface CommandLine {
   readonly name: string;

@@ -342,7 +342,7 @@ describe("CLI process", () => {
     expect(stub.requests.at(-1)).toMatchObject({ call: "POST /swarm/unlock", body: { UnlockKey: "SWMKEY-1-k" } });
   });
 
-  test("exits with the exit code that the error specifies", async () => {
+  test("uses the error's exit code as the process exit code", async () => {
     expect(await runProcess(["service", "rm", "x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 1 });
     expect(await runProcess(["service", "rm", "--x"], "", { SKEIN_HOST: stub.host })).toMatchObject({ exitCode: 125 });
   });

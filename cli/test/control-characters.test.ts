@@ -127,7 +127,7 @@ describe("service logs", () => {
     stub.state.logLine = line;
   });
 
-  test("keep their color escape sequences on a terminal, but no other escape sequences", async () => {
+  test("have all escape sequences except colors escaped on a terminal", async () => {
     const { stdout } = await skein(["service", "logs", "web"], { host: stub.host, isInteractive: true });
     expect(stdout).toContain("| \u001b[1;31mred\u001b[0m \\u001b]52;c;b3duZWQ=\\u0007\\rweb.9@m9 | x\n");
   });

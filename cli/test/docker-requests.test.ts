@@ -32,8 +32,8 @@ test("has recorded requests for every command line", () => {
 });
 
 /**
- * Flags that have no recorded request. Some of these flags only control waiting. For the others, the docker CLI sends a
- * different request. For example, it drops the health check start interval.
+ * Flags that no recorded command line uses. Some of them only control waiting. For the rest, skein's request differs
+ * from the docker CLI's. For example, the docker CLI drops the health check start interval.
  */
 const unrecorded = {
   create: ["quiet", "timeout"],
@@ -41,8 +41,8 @@ const unrecorded = {
 };
 
 /**
- * Every flag must appear in a recorded command line. An unimplemented flag then causes a failure, because Skein's
- * request lacks a field that docker's recorded request has.
+ * Every flag must appear in a recorded command line. This ensures that the comparison with docker's requests detects
+ * any flag that Skein accepts but does not implement.
  */
 test.each([
   ["create", createFlags],

@@ -22,7 +22,8 @@ test("the CLI package has no native code, and works over SSH on a host without t
   const files = readdirSync(`${prefix}/lib/node_modules/skein-cli`, { recursive: true, encoding: "utf8" });
   expect(files.filter((file) => /\.node$|node_modules|koffi|^daemon|skeind/.test(file))).toEqual([]);
 
-  // The packaged CLI is also on the remote PATH. These mounts hide the docker CLI, but only from sshd.
+  // Run sshd in a mount namespace that hides the docker CLI, so that remote commands can use only the packaged skein
+  // CLI.
   const hideDocker =
     'for file in /usr/bin/docker /usr/local/bin/docker; do [ ! -e $file ] || mount --bind /dev/null $file; done; exec "$@"';
   await server.start([], ["unshare", "--mount", "sh", "-c", hideDocker, "sh"]);

@@ -26,7 +26,7 @@ export function packCli(directory: string): string {
     license: "Apache-2.0",
     bin: { skein: "bin/skein.cjs" },
     engines: { node: `>=${minNodeVersion}` },
-    // SSH connections need a POSIX shell and connection sharing, which Windows lacks. WSL counts as Linux.
+    // SSH connections need a POSIX shell and connection sharing, which Windows lacks. npm treats WSL as Linux.
     os: ["linux", "darwin"],
   };
   writeFileSync(`${directory}/package.json`, `${JSON.stringify(manifest, undefined, 2)}\n`);

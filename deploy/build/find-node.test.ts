@@ -16,7 +16,7 @@ describe.runIf(process.getuid?.() === 0)("without glibc", () => {
     cpSync((await run(["sh", "-c", "command -v busybox"])).stdout.trim(), `${root}/bin/busybox`, { dereference: true });
     for (const name of ["sh", "readlink", "cat"]) symlinkSync("busybox", `${root}/bin/${name}`);
     cpSync(new URL("../../bin", import.meta.url), `${root}/skein/bin`, { recursive: true });
-    // Like Node.js, this small program needs glibc's dynamic loader.
+    // Use `env` as a small substitute for Node.js, because it also needs glibc's dynamic loader.
     cpSync("/usr/bin/env", `${bundled}/node`, { dereference: true });
   });
   afterEach(() => rmSync(root, { recursive: true }));

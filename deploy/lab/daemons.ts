@@ -9,8 +9,8 @@ import { findHostProcesses, readCpuTime, readProcesses } from "./processes.ts";
 const engineTimeoutMs = 60_000;
 const agentTimeoutMs = 30_000;
 /**
- * The number of consecutive checks in which a daemon's process must be missing before the daemon is assumed to have
- * exited. The checks are 50 ms apart.
+ * A daemon is assumed to have exited if its process is missing in this many consecutive checks. The checks are 50 ms
+ * apart.
  */
 const maxMissedChecks = 40;
 
@@ -49,8 +49,9 @@ function buildEngineCommand(host: HostPlan): readonly string[] {
 
 /**
  * Returns a command prefix that raises the scheduling priority. Two labs may share the CPUs. At normal priority,
- * starting containers in one lab would delay heartbeats and restarts in the other lab. The prefix also sets the
- * session's nice value, because the kernel uses only that value when scheduler autogroups are enabled.
+ * starting containers in one lab would delay heartbeats and restarts in the other lab. The prefix also sets the nice
+ * value of the session, because the kernel ignores per-process nice values between sessions when scheduler autogroups
+ * are enabled.
  */
 export function getPriorityPrefix(): readonly string[] {
   if (process.env["SKEIN_LAB_PRIORITY"] !== "1") return [];
@@ -93,7 +94,7 @@ async function waitForDaemons(host: HostPlan, agents: boolean, reportProgress: P
 /** Reports a progress message. */
 type ProgressReporter = (message: string) => void;
 /**
- * A starting daemon is making progress if it has used this much more CPU time, in hundredths of a second. An idle
+ * The increase in CPU time, in hundredths of a second, that shows that a starting daemon is making progress. An idle
  * daemon uses less than this between two checks.
  */
 const minCpuTimeForProgress = 50;

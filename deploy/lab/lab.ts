@@ -210,7 +210,7 @@ export class Lab {
   async #loadImages(images: readonly ImageFile[], reportProgress: (message: string) => void): Promise<void> {
     let loaded = 0;
     const loadImagesIntoHost = async (host: HostPlan): Promise<void> => {
-      // Each engine loads the images one at a time, because all images have the same first layer.
+      // Load the images into each engine sequentially, because they all share the same base layer.
       for (const image of images) if ((await ensureImage(host, image)) === "loaded") loaded += 1;
     };
     await Promise.all(this.nodes.map(loadImagesIntoHost));

@@ -113,7 +113,7 @@ function planHost(lab: string, name: string, role: HostRole, last: number): Host
     role,
     address: `10.99.0.${last}`,
     address6: `fd99::${last}`,
-    // Use a fixed MAC address, because after this host reboots, other hosts still have its old MAC address cached.
+    // Use a fixed MAC address, so that the other hosts' ARP caches stay valid when this host reboots.
     hardwareAddress: `02:99:00:00:00:${last.toString(16).padStart(2, "0")}`,
     netns: `${paths.netnsPrefix}${name}`,
     runDirectory,

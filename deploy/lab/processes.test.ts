@@ -27,7 +27,7 @@ test("finds only the daemons that belong to a lab host", () => {
   assert.deepEqual([found.init?.pid, found.engine?.pid, found.agent?.pid], [50, 51, 53]);
 });
 
-test("includes only a lab host's own containers in that host's process list", () => {
+test("excludes other hosts' containers from the process list of a lab host", () => {
   const pids = findHostProcesses(machine, host).all.map((sample) => sample.pid);
   assert.deepEqual(pids, [50, 51, 52, 53, 54, 55]);
 });

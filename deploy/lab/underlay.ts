@@ -3,7 +3,7 @@ import { attempt, run } from "../tools/command.ts";
 import { getLabPaths, type HostPlan, hasIpv4, router } from "./plan.ts";
 
 // Turn off the ICMP rate limit, so that every outbound packet gets an "unreachable" reply. Outbound connections then
-// fail immediately instead of timing out. Also let bridged packets bypass the firewall, because the bridge simulates a
+// fail immediately instead of timing out. Also exempt bridged packets from the firewall, because the bridge simulates a
 // plain cable.
 const routerSettings = `
 echo 1 >/proc/sys/net/ipv4/ip_forward

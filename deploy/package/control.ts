@@ -19,8 +19,8 @@ export function formatControlFile({ version, architecture, installedKb, maintain
     // Node.js needs the first three dependencies. The HAProxy dependency has no minimum version, because Debian 11
     // ships HAProxy 2.2. With that version, everything except HTTP routes works.
     "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10), haproxy, passwd, rsync",
-    // Encrypted networks use the WireGuard packages, and need wireguard-go only if the kernel lacks WireGuard. SFTP
-    // backup targets use the SSH client.
+    // Encrypted networks need wireguard-tools. They also need wireguard-go if the kernel lacks WireGuard. SFTP backup
+    // targets need the SSH client.
     "Suggests: wireguard-tools, wireguard-go, openssh-client",
     // Volume backups use restic. It is a recommendation and not a dependency, because Debian 11 has no suitable restic
     // version.

@@ -44,10 +44,7 @@ class FileTree {
     symlinkSync(target, this.#prepare(path));
   }
 
-  /**
-   * Makes all files world-readable, because the umask of the user who builds the package may have removed these
-   * permissions.
-   */
+  /** Makes all files world-readable, in case the package is built with a restrictive umask. */
   async normalizeModes(): Promise<void> {
     await run(["chmod", "--recursive", "u=rwX,go=rX", this.root]);
   }

@@ -4,8 +4,8 @@ import { unpackFromSuite } from "./debian-suite.ts";
 
 /**
  * Copies HAProxy from Debian 13 or unstable into `directory`. Returns the path of a script that runs this HAProxy with
- * the libraries of the same Debian release. The copy is needed because HAProxy's user may not be able to read the
- * cache.
+ * the libraries of the same Debian release. The files are copied because the user account that HAProxy runs as may be
+ * unable to read the cache.
  */
 export async function copyNewerHaproxy(suite: "trixie" | "sid", directory: string): Promise<string> {
   const root = await unpackFromSuite(suite, ["haproxy"], { withDependencies: true });

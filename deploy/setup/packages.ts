@@ -80,7 +80,7 @@ async function areAllPackagesAvailable(names: readonly string[]): Promise<boolea
 }
 
 function blockServiceStarts(): void {
-  unblockServiceStarts(); // An earlier run may have been killed before it restored the file.
+  unblockServiceStarts(); // Restore the original policy file first, in case an earlier run was killed before doing so.
   if (existsSync(policy)) renameSync(policy, savedPolicy);
   writeFileSync(policy, policyText);
   chmodSync(policy, 0o755);

@@ -19,8 +19,8 @@ export class SetupError extends Error {
 }
 
 /**
- * Installs the lab's requirements when running as root on Debian or Ubuntu. In other cases, a missing requirement
- * causes a SetupError, and nothing is changed.
+ * Installs the lab's requirements if this process runs as root on Debian or Ubuntu. Otherwise changes nothing, and
+ * throws SetupError if a requirement is missing.
  */
 export async function setUp(steps: Steps, more: readonly Requirement[] = []): Promise<void> {
   const host = await inspectHost(more);

@@ -19,8 +19,8 @@ export interface DiskImage {
 export interface DiskContent {
   readonly tree: RootTree;
   /**
-   * Skein's Debian package. It is installed in the image, or left at /root/skein.deb if the image is for a foreign
-   * architecture.
+   * Skein's Debian package. It is normally installed in the image. If the image is for another CPU architecture, the
+   * package is only copied to /root/skein.deb.
    */
   readonly debianPackage: string;
   /** Files to copy to /root in the image. */

@@ -35,7 +35,7 @@ export class VmNetwork {
   }
 
   async remove(): Promise<void> {
-    await attempt(["ip", "netns", "delete", this.name]); // Fails if `create` has not run.
+    await attempt(["ip", "netns", "delete", this.name]); // Ignore errors, because the namespace does not exist if `create` has not run.
   }
 
   async #configure(commands: readonly string[]): Promise<void> {

@@ -8,8 +8,8 @@ import type { VmNetwork } from "./network.ts";
 export const emulationTimeoutMs = 900_000;
 
 /**
- * QEMU emulates older CPU models faster than its "max" model, which has AVX, five-level paging and pointer
- * authentication.
+ * Use older CPU models, because QEMU emulates them faster. Its "max" model is slowed down by AVX, five-level paging and
+ * pointer authentication.
  */
 const machines = {
   amd64: { qemu: ["qemu-system-x86_64", "-cpu", "Westmere"], console: "ttyS0" },

@@ -2,7 +2,7 @@ import type { Node } from "../../../model/api/responses.ts";
 import { matchesConstraints, parseConstraints } from "../../../scheduler/constraint.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 
-/* The effects of a `build` section on the rest of a stack. cli/build/ runs the builds. */
+/* Rules for how a `build` section affects the rest of a stack. The code that runs the builds is in cli/build/. */
 
 /**
  * Returns the service's image name. If the service has a build section but no image, the name is derived from the
@@ -15,8 +15,8 @@ export function getImageName(stack: string, key: string, { image = "", build }: 
 }
 
 /**
- * Removes the secrets that only builds use, such as a token for a package registry. These secrets are never sent to the
- * cluster.
+ * Removes the secrets that are used only by builds, such as a token for a package registry. These secrets are never
+ * sent to the cluster.
  */
 export function withoutBuildSecrets(compose: Compose): Compose {
   const services = Object.values(compose.services ?? {});

@@ -36,7 +36,7 @@ const unusualValues = [
   ...["127.0.0.1", "10.0.0.0/99", "fd00::1", [], {}, [[]], [""], ["a", "a"], ["a=b"], { a: "b" }, { a: null }, [{}]],
 ];
 
-test.each(everyKey)("never produces an invalid spec from an unusual value (section %s, key %s)", (section, key) => {
+test.each(everyKey)("never converts an unusual value to an invalid spec (section %s, key %s)", (section, key) => {
   for (const value of unusualValues) {
     const sent = getDeployRequests(buildDocumentWithKey(section, key, value));
     if (sent.problems !== "") expect(sent.problems).toMatch(/^(compose\.yml|\S+\.(env|yml)):\d+/);

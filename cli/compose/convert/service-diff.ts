@@ -41,8 +41,8 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
     ),
     ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
   ];
-  // If no other difference was found, only one label can have changed: the label that records the image name from the
-  // compose file.
+  // If `details` is empty, the change must be in the label that stores the image name from the compose file. Report it
+  // as a label change.
   return { effect, details: details.length > 0 ? details : ["labels"], before, after };
 }
 
@@ -60,8 +60,8 @@ function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   // Any change to a job runs the job again, unless the job has a schedule.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
   if (producesSameTasks(before, after)) return false;
-  // Tasks restart if a container setting changes, or if the image is no longer pinned to a digest. A deploy keeps the
-  // stored digest only if the rest of the task spec is unchanged.
+  // Tasks restart if a container setting changes, or if the image is no longer pinned to a digest. The digest can be
+  // lost because a deploy keeps it only when the rest of the task spec is unchanged.
   return (
     losesPinnedDigest(before, after) || !producesSameTasks(toContainerSettings(before), toContainerSettings(after))
   );
@@ -78,8 +78,8 @@ function toContainerSettings(spec: ServiceSpec): ServiceSpec {
 }
 
 /**
- * Normalizes the spec before it is compared with `other`. Removes differences that have no effect. Also removes the
- * image label, so that an image change is not reported twice.
+ * Normalizes the spec before it is compared with `other`, by removing differences that have no effect. Also removes the
+ * label that stores the image name, so that an image change is not reported twice.
  */
 function normalizeForDiff(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
   const { TaskTemplate, EndpointSpec } = producesSameTasks(spec, other) ? other : spec;

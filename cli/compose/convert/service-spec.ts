@@ -214,7 +214,7 @@ function toPullLabels(policy: string | undefined): Readonly<Record<string, strin
 
 /**
  * Parses a platform such as "linux/arm64/v8". Drops the architecture if it is 32-bit ARM, because nodes report that
- * architecture under many different names. Image pinning drops it for the same reason.
+ * architecture under many different names. The code that pins images does the same.
  */
 function toPlatform(platform: string): NonNullable<Placement["Platforms"]>[number] {
   const [OS = "", Architecture] = platform.split("/");

@@ -10,7 +10,10 @@ import { toServiceSpec } from "./service-spec.ts";
 type Labels = Readonly<Record<string, string>>;
 type Locate = (path: Path) => SourceLocation;
 
-/** Placeholder values for the required route keys. They allow each of the other keys to be validated separately. */
+/**
+ * Placeholder values for the required route keys. With these values filled in, each remaining key can be validated on
+ * its own.
+ */
 const placeholderValues = { host: "placeholder.invalid", port: "80" } as const;
 
 /** Records an error at the line of each invalid key under `x-skein.http`. `locate` takes a path within the service. */
@@ -44,8 +47,9 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
 }
 
 /**
- * Records an error for each route that conflicts with an earlier route in the same file. The managers only warn about
- * conflicts within a stack. They cannot reject them, because a deploy updates the stack's services one at a time.
+ * Records an error for each route that conflicts with an earlier route in the same file. The CLI must check this,
+ * because the managers only warn about conflicts within a stack. The managers cannot reject such a conflict, because a
+ * deploy updates the stack's services one at a time.
  */
 export function checkRouteConflicts(stack: string, compose: Compose, locate: Locate): void {
   const hostClaims = Object.keys(compose.services ?? {}).flatMap((key) => {

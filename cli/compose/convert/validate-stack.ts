@@ -14,8 +14,8 @@ import { checkRouteConflicts, checkRoutes } from "./validate-routes.ts";
 import { findSpecError } from "./validate-spec.ts";
 
 /*
- * Validates the rules that involve several keys of a stack. Both `stack config` and `stack deploy` run these checks.
- * `stack config` therefore reports the same errors that would stop a deploy before it changes anything.
+ * Validates the rules that involve several keys of a stack. Both `stack config` and `stack deploy` run these checks, so
+ * both commands report the same errors. A deploy runs the checks before it changes anything.
  */
 
 /** Returns a file's content as base64. Throws CliError if the file does not exist. */
@@ -25,8 +25,8 @@ interface Stack {
   readonly name: string;
   readonly compose: Compose;
   /**
-   * Returns the source location of `part`, if `part` is a list item or a mapping value. Otherwise returns the location
-   * of `path`.
+   * Returns the source location of `part` if it is a list item or a mapping value, and the location of `path`
+   * otherwise.
    */
   readonly locate: (path: Path, part?: unknown) => SourceLocation;
 }
@@ -109,7 +109,8 @@ function checkSpec(key: string, { name, compose, locate }: Stack): void {
   }));
   const specError = findSpecError(toServiceSpec(name, key, compose, { secrets, configs }));
   if (specError === undefined) return;
-  // The spec does not show whether a label came from `deploy.labels` or from `x-skein`.
+  // The spec does not record whether a label came from `deploy.labels` or from `x-skein`. To report the correct
+  // location, check whether the file sets the label under `x-skein`.
   const [, skeinKey = ""] = /^label skein\.([\w.-]*\w)/.exec(specError.reason) ?? [];
   const isSkeinKey = compose.services?.[key]?.["x-skein"]?.[skeinKey] !== undefined;
   addError(locate(["services", key, ...(isSkeinKey ? ["x-skein"] : specError.path)]), specError.reason);

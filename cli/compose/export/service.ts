@@ -43,7 +43,8 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
   const { SwapBytes: swap, Limits } = Resources;
   const networks = Networks.map(({ Target, Aliases = [], DriverOpts, ...rest }) => {
     file.omit(rest);
-    // Do not export the alias that equals the service's key, because every deploy adds that alias automatically.
+    // Omit the network alias that is identical to the service name (`key`), because every deploy adds that alias
+    // automatically.
     const defaultAliasIndex = Aliases.lastIndexOf(key);
     return [
       file.network(Target),
@@ -67,8 +68,8 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
 }
 
 /**
- * Exports the platform only if there is exactly one. If a pinned image has several platforms, they came from the
- * registry. They need not be exported, because every deploy looks them up again.
+ * Exports the platform only if the service has exactly one. If a pinned image has several platforms, the list came from
+ * the registry. That list does not need to be exported, because every deploy fetches it again.
  */
 function exportPlatform({ Platforms = [] }: Placement, image: string, file: Declarations): string | undefined {
   const [first] = Platforms;

@@ -11,8 +11,8 @@ export interface NamedText {
 
 /**
  * Parses a `.env` file, which consists of KEY=VALUE lines with an optional `export` prefix. Strips quotes, and skips
- * comments and blank lines. Quoted values may span lines. A value may refer to the caller's environment variables and
- * to variables from earlier lines, unless it is single-quoted.
+ * comments and blank lines. Quoted values may span lines. Unless a value is single-quoted, it may refer to the caller's
+ * environment variables and to variables from earlier lines.
  */
 export function parseDotenv(
   files: readonly NamedText[],
@@ -49,8 +49,8 @@ const maxFileLength = 2 * 1024 * 1024;
 interface QuotedValue {
   readonly quote: string;
   /**
-   * The text between the quotes. Escape sequences have already been resolved in a single-quoted value, but not yet in a
-   * double-quoted value.
+   * The text between the quotes. For a single-quoted value, escape sequences are already resolved. For a double-quoted
+   * value, they are still unresolved.
    */
   readonly text: string;
 }
@@ -82,9 +82,10 @@ function parseAssignments({ name, text }: NamedText, budget: ParseBudget): reado
 }
 
 /**
- * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `extraLines` is the number of extra
- * lines consumed. Returns "open" if the quote is never closed. Returns undefined if the closing quote is followed by
- * anything other than a comment.
+ * Parses a quoted value, which may span several lines. `first` is the text on the first line, and `next` is the index
+ * of the following line. In the result, `extraLines` is the number of additional lines that the value occupies. Returns
+ * "open" if the closing quote is missing. Returns undefined if the closing quote is followed by anything other than a
+ * comment.
  */
 export function parseQuotedValue(
   first: string,

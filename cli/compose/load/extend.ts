@@ -52,8 +52,8 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
     from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
   const inheritedCompose = { services: { [name]: resolveService(baseService, baseName, from, chain) } };
   consumeBudget(location.source.budget, budgetPerCopiedLine * estimateLineCount(inheritedCompose.services[name] ?? {}));
-  // An !override or !reset tag on a whole service discards the definition of that service in earlier files. The tag
-  // does not discard values that the service inherits through `extends`.
+  // An !override or !reset tag on a whole service discards that service's definition from earlier files. Values
+  // inherited through `extends` are still kept.
   const replacedPaths = origin.file.source.replaced.filter((path) => path.length > 2);
   return removeDuplicates(
     mergeService(omitReplacedPaths(inheritedCompose, replacedPaths).services?.[name] ?? {}, local),

@@ -25,8 +25,8 @@ import { type ParsedFile, readYaml } from "./read-yaml.ts";
 
 export interface ComposeInput extends LoadContext {
   /**
-   * The compose files in the order of the -c flags. Later files override earlier files. `path` is absolute, and
-   * defaults to `name` resolved against `directory`.
+   * The compose files in the order of the -c flags. Later files override earlier files. `path` is the absolute path. If
+   * it is omitted, `name` is resolved relative to `directory`.
    */
   readonly files: readonly { readonly name: string; readonly path?: string; readonly text: string }[];
   /** The stack name. Defaults to the `name` in the files. */

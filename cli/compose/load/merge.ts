@@ -100,8 +100,8 @@ function omitUndefined<Fields extends object>(
 }
 
 /**
- * Removes from `earlier` each value that a later file tags with !override or !reset. `earlier` is the result of merging
- * the preceding files.
+ * Removes values from `earlier` if a later file marks their paths with !override or !reset. `earlier` is the result of
+ * merging the preceding files.
  */
 export function omitReplacedPaths(earlier: Compose, replaced: readonly Path[]): Compose {
   const keptEntries = replaced.map((path) =>

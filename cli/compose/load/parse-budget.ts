@@ -16,8 +16,8 @@ export function createParseBudget(): ParseBudget {
 }
 
 /**
- * Thrown when the parse budget is exhausted. This error aborts the parsing of all files, whereas an invalid value does
- * not.
+ * Thrown when the parse budget is exhausted. Unlike an error about an invalid value, this error stops the parsing of
+ * all files.
  */
 export class ParseLimitError extends CliError {}
 

@@ -13,7 +13,8 @@ const parseCostPerValue = 100;
 interface ConversionContext {
   readonly budget: ParseBudget;
   /**
-   * Reports an error, and must throw. `path` is set if the YAML syntax is valid but the value at that path is invalid.
+   * A callback that reports an error and must not return. `path` is set if the YAML syntax is valid but the value at
+   * that path is invalid.
    */
   readonly reject: (node: unknown, reason: string, path?: Path) => never;
 }

@@ -142,7 +142,7 @@ describe("include", () => {
     expect(loadServices(files)).toEqual({ db: { image: "postgres:b", hostname: "shell", init: true, volumes } });
   });
 
-  test("lets a later `-c` file override a definition that an earlier file imported with `include`", () => {
+  test("lets a later `-c` file override a definition from an included file", () => {
     const files = {
       "main.yml": "include: [db.yml]",
       "db.yml": "services: { db: { image: postgres } }",

@@ -14,8 +14,8 @@ type Include = NonNullable<Compose["include"]>[number];
 
 /**
  * Resolves `extends` and `include` in each file, and then merges the files. Because includes are resolved first, an
- * override file can change a service that an earlier file includes. `ancestors` is the chain of files that led to
- * including `files`.
+ * override file can also change a service that came from an `include`. `ancestors` lists the files that directly or
+ * indirectly include `files`.
  */
 export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
   let merged: Compose | undefined;
@@ -78,8 +78,8 @@ function readIncludeVariables(
 const sections = ["services", "networks", "volumes", "secrets", "configs"] as const;
 
 /**
- * Adds the included objects to the including file. If both files define an object with the same name, the included
- * object is ignored. The Compose Specification forbids merging the two.
+ * Merges the objects from an included file into the file that includes it. If both files define an object with the same
+ * name, the included object is ignored, because the Compose Specification forbids merging the two objects.
  */
 function mergeIncludedProject(local: Compose, included: Compose, location: SourceLocation): Compose {
   const mergedSections = sections.map((section) => {

@@ -37,7 +37,10 @@ export function readService(file: ParsedFile, name: string): NonNullable<Compose
   return readFile({ ...file, value: { services: { [name]: services[name] } } }).services?.[name];
 }
 
-/** Opens a file that another file references at `location`. `overrides` replaces parts of the referencing file's context. */
+/**
+ * Opens a file that is referenced from `location` in another file. The new file inherits the context of the referencing
+ * file, except for the fields in `overrides`.
+ */
 export function openReferencedFile(
   path: string,
   location: SourceLocation,
@@ -64,8 +67,8 @@ function interpolateSections({ value, source }: ParsedFile): unknown {
 }
 
 /**
- * Warns about file format versions that docker stack deploy never accepted, because keys may have had different
- * meanings in those versions. The current Compose Specification has no versions.
+ * Warns if the file declares a format version that docker stack deploy has never accepted. Keys may have had different
+ * meanings in such a version. The current Compose Specification has no versions.
  */
 function checkVersion(version: string | undefined, top: SourceLocation): void {
   if (version === undefined || /^3(\.\d+)?$/.test(version)) return;

@@ -74,8 +74,8 @@ function parseYamlDocument(
       const misreadSpace = findMisreadSpace(document, text);
       return misreadSpace === undefined ? document : reject(misreadSpace.offset, misreadSpace.message);
     }
-    // Check for common mistakes even without a syntax error, because some mistakes turn the whole file into one valid
-    // string or comment.
+    // Check for common mistakes even if the parser reported no error. With some mistakes, the whole file parses
+    // successfully as a single string or comment.
     const mistake = findYamlMistake(text, problem?.pos[0] ?? 0);
     if (mistake !== undefined) return reject(mistake.offset, `not valid YAML: ${mistake.message}`);
     if (problem?.code === "MULTIPLE_DOCS") {
@@ -93,7 +93,10 @@ function parseYamlDocument(
   }
 }
 
-/** Users and Docker's parser treat `mode: 0440` as octal, although YAML 1.2 does not. */
+/**
+ * Parses a number with a leading zero, such as `mode: 0440`, as octal. YAML 1.2 does not do this, but users expect it
+ * and Docker's parser does it.
+ */
 const octalTag: ScalarTag = {
   identify: () => false,
   default: true,

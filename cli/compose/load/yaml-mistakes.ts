@@ -53,8 +53,9 @@ function findUnusualSeparator(text: string): YamlMistake | undefined {
 }
 
 /**
- * Finds an unusual Unicode space that leaves the YAML valid but changes its meaning. Such a space can be in an unquoted
- * key, at the start or end of an unquoted value, or after the colon of an intended `key: value`.
+ * Finds an unusual Unicode space that changes the meaning of the YAML without causing a syntax error. Checks three
+ * places: inside unquoted keys, at the start and end of unquoted values, and after the colon in text that was meant to
+ * be `key: value`.
  */
 export function findMisreadSpace(document: Document, text: string): YamlMistake | undefined {
   if (!unusualSpace.test(text)) return undefined;

@@ -25,8 +25,8 @@ import {
 
 export type Build = ParserOutput<typeof buildLongSyntax> & {
   /**
-   * The default build context. It is kept separate from `context` until all files are merged. Otherwise the default
-   * could override an explicit value from another file.
+   * The default build context. It is stored separately from `context` until all files are merged, so that the default
+   * cannot override an explicit `context` from another file.
    */
   readonly directory?: string;
 };

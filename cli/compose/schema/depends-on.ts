@@ -23,8 +23,8 @@ export const dependsOn: Parser<Dependencies> = (value, location) => {
 type Services = Readonly<Record<string, Service>>;
 
 /**
- * If other services wait for a service to complete, turns that service into a job. Does not change a service whose mode
- * is set in the file.
+ * Converts a service to a job if other services wait for it to complete. A service whose mode is set in the file is
+ * left unchanged.
  */
 export function convertCompletionDependenciesToJobs(services: Services): Services {
   const jobs = new Set(

@@ -53,9 +53,9 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
 };
 
 /**
- * Splits an env file into single-line entries and multi-line values. Single-line entries are read literally. Multi-line
- * values are read with docker compose's rules, because a literal reading would turn each line into a separate variable.
- * Both results preserve the original line numbers, for error messages.
+ * Splits an env file into single-line entries and multi-line values, because they are parsed differently. Single-line
+ * entries are read literally. Multi-line values follow docker compose's rules, because reading them literally would
+ * turn each line into a separate variable. Both parts keep their original line numbers for error messages.
  */
 function splitMultilineValues(content: string): { readonly singleLine: string; readonly multiLine: string } {
   const singleLine = content.split(/\r\n?|\n/);
@@ -74,8 +74,8 @@ function splitMultilineValues(content: string): { readonly singleLine: string; r
 }
 
 /**
- * Warns if docker compose would interpret a value that docker stack deploy reads literally. Such a difference is easy
- * to miss, especially in a password.
+ * Warns if docker compose and docker stack deploy would read a value differently. docker stack deploy reads values
+ * literally, whereas docker compose interprets them. The difference is easy to miss, especially in a password.
  */
 function warnIfComposeDiffers(
   literalValues: Readonly<Record<string, string>>,

@@ -60,8 +60,8 @@ test.each(everyKey)(
   (section, key, values) => {
     const rows = parseTableRows(titles[section] ?? "");
     const outcomes = new Set(values.map((value) => getOutcome(section, key, value)));
-    // Some forms of a key never have an effect, such as `command:` without a value. Treat a key as having no effect
-    // only if none of its forms has an effect.
+    // Some values never have an effect, such as an empty `command:`. Report "no effect" for a key only if that is the
+    // outcome for all of its sample values.
     if (outcomes.size > 1) outcomes.delete("no effect");
     expect([...outcomes]).toEqual([rows.get(findRow(key, rows) ?? "")]);
   },

@@ -70,10 +70,10 @@ function parseHostIp(input: string, location: SourceLocation): string | undefine
 type LocatePort = (port: Port) => SourceLocation;
 
 /**
- * Returns the ports that can be published as the file specifies. All ports of a service must use the same host
- * addresses. A port that is restricted to fewer addresses than the other ports is dropped, because publishing it would
- * expose it more widely than intended. If a port is listed once for all addresses and once for a specific address, the
- * second entry is redundant.
+ * Returns the ports that can be published exactly as the file specifies. All ports of a service must use the same host
+ * addresses. If one port is restricted to fewer addresses than the others, it is dropped, so that it is not exposed
+ * more widely than intended. If the same port is listed both for all addresses and for a specific address, the entry
+ * with the specific address is redundant.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
   const unrestrictedPorts = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));

@@ -23,8 +23,9 @@ const secretRecord = record(fields);
 const configRecord = record({ ...fields, content: text });
 
 /**
- * A top-level secret or config. If its `environment` key names a variable, `value` holds that variable's value. The
- * variable is resolved during parsing, because each included file may have its own variables.
+ * A top-level secret or config. If the object takes its content from an environment variable (the `environment` key),
+ * `value` holds that content. The variable is resolved during parsing, because each included file may have its own
+ * variables.
  */
 export type FileObject = ReturnType<typeof configRecord> & { readonly value?: string };
 

@@ -60,8 +60,8 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
   if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
   if (key === "backup.volumes" && Array.isArray(value) && value.every(isScalar)) return [[key, value.join(",")]];
-  // Map the key `canary.replicas` to the label `canary`. The key needs a different name, because in YAML `canary`
-  // cannot be both a scalar and a mapping of other settings.
+  // The compose key `canary.replicas` corresponds to the label `canary`. The names differ because a YAML key cannot
+  // hold both a scalar and a mapping, and `canary` already holds the other canary settings.
   if (key === "canary.replicas" && isScalar(value)) return [["canary", String(value)]];
   const formatList = listFormats.get(key);
   if (formatList !== undefined && Array.isArray(value))

@@ -104,8 +104,8 @@ export function buildDocumentWithKey(section: string, key: string, value: unknow
     top: key === "volumes" ? { volumes: ["data:/d"] } : undefined,
   }[section];
   const document = used === undefined ? base : withValueAt(base, ["services", "web"], { image: "a", ...used });
-  // If the tested key provides the content of a secret or config, start from an empty definition. A secret or config
-  // can have only one content source.
+  // If the key under test sets the content of a secret or config, start from an empty definition, because only one
+  // content source is allowed.
   const local =
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}

@@ -31,8 +31,9 @@ export async function readArchive(file: FileHandle, imageId: string): Promise<Ex
     files,
     (await readJson<readonly ManifestEntry[] | null>(files, "manifest.json")) ?? [],
   );
-  // Detect which image store wrote the archive. With the classic store, the image ID is the digest of the image config.
-  // The distinction matters because with the containerd store, manifest.json lists only one of the image's platforms.
+  // Detect whether the archive came from the classic or the containerd image store. With the containerd store,
+  // manifest.json lists only one of the image's platforms. The classic store can be recognized because it uses the
+  // digest of the image config as the image ID.
   const isClassicStore = manifestVariants.some(({ config }) => config.id === imageId) || !files.has("index.json");
   const variants = isClassicStore
     ? manifestVariants

@@ -102,9 +102,9 @@ export class LocalDocker {
 }
 
 /**
- * Finds the Docker Engine that has the user's images. DOCKER_HOST or the current context often points at the cluster,
- * and not at that engine. This function skips a remote cluster, so that a build never runs on a manager by accident. It
- * does accept the local skeind socket, because skeind forwards image requests to the engine on the same host.
+ * Finds the Docker Engine that has the user's images. DOCKER_HOST or the current context often points at the cluster
+ * instead. Remote cluster addresses are skipped, so that a build never runs on a manager by accident. The local skeind
+ * socket is accepted, because skeind forwards image requests to the engine on the same host.
  */
 export async function findLocalDocker(context: Context): Promise<LocalDocker> {
   const { environment, api } = context;

@@ -78,8 +78,8 @@ describe("an engine on this host", () => {
   const config = createConfig([base, app]);
 
   /**
-   * Pushes like Docker does. The fake engine checks whether the registry has a layer only if an earlier transfer
-   * revealed the layer's compressed digest.
+   * Simulates a `docker push`. Like Docker, it asks whether the registry already has a layer only if it has the layer's
+   * compressed digest from an earlier transfer.
    */
   async function pushTo(repository: string, tag: string, sent: string[]): Promise<void> {
     const { origin, pathname } = new URL(`http://${repository}`);

@@ -6,8 +6,8 @@ import { getDigest } from "./exported-image.ts";
 import type { FileRange, Spool } from "./spool.ts";
 
 /**
- * Use the same port for every push if possible. Docker caches the digests of the layers that it has pushed to each
- * address, and does not compress those layers again.
+ * Use the same port for every push if possible. Docker caches layer digests per registry address, so it does not have
+ * to compress a layer again for the same address.
  */
 const preferredPort = 23_770;
 const maxManifestBytes = 4 * 2 ** 20;

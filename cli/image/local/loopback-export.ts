@@ -45,9 +45,9 @@ export async function findLoopbackEngine({ signal }: Context, host: string): Pro
 }
 
 /**
- * Exports the image config, and the layers that the engine has never pushed or pulled. The engine identifies all other
- * layers by their compressed digests. Those digests cannot be mapped to diff IDs until the manifest arrives, so these
- * layers are skipped. If the cluster turns out to need a skipped layer, `readLayers` makes the engine push again.
+ * Exports the image config, and the layers that the engine has never pushed or pulled. All other layers are skipped at
+ * first: the engine refers to them by their compressed digests, which cannot be mapped to diff IDs until the manifest
+ * arrives. If the cluster needs a skipped layer, `readLayers` fetches it with another push.
  */
 export async function exportThroughLoopback(source: ExportSource): Promise<ExportedImage> {
   const first = await receivePush(source, (digest) => digest !== source.imageId);

@@ -71,7 +71,7 @@ async function followMove(
     for (;;) {
       const status = await api.get<ServiceMove>(path);
       if (status.State === "completed" || status.State === "failed") return status;
-      // If the output is not a terminal, print a line only for every 25% of a copy pass.
+      // If the output is not a terminal, report the progress of each copy pass in steps of 25%.
       const line = describeProgress(status, terminal.isInteractive ? 1 : 25);
       if (!isQuiet && terminal.isInteractive) redraw([escapeLine(line).slice(0, terminal.width - 1)]);
       else if (!isQuiet && line !== lastPrintedLine) terminal.printLine(line);

@@ -9,8 +9,8 @@ interface Capabilities {
 }
 
 /**
- * Normalizes a new service's capabilities to sorted CAP_X names. A capability that is in both lists is added. If a list
- * contains ALL, its other entries are removed.
+ * Normalizes a new service's capabilities to sorted CAP_X names. If a capability is in both lists, the add list wins.
+ * If a list contains ALL, the other entries of that list are removed.
  */
 export function resolveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
   const added = collapseIfContainsAll(normalizeNames(add));

@@ -114,7 +114,7 @@ describe("removes only the specified item", () => {
     expect(await change(...args)).toEqual({ exitCode: 0, stderr: "", gone: removed, come: [] });
   });
 
-  test("matches a port by the published port number that was assigned automatically", async () => {
+  test("matches a port by its automatically assigned published port", async () => {
     const [id, row = {}] = [...stub.state.services][0] ?? [""];
     const Ports = [{ Protocol: "tcp", TargetPort: 81, PublishedPort: 30_000, PublishMode: "ingress" }];
     stub.state.services.set(id, { ...row, Endpoint: { Ports } });
@@ -221,7 +221,7 @@ describe("removing and adding the same item in one command", () => {
     });
   });
 
-  test("accepts removing a generic resource that the same command adds", async () => {
+  test("allows one command to both add and remove the same generic resource", async () => {
     await run("update", "--generic-resource-rm", "gpu", "web");
     expect(await change("--generic-resource-rm", "gpu", "--generic-resource-add", "gpu=3")).toMatchObject({
       exitCode: 0,
@@ -248,7 +248,7 @@ describe("`node update --label-rm`", () => {
     return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] };
   };
 
-  test("keeps a label that the same command removes and adds", async () => {
+  test("keeps a label when one command both removes and adds it", async () => {
     expect(await update("--label-rm", "disk")).toMatchObject({ exitCode: 0, labels: {} });
     expect(await update("--label-rm", "disk", "--label-add", "disk=hdd")).toMatchObject({ labels: { disk: "hdd" } });
     expect(await update("--label-rm", "zone", "--label-add", "zone=a")).toMatchObject({

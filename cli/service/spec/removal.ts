@@ -12,8 +12,8 @@ export interface Removals {
 
 interface ItemMatcher<Item> {
   /**
-   * Predicates that test whether a flag value refers to an item. They are tried in order until a predicate matches at
-   * least one item.
+   * Predicates that test whether a flag value refers to an item. Only the first predicate that matches at least one
+   * item is used.
    */
   readonly predicates: readonly ((item: Item, value: string) => boolean)[];
   /** Formats an item for messages. */
@@ -23,8 +23,8 @@ interface ItemMatcher<Item> {
 const maxListedValues = 20;
 
 /**
- * Returns the items that remain after applying the removal flag `flag`. A value that matches no item causes only a
- * warning. The docker CLI also exits with 0 in that case, and scripts rely on it.
+ * Returns the items that remain after applying the removal flag `flag`. A value that matches no item causes a warning
+ * instead of an error, because the docker CLI exits with 0 in that case and scripts rely on that exit code.
  */
 export function applyRemovals<Item>(
   current: readonly Item[],

@@ -19,9 +19,9 @@ interface UpdateResult {
 }
 
 /**
- * Sends a new spec for a service that was read earlier. If the service's version has changed but its spec has not,
- * retries the update. That happens, for example, when a rolling update finishes. Fails if another client has changed
- * the spec.
+ * Sends a new spec for a service that was read earlier. Retries the update if the service's version has changed but its
+ * spec is the same, which happens when a rolling update finishes, for example. Fails if another client has changed the
+ * spec.
  */
 export async function sendSpec(
   api: Api,

@@ -240,8 +240,8 @@ function updateFileReferences(
 }
 
 /**
- * The minimum length of an ID prefix, which is the length of a truncated ID. Shorter values are not compared with IDs.
- * A short value could be the name of an already removed object, and could match an unrelated ID.
+ * The minimum length of an ID prefix, which is the length of a truncated ID. Shorter values are not compared with IDs,
+ * because the name of an already removed object could then match the start of an unrelated ID.
  */
 const minIdPrefixLength = 12;
 

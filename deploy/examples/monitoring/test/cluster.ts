@@ -4,8 +4,8 @@ import type { Labels } from "../../../../model/cluster/meta.ts";
 
 /**
  * Adds a manager, and one service for each set of labels. Each service has a running task and a stopped task. The tasks
- * are attached to the `monitoring` network and to a second network. If an object has a failure state, the object is put
- * into that state.
+ * are attached to the `monitoring` network and to a second network. The cluster also shows failures: a second manager
+ * is unreachable, and each service's update is paused.
  */
 export function fillCluster(manager: FakeManager, services: Readonly<Record<string, Labels>>): void {
   const nodeId = asId<"node">("n1");
