@@ -48,7 +48,10 @@ export function getRetryTime(row: CertificateState, ingress: Settings, now: numb
   return mayHaveBeenFixed && backoff.isRateLimited !== true ? 0 : backoff.retryAt;
 }
 
-/** Whether a failed probe postpones the order. The first attempt of a renewal is not postponed. */
+/**
+ * Whether a failed HTTP probe postpones the order. A failed probe does not postpone the first attempt to renew a
+ * certificate.
+ */
 export function isDelayedByProbe(row: CertificateState, ingress: Settings, now: number): boolean {
   const backoff = getBackoff(row, ingress, now);
   if (backoff?.probe !== undefined) return now < backoff.probe.orderAt;
@@ -83,8 +86,8 @@ function computeBackoff(
 ): Partial<OrderBackoff> & Pick<OrderBackoff, "retryAt"> {
   const { errors = 0, rejections = 0, probe } = previousBackoff ?? {};
   const failingSince = probe?.failingSince ?? now;
-  // Keep probing during the backoff, because probes do not count against the CA's rate limits. If the user fixes the
-  // problem, the fix then takes effect within minutes.
+  // Keep probing during the backoff, so that a fix by the user takes effect within minutes. Probes do not count against
+  // the CA's rate limits.
   const scheduleProbes = (orderAt: number): Pick<OrderBackoff, "retryAt" | "probe"> => {
     const intervalMs = Math.min(Math.max((now - failingSince) / 4, 5_000), 5 * minuteMs);
     return { retryAt: Math.min(now + Math.ceil(intervalMs), orderAt), probe: { failingSince, orderAt } };
@@ -100,7 +103,8 @@ function computeBackoff(
     const delayMs = Math.min(Math.max(setback.retryAfterMs ?? hourMs, minuteMs), 7 * dayMs);
     return { retryAt: now + delayMs, isRateLimited: true, ...(probe && { probe }) };
   }
-  // Cap the delay for a short-lived certificate, so that several attempts can be made before it expires.
+  // Cap the delay for a short-lived certificate, so that there is time for several attempts before the certificate
+  // expires.
   const maxMs = issued === undefined ? dayMs : Math.max((issued.notAfter - issued.notBefore) / 20, hourMs);
   const orderAt = now + Math.min(backoffDelay(rejectionBackoff, rejections), Math.ceil(maxMs));
   return {

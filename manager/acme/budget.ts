@@ -103,8 +103,8 @@ export class Budget {
   }
 
   /**
-   * Whether the rate limits allow the remaining requests of this certificate's order. The check assumes that every
-   * running order will send all of its reserved requests.
+   * Whether the rate limits leave room for the requests that this certificate's order still has to send. The check
+   * assumes that every running order will send all the requests reserved for it.
    */
   canReserve(row: CertificateState): boolean {
     return this.#getLimits(row).every((limit) => {

@@ -81,7 +81,7 @@ export function diagnoseProbes(
 
 /**
  * Whether traffic to this address could reach a node. If the nodes have only private addresses, any public IPv4 address
- * could be their NAT gateway.
+ * is accepted, because it could be the address of their NAT gateway.
  */
 function mayBeNodeAddress(address: string, nodeAddresses: readonly string[]): boolean {
   if (nodeAddresses.includes(address)) return true;

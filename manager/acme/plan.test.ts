@@ -44,7 +44,7 @@ test("stays idle when there are no routes", () => {
 });
 
 test.each(["shop.example.com", "example.org", "shop.test", "db.internal", "intranet"])(
-  "does not order %s from Let's Encrypt, and records the failure once",
+  "does not order a certificate for %s from Let's Encrypt, and records the failure once",
   (host) => {
     const first = plan([createRow(host)]);
     expect(first).toMatchObject({ jobs: [], saved: [{ failure: { message: expect.stringContaining("internal") } }] });
@@ -83,7 +83,7 @@ describe("renewal", () => {
   test.each([
     ["is in the past on arrival", -5 * dayMs, hourMs],
     ["is after the expiry", 200 * dayMs, 81 * dayMs],
-  ])("limits the renewal time when the CA's renewal window %s", (_title, start, expected) => {
+  ])("keeps the renewal time within safe bounds when the renewal window from the CA %s", (_title, start, expected) => {
     const schedule = updateSchedule(
       undefined,
       { start: now + start, end: now + start + 1, retryAfterMs: undefined },
@@ -240,7 +240,7 @@ describe("budgets", () => {
 test.each([
   ["an unexpired certificate", { issued: createIssued(now - 80 * dayMs) }, now + 10 * dayMs],
   ["recent attempts", { attempts: createAttempts("order", 1, now - dayMs) }, now + 6 * dayMs],
-])("keeps an unused certificate record that has %s, but does not renew it", (_title, fields, until) => {
+])("keeps the record of an unused certificate without renewing it when the record has %s", (_title, fields, until) => {
   const rows = [createRow("shop.com", fields)];
   expect(plan(rows, { required: [] })).toMatchObject({ jobs: [], removed: [], wakeAt: until });
   expect(plan(rows, { required: [], now: until }).removed).toEqual(["acme/shop.com"]);

@@ -130,8 +130,9 @@ class Planner {
   }
 
   /**
-   * Handles a certificate that no route uses. The route may be added again, so the stored record is kept as long as its
-   * certificate, its recorded attempts or its backoff would still apply.
+   * Handles a certificate that no route uses. A route may need the certificate again, so the stored record is kept as
+   * long as it holds something useful: a valid certificate, attempts that count toward a rate limit, or an active
+   * backoff.
    */
   #planUnused(row: CertificateState): void {
     const { issuer, issued, attempts = [], backoff, challengeRecord } = row;

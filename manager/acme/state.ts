@@ -39,7 +39,9 @@ export function listZoneCandidates(name: string): readonly string[] {
   return labels.slice(0, -1).map((_, index) => labels.slice(index).join("."));
 }
 
-/** Whether the CA may still be validating the certificate's order. If so, the TXT record must not be removed yet. */
+/**
+ * Whether the CA may still be validating the certificate's order. The TXT record must not be removed during validation.
+ */
 export function isValidating({ order }: CertificateState): boolean {
   return order?.recorded.includes("validation") === true;
 }

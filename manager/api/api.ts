@@ -114,8 +114,8 @@ export function createApi(options: ApiOptions): Api {
     const localMatch = matchLocalRoute(call.method, call.path);
     requireRole(call.caller, (localMatch ?? matchClusterRoute(call.method, call.path))?.route, call);
     if (localMatch === undefined) return context.cluster(call);
-    // A retried request with an idempotency key may get NOT_FOUND locally, because the first attempt already removed
-    // the object. In that case, forward the request to the managers. They have stored the result of the first attempt.
+    // Forward the request to the managers if it has an idempotency key and gets NOT_FOUND locally. The request may be a
+    // retry whose first attempt already removed the object. The managers have stored the result of that attempt.
     const canRetryOnCluster = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
     const ignoredCodes: readonly ErrorCode[] = canRetryOnCluster ? ["NOT_FOUND"] : [];
     const restrictedContext = { ...context, engine: context.engines.getLocalEngine(call.caller) };

@@ -45,7 +45,7 @@ export interface NodeBackend {
    */
   unlock(unlockKey: string, signal: AbortSignal): Promise<void>;
   /**
-   * Resolves once this manager's disk is encrypted with `unlockKey`, which is the current unlock key. Throws
+   * Resolves once this manager's disk is encrypted with `unlockKey`. Pass the swarm's current unlock key. Throws
    * UNAVAILABLE.
    */
   waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void>;
@@ -71,8 +71,8 @@ export interface NodeBackend {
    */
   detach(id: ServiceId): Promise<void>;
   /**
-   * Finds a local container's attachment by the container's ID and its `skein.attachment` label, without contacting a
-   * manager.
+   * Finds the network attachment of a local container without contacting a manager. The lookup uses the container's ID
+   * and its `skein.attachment` label.
    */
   findAttachment(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /**
@@ -113,7 +113,10 @@ export interface AttachmentRequest {
   readonly Id?: string;
   /** The container's ID, if it already exists. */
   readonly Container?: string;
-  /** The networks by ID or name, in the container's order, each with the container's aliases. */
+  /**
+   * The IDs or names of the networks, with the container's aliases on each network. The order matches the order of the
+   * container's networks.
+   */
   readonly Networks: readonly NetworkAttachmentConfig[];
   /** The published ports in the old format. Leaders that run an older version read this field and ignore `Bindings`. */
   readonly Ports: readonly AttachedPort[];
@@ -144,8 +147,8 @@ export interface Attachment {
 export interface PresumedLeader {
   readonly manager: ManagerBackend;
   /**
-   * Confirms with a quorum that this manager has been the leader continuously since this object was created. If so,
-   * earlier reads were up to date.
+   * Asks a quorum to confirm that this manager has been the leader ever since this object was created. If the quorum
+   * confirms this, all reads made through this object were up to date.
    */
   confirm(signal: AbortSignal): Promise<boolean>;
 }
@@ -195,7 +198,7 @@ export interface SwarmState {
   readonly hasLeader: boolean;
   /** Whether this node is a manager that has no disk space for the Raft log. If so, `appliedRows` is out of date. */
   readonly isDiskFull?: boolean;
-  /** A message that lists the managers that are known to have run out of disk space for the Raft log. */
+  /** A message that names the managers whose disks are known to be too full for the Raft log. */
   readonly fullDisks?: string | undefined;
   readonly remoteManagers: readonly { readonly nodeId: string; readonly address: string }[];
   readonly clusterId?: string;
@@ -212,8 +215,8 @@ export interface InitRequest {
   readonly availability: Availability;
   readonly spec: SwarmSpec;
   /**
-   * The settings that the client set explicitly. Used only with `forceNewCluster`, which keeps the swarm's other
-   * settings.
+   * The settings that the client set explicitly. This field is used only with `forceNewCluster`, where all other swarm
+   * settings keep their current values.
    */
   readonly explicit?: Partial<
     Pick<InitRequest, "availability" | "dataPathPort" | "defaultAddressPool" | "subnetSize">
@@ -262,8 +265,8 @@ export interface ManagerBackend extends ReadBackend {
   /** Resolves when committed. Throws SkeinError. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**
-   * Records that an update changed nothing. The record is lost when the leader changes. That is harmless, because
-   * clients need the record only immediately after their update.
+   * Records that a service update changed nothing. This information is lost when the leader changes. The loss is
+   * harmless, because a client needs the information only immediately after its update.
    */
   recordNoOpUpdate(service: Service): void;
   /** Returns the task moves that would spread the service evenly across the nodes. */
@@ -356,8 +359,8 @@ export type LogRecord =
       readonly isResumed?: boolean;
     })
   /**
-   * Signals that the task's log is complete, or that the task no longer exists. This record is meant for the manager
-   * that the client is connected to.
+   * Signals that the task's log is complete, or that the task no longer exists. The leader sends this record to the
+   * manager that serves the client.
    */
   | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
   | { readonly kind: "heartbeat" };

@@ -43,7 +43,10 @@ export interface ClusterRoute {
   readonly path: string;
   /** Whether the response is a stream that is exempt from the request timeout. */
   readonly streams?: boolean;
-  /** Set if repeating the request is harmless. Such a route ignores idempotency keys, and may submit several commands. */
+  /**
+   * Set if repeating the request is harmless. A repeatable route ignores idempotency keys, and may submit several
+   * commands.
+   */
   readonly isRepeatable?: boolean;
   handle(manager: ManagerBackend, call: Call): Promise<ApiResponse>;
   /** Set for read-only routes. A follower can run this handler without forwarding the request to the leader. */

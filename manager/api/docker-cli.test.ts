@@ -192,7 +192,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ]);
   });
 
-  test("`service scale` sends the object version that it read when inspecting the service", async () => {
+  test("`service scale` sends the service version from its earlier inspect request", async () => {
     await run("service", "scale", "--detach", "shop_web=5");
     expect(endpoint.manager.commands).toMatchObject([
       {

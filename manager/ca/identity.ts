@@ -18,7 +18,10 @@ export interface Subject {
   readonly O?: string | readonly string[] | undefined;
 }
 
-/** A manager uses a certificate with the role `locked` from its restart until `swarm unlock` is run. */
+/**
+ * A restarted manager that is locked by autolock uses a certificate with the role `locked` until the user runs `swarm
+ * unlock`.
+ */
 export type CertificateRole = Role | "locked";
 
 /** An identity that may open a worker session. */

@@ -25,7 +25,7 @@ describe("certificate issuance", () => {
     expect(request({ token: tokens.worker })).toEqual({ kind: "join", role: "worker" });
   });
 
-  test("accepts a derived join token with its role and labels until it expires or its parent token is rotated", () => {
+  test("grants the role and labels of a derived join token until the token expires or its parent token is rotated", () => {
     const derivedTokens = [{ id: "t1", role: "worker", labels: { zone: "b" }, expiresAt: now + 1 }] as const;
     const token = deriveJoinToken(tokens.worker, "t1");
     const valid = { cluster: { ...cluster, derivedTokens }, token };

@@ -45,7 +45,7 @@ export interface ManagerOptions {
   readonly address: string;
   /** The directory of the Raft log. */
   readonly directory: string;
-  /** The file that stores an alert about loss of quorum until the alert is resolved. */
+  /** The file in which a sent quorum loss alert is recorded until the alert is resolved. */
   readonly quorumAlertPath: string;
   readonly raftKey: Uint8Array;
   /** The previous encryption keys. Some files in the Raft directory may still be encrypted with these keys. */
@@ -272,8 +272,8 @@ export class Manager {
   }
 
   /**
-   * Returns a read index that a quorum has confirmed. Once a follower has applied this index, the follower can serve
-   * all reads that arrived before its request for the index. Throws NotLeaderError.
+   * Returns a read index that a quorum has confirmed. After a follower has applied this index, it can serve every read
+   * that it received before it requested the index. Throws NotLeaderError.
    */
   async readPoint(
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,
@@ -286,8 +286,8 @@ export class Manager {
   }
 
   /**
-   * Waits until this manager, which is the only member, becomes the leader. Then writes the first entry of a new
-   * cluster.
+   * Waits until this manager becomes the leader, and then writes the first Raft entry of a new cluster. This manager
+   * must be the only Raft member.
    */
   async seed(command: SeedCommand, signal: AbortSignal): Promise<void> {
     while (this.#leader === undefined) {

@@ -13,7 +13,7 @@ import type { Store } from "./store.ts";
 /**
  * The Raft heartbeat interval in ticks. The interval is long, because heartbeats account for most of an idle manager's
  * work. A long interval does not slow down failover, because a follower's election timer starts at the last heartbeat.
- * Even the shortest election timeout is at least three heartbeat intervals long.
+ * The election timeout is always at least three heartbeat intervals.
  */
 export const heartbeatTicks = 3;
 
@@ -64,8 +64,8 @@ export function getSnapshotEntries(interval: number, snapshotBytes: number): num
 }
 
 /**
- * Checks that a Raft message comes from the node that owns the member ID in `from`. If no known node owns that ID, the
- * message is accepted, because the local state may be out of date.
+ * Checks that a Raft message was sent by the node whose Raft ID is `from`. If no stored node has that ID, the message
+ * is accepted, because the local state may be out of date.
  */
 function authorize(store: Store, call: PeerCall, from: number): void {
   if (isDemotedManager(store.state, call)) throw new PeerRemovedError(from);

@@ -22,7 +22,10 @@ export class Store implements StateMachine {
   readonly #outcomeWaiters: ((outcome: ProposalOutcome) => void)[] = [];
   #pendingProposal: Proposal | undefined;
   #lastOutcome: ProposalOutcome = "unknown";
-  /** The objects captured for the snapshot that Raft is currently writing. Raft takes one snapshot at a time. */
+  /**
+   * The objects in the snapshot that Raft is currently writing. One field is enough, because Raft takes one snapshot at
+   * a time.
+   */
   #unverifiedSnapshot: CapturedSnapshot | undefined;
 
   #snapshotBytes = 0;
@@ -55,15 +58,15 @@ export class Store implements StateMachine {
    * to be decoded. Only one proposal is in flight at a time.
    */
   propose(entry: Proposal): void {
-    // A proposal that is still pending from an earlier term was lost. A re-elected leader has already applied all
-    // earlier entries, so a committed proposal would no longer be pending.
+    // Mark any pending proposal from an earlier term as lost. If it had been committed, it would no longer be pending,
+    // because a re-elected leader has already applied all earlier entries.
     this.#settle("lost");
     this.#pendingProposal = entry;
   }
 
   /**
-   * Resolves with the outcome of the last proposal. The next applied entry determines the outcome. That entry is either
-   * the proposal itself, or an entry from another leader that replaced the proposal.
+   * Resolves with the outcome of the last proposal when the next Raft entry is applied. That entry is either the
+   * proposal itself, or another leader's entry that replaced the proposal.
    */
   proposalOutcome(): Promise<ProposalOutcome> {
     if (this.#pendingProposal === undefined) return Promise.resolve(this.#lastOutcome);

@@ -92,8 +92,9 @@ export class AcmeClient {
       const response = await this.#post(asString(newOrder), payload);
       return this.#parseOrder(requireLocation(response), response);
     } catch (error) {
-      // The `replaces` field may have caused the error, so retry without it. The CA may have no record of the old
-      // certificate, or an earlier order that was never stored may already have replaced that certificate.
+      // Retry without the `replaces` field, which may have caused the error. The CA can reject that field if it has no
+      // record of the old certificate. It can also reject the field if an earlier order, which Skein never stored, has
+      // already replaced the certificate.
       const mayBeCausedByReplaces =
         error instanceof AcmeError && error.status < 500 && error.problem.type !== "rateLimited";
       if (isReplacing && mayBeCausedByReplaces) return await this.createOrder(host, undefined);

@@ -53,7 +53,7 @@ export function getRenewalId(chain: string): string | undefined {
   if (extension === undefined) return undefined;
   const keyId = readItems(decode(readOctetString(readItems(extension).at(-1)))).find(({ type }) => type === 0)?.value;
   if (typeof keyId !== "string") return undefined;
-  // A serial number has at most 20 bytes, so its tag and length take two bytes.
+  // Strip the DER tag and length. They always take two bytes, because a serial number has at most 20 bytes.
   const serial = encode(integer(Buffer.from(new X509Certificate(chain).serialNumber, "hex"))).subarray(2);
   return `${Buffer.from(keyId, "latin1").toString("base64url")}.${serial.toString("base64url")}`;
 }

@@ -27,8 +27,8 @@ export async function resolveAddresses(resolver: Resolver, host: string): Promis
 }
 
 /**
- * Returns a resolver for each authoritative nameserver of the name. They are queried directly, because a recursive
- * resolver would cache a negative response.
+ * Returns a resolver for each authoritative nameserver of the DNS name. These nameservers are queried directly, because
+ * a recursive resolver would cache a negative response.
  */
 export async function findAuthoritativeServers(
   resolver: Resolver,

@@ -48,7 +48,7 @@ describe("RFC 2136", () => {
     cluster.configure({ ...ca.settings, ...provider, dnsResolver: knot.address });
   });
 
-  test("orders certificates only for the wildcard and its base domain when the wildcard covers the other hosts", async () => {
+  test("orders no separate certificates for hosts that a wildcard certificate covers", async () => {
     cluster.configure({ acmeChallenge: "dns-01", dnsTsigKey: "LONG.", dnsTsigAlgorithm: "hmac-sha512" });
     cluster.deploy("web", "*.shop.corp.test,shop.corp.test,www.shop.corp.test");
     await cluster.settle();
@@ -82,7 +82,7 @@ describe("RFC 2136", () => {
     ["the key's name is unknown", { dnsTsigKey: "other" }, "b.corp.test", "BADKEY"],
     ["the secret is not base64", { dnsSecret: "text" }, "c.corp.test", "in base64"],
     ["the server lacks the zone", {}, "other.test", "has no zone"],
-  ])("reports the cause without requesting validation from the CA when %s", async (_title, settings, name, cause) => {
+  ])("reports the cause and does not ask the CA to validate when %s", async (_title, settings, name, cause) => {
     cluster.configure(settings);
     cluster.deploy("web", `*.${name}`);
     await cluster.settle();
@@ -189,7 +189,7 @@ describe("Cloudflare", () => {
     cluster.configure({ ...ca.settings, dnsProvider: "cloudflare", dnsSecret: "token", dnsResolver: resolver.address });
   });
 
-  test("preserves another client's DNS record while obtaining a wildcard certificate", async () => {
+  test("keeps a DNS record that another client created while obtaining a wildcard certificate", async () => {
     records.set("foreign", { id: "foreign", name: "_acme-challenge.shop.corp.test", content: '"other"' });
     cluster.deploy("web", "*.shop.corp.test");
     await cluster.settle();
@@ -206,7 +206,7 @@ describe("Cloudflare", () => {
     expect(JSON.stringify([cluster.logs, ...cluster.state.certificates()])).not.toContain("revoked-token-value");
   });
 
-  test("reports and removes a DNS record that does not propagate", async () => {
+  test("reports an error and removes the DNS record when the record does not propagate", async () => {
     behavior = "never-publishes";
     cluster.deploy("web", "*.hidden.corp.test");
     await cluster.settle();

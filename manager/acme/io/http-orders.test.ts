@@ -174,7 +174,7 @@ describe("orders", () => {
     expectIssued();
   });
 
-  test("waits until every ready ingress node reports the account thumbprint before requesting validation", async () => {
+  test("requests validation only after every ready ingress node has reported the account thumbprint", async () => {
     closePort();
     cluster = new CertificateCluster({ challengePort: httpPort });
     cluster.configure({ ...ca.settings, dnsResolver: resolver.address });
@@ -304,7 +304,7 @@ describe("diagnoses", () => {
   };
 
   test.each(Object.entries(faults))(
-    "reports %s while the order is delayed and after it fails, and recovers after the fix",
+    "reports the diagnosis %s both before and after the order fails, and recovers once the cause is fixed",
     async (code, inject) => {
       await inject();
       await deploy();
@@ -345,7 +345,7 @@ describe("diagnoses", () => {
     expectIssued();
   });
 
-  test("derives the closed-port diagnosis from the CA's error when only the CA cannot connect", async () => {
+  test("diagnoses a closed port from the CA error when Skein can connect but the CA cannot", async () => {
     await useOtherCa({ httpPort: await freePort() });
     await deploy();
     expect(cluster.getRow(host).failure?.code).toBe("port-closed");
@@ -360,7 +360,7 @@ describe("diagnoses", () => {
     expect(ca.exchanges).toHaveLength(requests);
   });
 
-  test("honors a rate limit's Retry-After across leader and settings changes", async () => {
+  test("honors the Retry-After delay of a rate limit even if the leader or the settings change", async () => {
     ca.intercept = async (path, forward) =>
       path === "/order-plz" ? problem(429, "rateLimited", { "retry-after": "86400" }) : forward();
     await deploy();

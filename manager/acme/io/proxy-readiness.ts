@@ -40,7 +40,8 @@ export class ProxyReadiness {
       return confirmedNodeIds.has(node.id);
     };
     await poll(this.#port, {
-      // After a leader change, a node's state is unknown until it reconnects.
+      // Include nodes in the "unknown" state, because every node has that state after a leader change until it
+      // reconnects.
       read: () => Promise.all(listIngressNodes(view()).filter(isExpected).map(check)),
       isDone: (results) => results.length > 0 && results.every(Boolean),
       timeoutMs: tuning.proxyTimeoutMs,

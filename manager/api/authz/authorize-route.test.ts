@@ -57,7 +57,7 @@ test.each([
   ["shop", "remove", { name: "web", ...getLabels("shop") }],
   ["bank", "create", { name: "web", ...getLabels("bank") }],
 ])(
-  "notifies both stacks when a service moves between stacks (stack %s, %s event)",
+  "sends an event to both stacks when a service moves from one stack to another (stack %s, %s event)",
   async (stack, Action, Attributes) => {
     endpoint.caller = authenticate(stack);
     const reply = await endpoint.open("GET", "/events");
@@ -109,7 +109,7 @@ test("hides a token in the default log options from the deploy role", async () =
   expect((await endpoint.get("/containers/c1/json")).text).toContain("MODE=own");
 });
 
-test("shows the deploy role the log options that a service sets itself", async () => {
+test("lets the deploy role see the log options that are set in the service spec", async () => {
   const LogDriver = { Name: "json-file", Options: { "max-size": "1m" } };
   runWithLogDriver(LogDriver);
   const spec = sample.spec("shop_web", { Labels: getLabels("shop") });

@@ -46,9 +46,9 @@ function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
 }
 
 /**
- * Redacts the names of other stacks' objects from the leader's errors. The leader validates against the full cluster
- * state, so an error can name a hidden object, such as the service that already publishes a port. An error without such
- * names is left unchanged, because a rewritten error would reveal that something is hidden.
+ * Redacts the names of other stacks' objects from the leader's errors. The leader validates requests against the full
+ * cluster state, so an error can name a hidden object, such as the service that already publishes a port. An error that
+ * names no hidden object is left unchanged, because rewriting it would reveal that hidden objects exist.
  */
 async function withRedactedErrors<Result>(
   caller: Caller,

@@ -25,9 +25,9 @@ export const deniedRequestsRoute: ClusterRoute = {
 
 const flushIntervalMs = 5_000;
 /**
- * The limits for one batch of denied requests. For each caller, the first `maxDistinctRequestsPerCaller` distinct
- * requests get separate audit entries. Further requests are merged into one entry per denial reason, up to
- * `maxEntriesPerCaller` entries in total.
+ * The limits for one batch of denied requests. Each caller gets a separate audit entry for each distinct request, up to
+ * `maxDistinctRequestsPerCaller`. The caller's further requests are merged into one entry per denial reason. A caller
+ * never gets more than `maxEntriesPerCaller` entries.
  */
 const maxCallers = 20;
 const maxDistinctRequestsPerCaller = 5;

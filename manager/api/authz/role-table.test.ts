@@ -140,7 +140,7 @@ test.each([
     "/_ping /info /version /containers/json /containers/{}/json /containers/{}/logs /containers/{}/stats /events " +
       "/networks /volumes /services/{}",
   ],
-])("the routes that %s uses require only the view role", async (_, paths) => {
+])("requires only the view role for the routes that %s uses", async (_, paths) => {
   for (const path of paths.split(" ")) expect(await getMissingRole("view", `GET ${path}`)).toBeUndefined();
 });
 

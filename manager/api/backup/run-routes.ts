@@ -134,8 +134,8 @@ function selectBackup(
 }
 
 /**
- * Selects the node to restore to. An in-place restore uses the node that has the replica's data. The eligible node with
- * the fewest tasks is used if no node has the data, or if the run is a recovery.
+ * Selects the node to restore to. An in-place restore uses the node that has the replica's data. If no node has the
+ * data, or if the run is a recovery, the function selects the eligible node with the fewest tasks.
  */
 function selectDestination(
   manager: ManagerBackend,

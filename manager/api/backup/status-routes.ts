@@ -53,7 +53,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
     });
   });
   const clusterStatuses = [...view.backupTargets()].flatMap((target) => {
-    // Callers that are limited to certain stacks cannot see this schedule, so it is undefined for them.
+    // The schedule is undefined for a caller that is limited to certain stacks, because such a caller may not see it.
     const schedule = view.backupSchedule(getScheduleId(undefined, target.id));
     if (target.clusterState === undefined || schedule === undefined) return [];
     return buildResponse<BackupStatus>({

@@ -43,8 +43,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "keyedChange":
       return undefined;
     case "cluster":
-      // The cluster object also holds internal state that managers update automatically, so emit an event only for
-      // changes made by users.
+      // Emit an event only if a user made the change. The cluster object also holds internal state, which the managers
+      // update automatically.
       return by === undefined
         ? undefined
         : describeRowChange(
@@ -96,8 +96,8 @@ function toRowChange<Table extends TableName>(
 }
 
 /**
- * Describes a change to a stored object as an event. An object is hidden from clients as soon as its removal is
- * requested, so the remove event is sent at that time rather than when the object is finally deleted.
+ * Describes a change to a stored object as an event. The remove event is sent when the removal is requested, and not
+ * when the object is finally deleted, because the object is hidden from clients from the time of the request.
  */
 function describeRowChange<Row extends object>(
   type: SwarmEvent["Type"],

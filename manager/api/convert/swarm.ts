@@ -26,9 +26,9 @@ export function convertSwarm(cluster: Cluster, nodes: Iterable<Node>): answer.Sw
 }
 
 /**
- * Returns the trusted root CA and the issuer of new node certificates. These two differ during a CA rotation. Clients
- * compare the issuer's subject byte for byte. The subject is therefore copied from a node that has a certificate from
- * that issuer.
+ * Returns the trusted root CA and the issuer of new node certificates. The root CA and the issuer differ during a CA
+ * rotation. The issuer's subject is copied from a node that has a certificate from that issuer, because clients compare
+ * the subject byte for byte.
  */
 function getTlsInfo(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo> {
   const TrustRoot = cluster.rootCa.certificate;

@@ -34,8 +34,8 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskConte
     Labels: {},
     Spec: convertTaskSpec(task.spec),
     ServiceID: task.serviceId,
-    // Omit the slot for a task that runs a release command. Such a task is in slot 1 only so that it can use the
-    // volumes of that slot. Clients must not mistake it for the newest task in the slot.
+    // Omit the slot for a task that runs a release command, so that clients do not mistake the task for the newest
+    // replica in that slot. The task is assigned to slot 1 only so that it can use the volumes of that slot.
     Slot: task.slot === 0 || task.release !== undefined ? undefined : task.slot,
     Role: task.release === undefined ? task.canary && "canary" : "release",
     NodeID: task.nodeId,
@@ -59,9 +59,9 @@ export function convertTaskSpec(spec: TaskSpec): TaskSpec {
 }
 
 /**
- * Returns the desired state to report to clients. A task on a down node is reported as "shutdown" while it is being
- * replaced, because clients assume that a "running" task can serve traffic. Internally, the task is still kept if its
- * node returns.
+ * Returns the desired state to report to clients. If a task's node is down and the task is being replaced, the reported
+ * state is "shutdown", because clients assume that a "running" task can serve traffic. The stored desired state is
+ * unchanged, so the task can be kept if its node comes back.
  */
 export function getReportedDesiredState(
   { desiredState, away, status, serviceLabels }: Task,
@@ -77,7 +77,8 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
   const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWait(task, now) : status.error);
-  // Report an image warning in the error field too, because Docker clients show a task's error but not its message.
+  // Put an image warning into the error field as well, because Docker clients display a task's error field but not its
+  // message field.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
   return buildResponse<answer.TaskStatus>({
@@ -94,8 +95,8 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
 }
 
 /**
- * Returns the restart message for a task that failed before its scheduled start time. The managers wait until that
- * start time before they create the next attempt.
+ * Returns the "restarting in ..." message for a task that has already failed although its start time is still in the
+ * future. The managers create the next attempt only when that start time is reached.
  */
 function describeRetry(
   { desiredState, status, startAfter = 0, restart, away }: Task,

@@ -81,7 +81,7 @@ test("detects a wrong clock on the leader", async () => {
   ]);
 });
 
-test("keeps the report short for a 1,024-node cluster", async () => {
+test("keeps the report short for a cluster of 1,024 nodes", async () => {
   for (let at = 0; at < 1_024; at += 1) addNode(`n${at}`, { failure: "no answer" });
   const report = JSON.parse((await doctor("--format", "json")).stdout) as DoctorReport;
   expect(report).toMatchObject({ Nodes: 1_024, Groups: 32, Omitted: 1_024 * 31 - 200 });

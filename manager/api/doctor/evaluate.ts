@@ -67,8 +67,8 @@ function evaluatePair(
     };
     report.add("data-port", pair, isMeshUnencrypted ? data : dataPortWarning);
   }
-  // A WireGuard tunnel works if at least one of its two peers is reachable, so a closed port alone is not a fault. The
-  // result for the port is used only to explain a failed WireGuard probe.
+  // Use the result of the port probe only to explain a failed WireGuard probe. A closed port alone is not a fault,
+  // because a WireGuard tunnel works if at least one of its two peers is reachable.
   const wireguard = findResult("wireguard");
   const tunnelProblem = describeProbeFailure(wireguard, getNodeName(pair[1]));
   const encryptedPortProblem = tunnelProblem && findPortProblem("Encrypted", pair);

@@ -52,8 +52,8 @@ export function toAttachmentRequest(
   const Address = asString(getField(endpoint["IPAMConfig"], "IPv4Address"));
   const Aliases = [containerName ?? "", ...asArray(endpoint["Aliases"]).map(asString)].filter((name) => name !== "");
   const IPv6Address = asString(getField(endpoint["IPAMConfig"], "IPv6Address"));
-  // Drop Skein's internal options. A tool that clones a container also copies these options, but they contain the mesh
-  // address of the original container.
+  // Drop Skein's internal driver options, because they contain a mesh address. A tool that clones a container copies
+  // these options, so the address belongs to the original container.
   const options = Object.entries(asObject(endpoint["DriverOpts"])).filter(([key]) => !key.startsWith("skein."));
   const addresses = { ...(Address !== "" && { Address }), ...(IPv6Address !== "" && { IPv6Address }) };
   const request = JSON.stringify({ Aliases: asArray(endpoint["Aliases"]).map(asString), ...addresses });
@@ -68,7 +68,8 @@ export function toAttachmentRequest(
 }
 
 /**
- * Like `toAttachmentRequest`, but for an existing connection. Requests the current address only if the user chose it.
+ * Like `toAttachmentRequest`, but for a network that the container is already connected to. The request includes the
+ * container's current address only if the user chose that address.
  */
 export function toOriginalRequest(
   connection: Endpoint,
@@ -124,8 +125,8 @@ function toEndpointWithUserSettings(attachment: EngineAttachment, requested: rea
 }
 
 /**
- * Removes the gateway network. Call this for a container that needs the gateway network neither for DNS nor for
- * published ports.
+ * Removes the gateway network. Call this if the container does not need the gateway network for DNS or for published
+ * ports.
  */
 export function withoutGateway(networking: ContainerNetworking): ContainerNetworking {
   return {

@@ -3,8 +3,8 @@ import type { Document } from "./container-endpoints.ts";
 
 interface ObjectType {
   /**
-   * `list` names a field of the `GET /system/df` response before API 1.52, and `summary` names the field that replaces
-   * it in later versions.
+   * `list` is the name of a field in the `GET /system/df` response before API 1.52. `summary` is the name of the field
+   * that replaces it in later versions.
    */
   readonly list: string;
   readonly summary: string;
@@ -57,7 +57,8 @@ export function convertDiskUsage(lists: Document, isVerbose: boolean): Document 
       const usage = {
         ActiveCount: items.length - unused.length,
         TotalCount: items.length,
-        // With the containerd image store, the unshared sizes of the images can add up to more than the total.
+        // Cap the value at the total size. With the containerd image store, the unshared sizes of the images can add up
+        // to more than the total.
         Reclaimable: Math.min(sum(unused), TotalSize),
         TotalSize,
         ...(isVerbose && { Items: items }),

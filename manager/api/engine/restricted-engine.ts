@@ -58,7 +58,7 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
     );
   };
   return {
-    // Raw connections need no restriction here, because they are used only for requests that `restrictTarget` has
+    // The engine's `connect` method is not restricted, because it is used only for requests that `restrictTarget` has
     // authorized.
     ...engine,
     relay,

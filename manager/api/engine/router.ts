@@ -10,8 +10,8 @@ import { type EngineTarget, normalizeUrl, targetUrlPattern } from "./target.ts";
 import { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * The maximum number of exec sessions for which the node ID is cached. Most sessions need their cache entry only for
- * three or four requests in quick succession. Only interactive shells need it for longer.
+ * The maximum number of exec sessions whose node ID is cached. Most sessions need their cache entry only briefly, for
+ * three or four requests. Only interactive shells need the entry for longer.
  */
 const maxExecSessions = 1_000;
 

@@ -26,8 +26,8 @@ export class VisibleObjects {
   readonly #rows: () => View | undefined;
 
   /**
-   * `rows` returns the cluster state, or undefined on a worker. A worker does not need the cluster state, because its
-   * callers can see either all stacks or no stacks.
+   * `rows` returns the cluster state, or undefined on a worker. A worker does not need the cluster state, because a
+   * caller on a worker can see either every stack or none.
    */
   constructor(caller: Caller, rows: () => View | undefined) {
     this.caller = caller;
@@ -54,8 +54,8 @@ export class VisibleObjects {
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
-    // The service has been removed, so fall back to the container's labels. This happens for the final events that a
-    // container emits.
+    // The service has been removed, so use the container's labels to determine the stack. This case occurs for the last
+    // events of a container.
     return isOfOwnStack(this.caller, labels);
   }
 
@@ -96,8 +96,8 @@ export class VisibleObjects {
     const getNames = ({ spec: { TaskTemplate: spec, Labels: serviceLabels } }: Service): readonly string[] => {
       const { Image } = spec.ContainerSpec;
       const stored = findTaskImage(rows, { spec, serviceLabels });
-      // Ignore the internal names that engines give to images from the cluster's image store. Otherwise any deployer
-      // could put such a name into a spec in order to see another stack's image.
+      // Ignore the internal names that images from the cluster's image store have on an engine. Otherwise a deployer
+      // could see another stack's image by putting its internal name into a service spec.
       const names = toEngineImageNames(Image).filter((name) => !isEngineImageName(name));
       return stored === undefined ? names : [...names, getEngineImageName(Image, stored.id)];
     };

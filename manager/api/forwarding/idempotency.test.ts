@@ -102,7 +102,7 @@ test("rejects a guessable idempotency key", async () => {
   expect((await endpoint.get("/services", headers)).status).toBe(200);
 });
 
-test("submits the command without an idempotency key when the request has no key", async () => {
+test("submits the command with no idempotency key when the client sends none", async () => {
   await change("POST /services/create", body, {});
   expect(endpoint.manager.commands[0]).not.toHaveProperty("key");
 });

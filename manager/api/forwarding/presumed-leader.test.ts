@@ -4,8 +4,8 @@ import { FakeEndpoint } from "../test/fake-endpoint.ts";
 
 let endpoint: FakeEndpoint;
 /**
- * Records whether the quorum check ran before or after the cluster state was read. `isLeader` is the result of the
- * check.
+ * For each quorum check, records whether it ran before or after the cluster state was read. The variable `isLeader`
+ * sets the result of the check.
  */
 let quorumChecks: string[];
 let isLeader: boolean;

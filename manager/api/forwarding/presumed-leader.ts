@@ -2,10 +2,10 @@ import type { ManagerBackend, NodeBackend, PresumedLeader } from "../backend.ts"
 import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 
 /**
- * Runs a write on this node if the node considers itself the leader, without first confirming leadership with a quorum.
- * The commit itself confirms leadership. If the write's Raft entry commits in this leader's term, no other leader can
- * have committed anything before the state was read (docs/adr/0007). A write may also submit no entry, for example
- * after a validation error. In that case, leadership is confirmed before the response is sent.
+ * Runs a write on this node if the node considers itself the leader. The usual quorum check is skipped, because the
+ * commit itself confirms leadership: if the Raft entry commits in this leader's term, the state that the write read was
+ * up to date (docs/adr/0007). Some writes submit no entry, for example after a validation error. For these writes, a
+ * quorum check runs before the response is sent.
  *
  * Returns undefined if the write was not executed. The caller must then serve the call in the normal way.
  */

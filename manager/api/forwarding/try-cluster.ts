@@ -18,8 +18,8 @@ export interface ClusterResult {
 const clusterTimeoutMs = 3_000;
 
 /**
- * Runs a cluster route on behalf of a local route. The local route needs the result for only part of its response.
- * Errors are therefore returned rather than thrown, so that the local route can still respond.
+ * Calls a cluster route from a local route. Errors are returned rather than thrown, because the local route needs the
+ * result for only part of its response and can still respond without it.
  */
 export async function tryCluster(context: ClusterClient, call: Call): Promise<ClusterResult> {
   const { status, body, unreachableError } = await tryClusterUnparsed(context, call);

@@ -94,7 +94,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     );
   };
   const servers = new Map<Server, ListenerOptions>();
-  // Give Fastify a server that never listens. The servers that do listen pass their requests to this inner server.
+  // Give Fastify an inner server that never listens on a socket. The listening servers pass their requests to this
+  // inner server.
   const innerServer = createServer();
   const app = fastify({
     serverFactory: (handler) => innerServer.on("request", handler),
@@ -140,8 +141,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       const plaintextSocket = isPlaintextRequestError(error)
         ? listenerOptions.unauthenticated?.getTcpSocket(socket)
         : undefined;
-      // Destroy the socket once the response is sent. The server cannot wait for the client to close the connection.
-      // The TLS layer consumes the incoming bytes, so the server would never detect that the client has closed it.
+      // Destroy the socket once the response is sent, instead of waiting for the client to close the connection. The
+      // server would never notice that the client has closed it, because the TLS layer consumes all incoming bytes.
       plaintextSocket?.once("finish", () => plaintextSocket.destroy());
       if (plaintextSocket === undefined) innerServer.emit("clientError", error, socket);
       else writeRawError(plaintextSocket, tlsRequiredResponse);

@@ -146,7 +146,8 @@ describe("the API socket", () => {
     const stale = `${endpoint.directory}/stale.sock`;
     const dead = createServer();
     await new Promise<void>((resolve) => dead.listen(`${stale}.first`, resolve));
-    // On close, Node.js removes only the original socket path, so this second path stays behind as a stale socket.
+    // Move the socket file to simulate a stale socket. When the server closes, Node.js removes only the original path,
+    // so the moved file stays behind.
     await rename(`${stale}.first`, stale);
     await new Promise((resolve) => dead.close(resolve));
     expect((await stat(stale)).isSocket()).toBe(true);

@@ -42,8 +42,8 @@ export function listImageSummaries(view: View, stack: string | undefined): reado
 }
 
 /**
- * Returns the stacks under which the image is listed. If the image has a tag outside of any stack, the result omits the
- * stacks that run the image but have not tagged it.
+ * Returns the stacks under which the image is listed. If the image has a tag that belongs to no stack, a stack is
+ * included only if it has its own tag for the image.
  */
 function listShownOwners({ owners }: StoredImage, stack: string | undefined): readonly ImageOwner[] {
   if (stack !== undefined) return owners.filter((owner) => owner.stack === stack);

@@ -30,8 +30,8 @@ export const storedDistributionRoute: ClusterRoute = readRoute(path, async (rows
 /**
  * Looks up an image in the cluster's image store. Returns undefined if the registry must be queried instead.
  *
- * The docker CLI does not specify a stack. For such a request, a stack's tags are used only if the caller is limited to
- * that stack. Otherwise a deployer could push a tag to replace the image of another stack's service.
+ * Requests from the docker CLI do not specify a stack. They can match a stack's tags only if the caller is limited to
+ * that stack. Otherwise a deployer could replace the image of another stack's service by pushing a tag.
  */
 export async function inspectStoredImage(
   context: LocalContext,

@@ -4,8 +4,8 @@ const retentionMs = 60_000;
 const maxEntries = 100;
 
 /**
- * Caches recent failures of `GET /distribution`. After such a failure, clients discard the registry's error and send
- * the service update with only the image tag. This cache is then the only record of why the update has no digest.
+ * Caches recent failures of `GET /distribution`. When that request fails, clients discard the registry's error and send
+ * the service update with an image tag but no digest. Only this cache then records why the digest is missing.
  */
 export class FailedLookups {
   readonly #failures = new Map<string, { readonly reason: string; readonly until: number }>();

@@ -64,9 +64,9 @@ function findRequestedImage(view: View, spec: ServiceSpec, service: Service | un
     return (
       resolveStoredImage(view, stack, reference) ?? (isUnpinnedFormOf(reference, current) ? runningImage : undefined)
     );
-  // The update does not change the image reference, so the caller did not choose this image. Do not use the caller's
-  // permissions to resolve the reference. Otherwise an admin could unintentionally give a stack access to an image, for
-  // example by scaling a deployer's service.
+  // The caller did not choose this image, because the update does not change the image reference. The reference is
+  // therefore not resolved with the caller's permissions. Otherwise an admin could unintentionally give a stack access
+  // to an image, for example by scaling a deployer's service.
   if (getReferenceDigest(reference) !== undefined) return runningImage;
   const isRunning = [...view.tasksOfService(service.id)].some(({ status }) => status.state === "running");
   const taggedImage = resolveStoredTag(view, stack, reference);
@@ -82,8 +82,8 @@ function isSameReference(left: string, right: string): boolean {
 }
 
 /**
- * Returns a warning if the client resolved the tag in a registry, although an image with the same tag has been pushed
- * to the service's stack.
+ * Returns a warning if the client resolved the image tag in a registry although the service's stack has a pushed image
+ * with the same tag.
  */
 export function getUnusedPushWarnings(view: View, { Labels, TaskTemplate }: ServiceSpec): readonly string[] {
   const { Image: reference } = TaskTemplate.ContainerSpec;
@@ -113,12 +113,13 @@ export function getPlacementPlatforms({ platforms }: StoredImage) {
 }
 
 /**
- * Throws if a privileged service would run an unprivileged image. An image is unprivileged if none of the users who
- * pushed it may deploy privileged services. Without this check, a deployer could push an image under a name that an
- * admin's privileged service uses. The admin's next deploy would then give the deployer root access to the nodes.
+ * Throws if a privileged service would run an unprivileged image. An image is unprivileged if it was pushed only by
+ * users who are not allowed to deploy privileged services. Without this check, a deployer could push an image under the
+ * name that an admin's privileged service uses. The admin's next deploy would then give the deployer root access to the
+ * nodes.
  *
- * A reference with a digest and no tag is allowed. Clients keep the tag when they resolve a name, so the admin must
- * have chosen that digest deliberately.
+ * A reference with a digest and no tag is allowed, because the admin must have chosen that digest deliberately. A
+ * client that resolves a tag to a digest keeps the tag in the reference.
  */
 export function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
   const { Image: reference } = spec.TaskTemplate.ContainerSpec;

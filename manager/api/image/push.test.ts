@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import { ImageScenario } from "../../images/test/image-scenario.ts";
 import { listPushWarnings } from "./push.ts";
 
-test("warns about a single image copy and about outdated managers, but not about outdated workers", () => {
+test("warns when only one node has the image or a manager is outdated, but not when a worker is outdated", () => {
   const scenario = new ImageScenario();
   const warn = (...holders: readonly string[]) =>
     listPushWarnings(

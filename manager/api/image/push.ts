@@ -17,7 +17,10 @@ import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
 import { assembleImage, getDigest } from "./manifest.ts";
 import { type Push, parsePush, parseStack } from "./request.ts";
 
-/** How long a push waits for automatic retries after all remaining target nodes have failed to copy the image. */
+/**
+ * How long a push waits for the nodes to retry, once the image copy has failed on every target node that still needs
+ * it.
+ */
 const failureGraceMs = 10_000;
 
 /**
@@ -154,8 +157,8 @@ async function waitForCopies(
         throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
       const holders = listAvailableImageHolders(view, image);
       if (holders.length >= getRequiredImageCopyCount(view)) return { holders };
-      // After a leader change, ignore download errors until the nodes that have the uploaded layers (`seeds`) have
-      // reconnected or are marked down.
+      // Ignore download errors while a seed node is still reconnecting after a leader change. Seed nodes are the nodes
+      // that have the uploaded layers.
       const isReconnecting = seeds.some((id) => view.node(id)?.status.state === "unknown");
       const failure = isReconnecting ? undefined : describeStall(view, image);
       const lostSeed = seeds.find((id) => !isImageStoreAvailable(view.node(id)));

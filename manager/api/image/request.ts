@@ -25,8 +25,8 @@ export function parseOptionalStack({ query, caller }: Call): string | undefined 
 }
 
 /**
- * Returns the stack to use if a request has no `stack` parameter. Returns undefined if the caller has access to several
- * specific stacks.
+ * Returns the stack to use if a request has no `stack` parameter. Returns undefined if the caller is limited to a list
+ * of several stacks, because the choice would be ambiguous.
  */
 export function getDefaultStack({ caller: { stacks = [""] } }: Call): string | undefined {
   return stacks.length === 1 ? stacks[0] : undefined;

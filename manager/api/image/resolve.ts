@@ -14,9 +14,9 @@ const registryTimeoutMs = 30_000;
 const maxStoredCredentialAttempts = 3;
 
 /**
- * Serves `GET /distribution/{image}/json` from the cluster's image store, or relays the request to the engine. If the
- * client sent no credentials and the request fails, it is retried with stored credentials. These credentials come from
- * the caller's services that use the same repository. The credentials of the service `serviceId` are tried first.
+ * Serves `GET /distribution/{image}/json` from the cluster's image store, or relays the request to the engine. If a
+ * request without credentials fails, it is retried with the credentials that are stored in services. Only the caller's
+ * services that use the same repository are considered, starting with the service `serviceId`.
  */
 export async function inspectDistribution(
   context: LocalContext,

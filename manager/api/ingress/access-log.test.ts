@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { FakeManager, sample } from "../test/fake-manager.ts";
 import { fetchAccessLog } from "./access-log.ts";
 
-test("identifies the task by the backend address that it had at the time of the request", async () => {
+test("attributes a request to the task that had the backend address at the time of the request", async () => {
   const manager = new FakeManager();
   const node = sample.node("n1", "w1");
   manager.put("node", { ...node, ...(node.description && { description: { ...node.description, proxy: {} } }) });

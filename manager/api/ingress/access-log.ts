@@ -28,8 +28,8 @@ export async function fetchAccessLog(manager: ManagerBackend, request: AccessLog
     ({ gatewayAddress }) => gatewayAddress,
   );
   const Entries = newest.map(({ node, entry }) => {
-    // Several tasks may have had this address over time. The request went to the newest of these tasks that existed at
-    // the time of the request.
+    // Several tasks may have had this address over time. Choose the newest task that already existed when the request
+    // was made.
     const candidates = entry.taskAddress === undefined ? undefined : tasksByAddress.get(entry.taskAddress);
     const task = candidates?.find(({ meta }) => meta.createdAt <= entry.time);
     return { ...convertEntry(node, entry, prefix), ...(task !== undefined && { TaskID: task.id }) };

@@ -28,8 +28,8 @@ export async function fetchRouteStatistics(client: NodeClient, signal: AbortSign
 }
 
 /**
- * Computes traffic rates from the counter values that consecutive API requests fetch. The sampler does not poll the
- * nodes in the background.
+ * Computes traffic rates by comparing the counter values from one API request with the values from the previous
+ * request. The sampler does not poll the nodes in the background.
  */
 export class TrafficSampler {
   /** A node's samples are discarded together with its session. */

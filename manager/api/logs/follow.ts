@@ -94,8 +94,8 @@ class ResumableLogStream {
   readonly #positions = new Map<TaskId, LogPosition>();
   readonly #finished = new Set<TaskId>();
   /**
-   * The node, service and task IDs of the last log line. Warnings reuse these IDs, because the docker CLI has already
-   * cached the corresponding names. While there is no leader, the CLI cannot look up the names for other IDs.
+   * The node, service and task IDs of the last log line. Warnings are sent with these IDs, because the docker CLI has
+   * already cached their names. The CLI could not look up the names of other IDs while there is no leader.
    */
   #origin: LogOrigin | undefined;
 

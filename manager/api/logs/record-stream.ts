@@ -6,9 +6,10 @@ import type { Call } from "../call.ts";
 import { readJson } from "../http/body.ts";
 
 /*
- * The resumable protocol for `logs --follow`, which is used between the client's manager and the leader. A request
- * header selects this protocol. The request carries the client's position in each log, and the response has one JSON
- * record per line. A leader with an older version ignores the header and responds in Docker's format.
+ * The resumable protocol for `logs --follow`. The manager that serves the client uses this protocol to read logs from
+ * the leader, and selects it with a request header. The request carries the client's position in each log, and the
+ * response has one JSON record per line. A leader that runs an older version ignores the header and responds in
+ * Docker's format.
  */
 
 export const recordsHeader = "skein-log-records";

@@ -94,8 +94,8 @@ export class Metrics {
   }
 
   /**
-   * Omits the event loop lag histogram. Node.js samples it with a timer, and waking up a hundred times a second would
-   * dominate an idle node's CPU usage.
+   * Collects the process metrics, except for the event loop lag histogram. Node.js samples that histogram with a timer
+   * that fires a hundred times a second, which would dominate an idle node's CPU usage.
    */
   #measureProcess(): void {
     collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: hourMs });

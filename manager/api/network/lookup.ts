@@ -26,8 +26,8 @@ export function isSwarmNetwork(network: unknown): boolean {
 }
 
 /**
- * Whether the network belongs to the engine's built-in swarm mode. That swarm mode runs alongside Skein while Skein
- * takes over a Docker swarm.
+ * Whether the network belongs to Docker Engine's built-in swarm mode. The built-in swarm mode runs alongside Skein
+ * during a migration from Docker Swarm.
  */
 export function isDockerSwarmNetwork(network: unknown): boolean {
   return getField(network, "Scope") === "swarm" && !isSwarmNetwork(network);
@@ -82,7 +82,8 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
   const scope = call.query.get("scope") ?? "";
   if (scope === "swarm") return toFoundNetwork(await requestSwarmNetwork(context, call, key), key);
   const local = await context.engine.get(`/networks/${encodeURIComponent(key)}`, call.signal);
-  // Only the scopes "swarm" and "local" exist. The engine's copy of an overlay network has the scope "swarm".
+  // Return NOT_FOUND if the requested scope cannot match. Only the scopes "swarm" and "local" exist, and the engine's
+  // copy of an overlay network has the scope "swarm".
   if (scope !== "" && (scope !== "local" || isSwarmNetwork(local.value)))
     throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
   if (scope === "local") return { kind: "engine" };
@@ -93,8 +94,8 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
       getRank(local.value, key) === ranks.start ? await requestSwarmNetwork(context, call, key) : undefined;
     if (nameMatch?.status === 200) return toFoundNetwork(nameMatch, key);
     const swarm = await requestSwarmNetwork(context, call, getSwarmId(local.value));
-    // The engine's copy may be outdated. The engine removes a network slightly later than the swarm does, so a new
-    // swarm network may already have the same name.
+    // If the swarm no longer has a network with this ID, look up the key itself. The engine removes its copy slightly
+    // later than the swarm removes the network, so the name may already belong to a new swarm network.
     return toFoundNetwork(swarm.status === 404 ? await requestSwarmNetwork(context, call, key) : swarm, key);
   }
   const swarm = await requestSwarmNetwork(context, call, key);
@@ -119,7 +120,8 @@ export async function rejectDuplicateName(
       ? await requestSwarmNetwork(context, call, name)
       : await context.engine.get(`/networks/${encodeURIComponent(name)}`, call.signal);
   const isNameMatch = lookup.status === 200 && getField(lookup.value, "Name") === name;
-  // Predefined networks exist in both scopes. The engine may also still have a network that the swarm is removing.
+  // Two cases are not conflicts: a predefined network, which exists in both scopes, and the engine's leftover copy of a
+  // swarm network that is being removed.
   const isShared = predefinedNetworks.includes(name) || (other === "engine" && isSwarmNetwork(lookup.value));
   const isTakeoverRequest =
     other === "engine" && isDockerSwarmNetwork(lookup.value) && getLabel(readJson(call), takeoverLabel) !== "";
@@ -130,9 +132,9 @@ export async function rejectDuplicateName(
 export const predefinedNetworks: readonly string[] = ["bridge", "host", "none"];
 
 /**
- * Whether the network is definitely not a swarm network. This is true if the leader returned 404. It is also true if
- * this node is not a manager, because the node then serves only its own engine. If the swarm is merely unreachable, the
- * network may still exist.
+ * Whether the network is definitely not a swarm network. This is the case if the leader returned 404, or if this node
+ * is not a manager and therefore serves only its own engine. Returns false if the managers are merely unreachable,
+ * because the network may still exist.
  */
 function isKnownAbsent({ status, unreachableError }: ClusterResult): boolean {
   return unreachableError === undefined

@@ -33,8 +33,8 @@ function checkRootExpiry(certificate: string, now: Instant): readonly Problem[] 
 }
 
 /**
- * Warns about a grant that expires soon. Grants issued for less than a month are meant to expire, so they are not
- * reported.
+ * Warns about a grant that expires soon. A grant that was issued for less than a month is not reported, because it is
+ * meant to be temporary.
  */
 function checkGrantExpiry(
   { id, name, meta, role, stacks = [], privileged, credential, expiresAt }: Grant,

@@ -7,7 +7,7 @@ import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 
-/** Reports why a service does not receive updates from the tag that it follows. */
+/** Reports why a service is not updated automatically from the image tag that it follows. */
 export function findFollowProblems(service: Service): readonly Problem[] {
   const { id, spec, follow } = service;
   if (follow === undefined || getFollowInterval(service) === undefined) return [];
@@ -43,8 +43,8 @@ export function findFollowProblems(service: Service): readonly Problem[] {
 }
 
 /**
- * Whether the followed tag still points to the image of an automatic rollback. The problem about that rollback then also
- * reports the skipped image, so that one failure causes only one alert.
+ * Whether the followed tag still points to an image that was automatically rolled back. If so, the rollback warning
+ * also mentions that the image is being skipped, so that one failure causes only one alert.
  */
 export function isRolledBackImageSkipped(service: Service): boolean {
   const digest = getFollowInterval(service) === undefined ? undefined : service.follow?.skipped?.digest;
@@ -63,7 +63,10 @@ export interface Notice {
 /** A webhook that was unreachable for longer than this does not receive the notice. */
 const noticeLifetimeMs = 24 * 3_600_000;
 
-/** Returns the last automatic update of each service, if it is recent. */
+/**
+ * Returns a notice for each service that was recently updated automatically. Only the service's last update is
+ * reported.
+ */
 export function findUpdateNotices(view: View, now: Instant): readonly Notice[] {
   return [...view.services()].flatMap(({ id, spec, follow }) => {
     const update = follow?.update;

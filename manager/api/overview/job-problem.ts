@@ -4,7 +4,9 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
-/** Reports a task of the job's current run that is unschedulable, or that failed without a successful retry. */
+/**
+ * Reports a task in the job's current run if the task cannot be scheduled, or if it failed and no retry has succeeded.
+ */
 export function findJobProblems(
   view: View,
   { id, spec, jobIteration, runs }: Service,

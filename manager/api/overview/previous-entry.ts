@@ -3,8 +3,8 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 
 /**
- * Reports a stale node entry whose hostname now belongs to another node. This problem is reported instead of "node is
- * down".
+ * Reports a stale node entry whose hostname now belongs to another node. This report replaces the "node is down"
+ * problem for the stale entry.
  */
 export function findPreviousEntryProblems(node: Node): readonly Problem[] {
   const { id, status, spec, meta } = node;

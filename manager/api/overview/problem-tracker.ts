@@ -22,8 +22,8 @@ export class ProblemTracker {
   #lastFullScanAt = 0;
 
   add({ change, before }: CommittedChange): void {
-    // Re-evaluate all services after these changes, because a stored certificate does not list the services that use
-    // it, and a backup schedule may belong to the cluster rather than to a service.
+    // Re-evaluate all services when a certificate or a backup schedule changes. A stored certificate does not list the
+    // services that use it, and a backup schedule may belong to the cluster rather than to a service.
     if (change.table === "certificate" || change.table === "backupSchedule")
       this.#lastFullScanAt = Number.NEGATIVE_INFINITY;
     if (change.table === "node") this.#hasNodeChanges = true;

@@ -56,7 +56,7 @@ describe("service problems", () => {
     expect(found(fill)).toMatchObject([{ level: "error", title: "web is not running", cause: /preparing/ }]);
   });
 
-  test("report the time of the first consecutive failure as their start time", () => {
+  test("use the time of the first in a series of failures as their start time", () => {
     const manager = new FakeManager();
     manager.put("service", web);
     const ended = (id, state, minutes) =>
@@ -74,7 +74,7 @@ describe("service problems", () => {
   test.each([
     ["paused", "The update of web is paused", "skein service rollback web"],
     ["rollback_paused", "The rollback of web is paused", "skein service ps --no-trunc web"],
-  ])("reflect the update state %s", (state, title, command) => {
+  ])("describe an update that is in the state %s", (state, title, command) => {
     const updateStatus = { state, startedAt: sample.at, message: "task failed" };
     const problems = found((manager) =>
       manager.put("service", { ...web, previousSpec: web.spec, updateStatus } as never),

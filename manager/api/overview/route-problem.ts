@@ -82,8 +82,8 @@ export function checkRejections(reports: ProxyReports, service: Service, route: 
 }
 
 /**
- * Reports a problem with a certificate. The problem ID includes the severity, so that webhooks get a second alert when
- * the certificate expires and the warning becomes an error.
+ * Reports a problem with a certificate. The problem ID includes the severity. Webhooks therefore get a second alert
+ * when the certificate expires, because the warning then becomes an error.
  */
 export function checkCertificate(service: Service, state: CertificateState, now: Instant): readonly Problem[] {
   const found = describeCertificateProblem(state, now);
@@ -117,8 +117,8 @@ function describeCertificateProblem(
 }
 
 /**
- * Returns how long before a certificate's expiry a warning is reported. Skein renews a certificate when a third of its
- * lifetime remains, so the renewal is overdue if only a sixth remains.
+ * Returns how early to warn before a certificate expires. Skein renews a certificate when a third of its lifetime
+ * remains, so the renewal is overdue if only a sixth remains.
  */
 function getExpiryWarningMs(source: CertificateState["source"], { notBefore, notAfter }: Validity): number {
   const lifetimeMs = notAfter - notBefore;

@@ -180,7 +180,7 @@ function summarizeService(service: Service): LiveService | undefined {
 
 /** Returns undefined for tasks that have exited and been replaced. The service page requests those separately. */
 function summarizeTask(task: Task): LiveTask | undefined {
-  // Also omit release command tasks, because the dashboard would count them as replicas of the service.
+  // Also omit tasks that run a release command, because the dashboard would count them as replicas of the service.
   if ((!isDesiredAlive(task) && isTerminal(task)) || task.release !== undefined) return undefined;
   const { id, serviceId, slot, nodeId, status, desiredState, away, restart } = task;
   return {

@@ -23,14 +23,14 @@ export function suggestAction(view: View, task: Task, failed: Task | undefined):
   }
   const error = status.error ?? restart?.error;
   if (error === undefined) return undefined;
-  // Suggest editing the service if the task had no container (a missing image or an invalid mount) or ran out of
-  // memory, because these failures are fixed by changing the spec.
+  // Suggest editing the service if the task ran out of memory or never had a container, for example because of a
+  // missing image or an invalid mount. These failures are fixed by changing the spec.
   return { kind: failed === undefined || isOutOfMemoryError(error) ? "edit" : "logs" };
 }
 
 /**
- * Returns a drained or paused node that should be activated so that the task can run: the node that the task is pinned
- * to, or any such node if no node is active.
+ * Returns a drained or paused node that the user should activate so that the task can run. If the task is pinned to a
+ * node, only that node is considered. Returns undefined if a candidate node is already ready and active.
  */
 function findNodeToActivate(view: View, { homeId, nodeId }: Task): Node | undefined {
   const pinnedId = homeId ?? nodeId;

@@ -18,8 +18,8 @@ const startTimeoutMs = 60_000;
 type Finding = Omit<Problem, "id" | "about">;
 
 /**
- * Reports the task problems of a service that should be running. Every cause uses the same problem ID, so that webhooks
- * get only one alert per service even if the cause changes.
+ * Reports the task problems of a service that should be running. The problem ID does not depend on the cause, so
+ * webhooks get only one alert per service even if the cause changes.
  */
 export function findTaskProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
@@ -121,8 +121,8 @@ function suggestCommand({ status, away }: Task): string {
 }
 
 /**
- * Finds the replica slots that stay empty because the restart policy allows no more restarts, and returns the last task
- * of each. Tasks that exited with code 0 are excluded.
+ * Returns the last task of each replica slot that stays empty because the restart policy allows no more restarts. Tasks
+ * that exited with code 0 are excluded.
  */
 function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[]): readonly Task[] {
   const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
@@ -156,8 +156,8 @@ function checkPendingSuccessors(view: View, name: string, tasks: readonly Task[]
 }
 
 /**
- * Reports a crash loop. After two consecutive crashes, the current task is still considered unstable until it has run
- * one minute longer than the previous task did.
+ * Reports a crash loop, which starts with two consecutive crashes. The crash loop is over when the current task has run
+ * one minute longer than the previous task ran.
  */
 function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const unstableTask = tasks.find((task) => {

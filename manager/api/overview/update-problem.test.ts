@@ -36,7 +36,7 @@ describe("an automatic rollback", () => {
     play("work", "wait 60000");
   });
 
-  test("is reported after a leader change, task history cleanup and scaling", () => {
+  test("is still reported after a leader change, after task history cleanup and after scaling", () => {
     expect(getWeb().updateStatus?.state).toBe("rollback_completed");
     expect(play("leader", "history 0", "scale web 2", "work", "wait 86400000")).toMatchObject([rollback]);
     expect([...script.world.state.tasks()].map(({ status }) => status.state)).toEqual(["running", "running"]);
@@ -56,7 +56,7 @@ describe("an automatic rollback", () => {
     expect(dismiss()).toMatchObject({ message: expect.stringContaining("has no automatic rollback to dismiss") });
   });
 
-  test("gets a new problem ID when the next release fails too", () => {
+  test("is reported with a new problem ID when the next update also fails", () => {
     const [first] = play();
     const [second] = play("update web image=web:3", "report web.1c=failed:7");
     expect(second?.cause).toBe(`${error} (revision 3, image web:3)`);
@@ -78,7 +78,7 @@ test("reports the task's error for a paused update, and leaves Docker's update m
   expect(listFailures()).toEqual([undefined, error]);
 });
 
-test("reports no problem after a paused update is rolled back manually, but keeps the revision marked as failed", () => {
+test("clears the problem when a paused update is rolled back manually, but keeps the revision marked as failed", () => {
   failUpdate("onfail=pause");
   expect(play("rollback web", "work", "wait 60000")).toEqual([]);
   expect(listFailures()).toEqual([undefined, error]);

@@ -3,7 +3,10 @@ import type { Service } from "../../../model/service/service.ts";
 import { getAutomaticRollback, getUpdateFailure } from "../../../model/service/update-failure.ts";
 import { isRolledBackImageSkipped } from "./follow-problem.ts";
 
-/** Reports a rolling update or a rollback that a failed task has paused. The update must not be held. */
+/**
+ * Reports a rolling update or a rollback that is paused because a task failed. Do not call this for an update that is
+ * waiting for a release command or for promotion.
+ */
 export function findPausedUpdateProblem(service: Service): Problem | undefined {
   const { id, spec, updateStatus, previousSpec } = service;
   const failure = getUpdateFailure(service);
@@ -27,7 +30,10 @@ export function findPausedUpdateProblem(service: Service): Problem | undefined {
 
 const stageNames = { release: "release command", canary: "canary" } as const;
 
-/** Reports an automatic rollback. The service is healthy afterwards, so the failed release would otherwise look deployed. */
+/**
+ * Reports an automatic rollback. The service is healthy after the rollback, so without this report the user could
+ * assume that the update had succeeded.
+ */
 export function findRollbackProblems(service: Service): readonly Problem[] {
   const rollback = getAutomaticRollback(service);
   if (rollback === undefined) return [];
@@ -49,7 +55,8 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
       since: at,
       command: taskId === undefined ? `skein service history ${name}` : `skein service logs ${taskId}`,
       task: taskId,
-      // A dismissal would only replace this problem with the problem about the skipped image.
+      // Do not offer to dismiss the problem while the image is being skipped, because a problem about the skipped image
+      // would immediately take its place.
       action: isSkipped ? undefined : { kind: "dismiss" },
     },
   ];

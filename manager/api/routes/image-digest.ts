@@ -36,9 +36,9 @@ async function getDistribution(context: LocalContext, call: Call, failures: Fail
 }
 
 /**
- * Resolves an image tag to a digest when a client updates a digest-pinned service and sends only the tag. Docker CLI 29
- * always sends only the tag. The leader treats an unchanged tag as no change, so without this step the old image would
- * keep running after the tag has moved to a new image.
+ * Resolves the image tag to a digest if a service is pinned to a digest but the update contains only a tag. Docker CLI
+ * 29 always sends only the tag. The leader ignores an unchanged tag, so without this step the service would keep
+ * running the old image after a new image was pushed under the same tag.
  */
 async function updateService(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const container = asObject(asObject(asObject(readJson(call))["TaskTemplate"])["ContainerSpec"]);
@@ -107,8 +107,8 @@ interface UnresolvedTag {
 }
 
 /**
- * Updates a service whose image tag could not be resolved. A stack deploy succeeds with a warning. An update that
- * contains other changes also succeeds with a warning. Both must keep working during a registry outage.
+ * Updates a service whose image tag could not be resolved. A stack deploy, or an update that contains other changes,
+ * succeeds with a warning, because these operations must keep working during a registry outage.
  */
 async function updateWithUnresolvedTag(
   context: LocalContext,
@@ -121,8 +121,8 @@ async function updateWithUnresolvedTag(
     throw new SkeinError("UNAVAILABLE", { reason: keptImageWarning });
   const response = await context.cluster(call);
   if (response.status !== 200) return response;
-  // The leader keeps the old digest, unless other changes in the update replace the tasks. Read the service again to
-  // find out whether the digest was kept.
+  // Read the service again to find out whether it still has the old digest. The leader keeps that digest unless other
+  // changes in the update replace the tasks.
   const updatedService = await readUpdatedService(context, call, service);
   if (isUnpinnedFormOf(tag, getImage(updatedService)))
     return withWarning(response, keptImageWarning, { KeptImage: getImage(updatedService) });

@@ -253,7 +253,7 @@ describe("tasks", () => {
     expect(await list("/tasks", filters)).toMatchObject({ status, value: { message } });
   });
 
-  test("the desired-state=running filter excludes a replaced task on a down node", async () => {
+  test("excludes a replaced task on a down node when the filter is desired-state=running", async () => {
     const { manager } = endpoint;
     const [task] = [...manager.view().tasks()].filter(({ id }) => id.startsWith("t1"));
     manager.put("task", { ...assertPresent(task, "t1"), away: sample.at });

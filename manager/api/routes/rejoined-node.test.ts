@@ -52,7 +52,7 @@ test("resolves a hostname to the live node in updates and filters", async () => 
   ]);
 });
 
-test("`node rm` rejects the hostname and suggests the old node entry's ID", async () => {
+test("`node rm` rejects the hostname of a rejoined host, and suggests the ID of the old node entry", async () => {
   const { text } = await endpoint.send("DELETE", "/nodes/w1", undefined, {});
   expect(text).toContain(
     "node new is not down and can't be removed; to remove the old node with the hostname w1, use its id: old",

@@ -102,8 +102,8 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
       registryAuthFrom,
       rollback,
       ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
-      // Request a retry of a failed release command or canary if the client sent one of these registry auth fields.
-      // `service scale` sends neither field, so scaling never runs the release command.
+      // Retry a failed release command or canary only if the request has the `registryAuthFrom` parameter or the
+      // X-Registry-Auth header. `service scale` sends neither, so scaling never runs the release command.
       ...(updateStatus?.hold !== undefined && {
         retriesHold: call.query.has("registryAuthFrom") || "x-registry-auth" in call.headers,
       }),
@@ -113,7 +113,8 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   );
   const now = manager.view().service(id);
   const { warnings } = withSpecWarnings(manager, now?.spec ?? spec, updated);
-  // Compare the specs as well as the versions, because rerunning a job creates a new version with the same spec.
+  // The update is a no-op if the version or the spec is unchanged. The spec must be checked too, because rerunning a
+  // job creates a new version with the same spec.
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))
     manager.recordNoOpUpdate(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
@@ -149,8 +150,8 @@ function parseSpec(call: Call): ServiceSpec {
 }
 
 /**
- * Parses the `overwrite` parameter, which is a Skein extension. `skein stack deploy` sends "false" if the deploy had to
- * wait. A newer deploy may have finished during the wait, and its changes must not be overwritten.
+ * Parses the `overwrite` parameter, which is a Skein extension. `skein stack deploy` sets it to "false" if the deploy
+ * had to wait. This protects the changes of a newer deploy that may have finished during the wait.
  */
 function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
   return query.get("overwrite") === "false" ? { overwrite: false } : {};

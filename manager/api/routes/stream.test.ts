@@ -176,7 +176,7 @@ describe("logs", () => {
     ]);
   });
 
-  test("ends the log at the `until` time, and ignores an `until` of zero", async () => {
+  test("ends the log at the `until` time, and treats `until=0` as no limit", async () => {
     for (const until of ["1767323045.5", "0"])
       await getBytes(await endpoint.open("GET", `/services/web/logs?stdout=1&until=${until}`));
     expect(endpoint.manager.logRequests.map(({ until }) => until)).toEqual(["1767323045.5", undefined]);

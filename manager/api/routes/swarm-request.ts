@@ -62,8 +62,8 @@ function getExplicitSettings(body: InitBody): NonNullable<InitRequest["explicit"
     ...((body.AutoLockManagers || body.ExplicitFields.includes("AutoLockManagers")) && {
       autolock: body.AutoLockManagers,
     }),
-    // The docker CLI sends 24 when the user gives no mask length, so 24 is treated as unset unless it is listed in
-    // ExplicitFields.
+    // Treat 24 as unset unless ExplicitFields contains SubnetSize. The docker CLI sends 24 when the user gives no mask
+    // length.
     ...((body.SubnetSize !== 24 || body.ExplicitFields.includes("SubnetSize")) && { subnetSize: body.SubnetSize }),
   };
 }

@@ -267,7 +267,7 @@ describe("info, ping, version, status", () => {
     });
   });
 
-  test("gets image digests from the engine and rejects cluster volumes as unsupported", async () => {
+  test("fetches image digests from the engine, and rejects requests for cluster volumes as unsupported", async () => {
     const digest = await endpoint.get("/distribution/library/busybox:1/json", { "X-Registry-Auth": "abc" });
     expect(digest).toMatchObject({
       status: 200,

@@ -32,8 +32,8 @@ async function unlock({ node }: LocalContext, call: Call): Promise<ApiResponse> 
 }
 
 /**
- * Returns the unlock key only after the managers have encrypted their disks with it. A manager could fail right after
- * the response is sent, and the returned key must be able to unlock that manager.
+ * Returns the unlock key, but only after the managers have encrypted their disks with that key. If a manager failed
+ * right after the response was sent, the user would need the returned key to unlock it.
  */
 async function revealUnlockKey(context: LocalContext, call: Call): Promise<ApiResponse> {
   const response = await bufferResponse(context.cluster(call));

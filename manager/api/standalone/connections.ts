@@ -41,8 +41,8 @@ export function parseContainer(inspected: unknown, networks: readonly unknown[])
         network: name,
         endpoint: asObject(endpoint),
         swarmId: getSwarmId(network),
-        // A stopped container can still be connected to a removed network, so fall back to checking the endpoint's
-        // options.
+        // Fall back to the endpoint's options, because a stopped container can still be connected to a network that has
+        // been removed.
         isSkeins:
           network === undefined ? hasSkeinOptions(endpoint) : isSwarmNetwork(network) || isPrivateGateway(network),
         isInternal: getField(network, "Internal") === true,
@@ -56,8 +56,9 @@ function hasSkeinOptions(endpoint: unknown): boolean {
 }
 
 /**
- * Returns the networks to connect and disconnect so that a container matches its swarm attachment. A network driver can
- * set routes only while connecting, so a connection that gains or loses the default route is recreated.
+ * Returns the networks to connect and disconnect so that a container matches its swarm attachment. If a connection
+ * gains or loses the default route, it is recreated, because a network driver can set routes only when it connects a
+ * container.
  */
 export function diffConnections(
   container: Container,

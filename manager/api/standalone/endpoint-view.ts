@@ -30,7 +30,8 @@ function withRequestedSettings(endpoint: Document, isRunning: boolean): Document
     ...endpoint,
     ...withAliases("Aliases"),
     ...(isRunning && withAliases("DNSNames")),
-    // Show only a requested static address, because a stopped container may lose an automatically allocated address.
+    // Show the address only if the user requested it as a static address. A stopped container may lose an automatically
+    // allocated address.
     ...(!isRunning && { IPAMConfig: { IPv4Address: request["Address"], IPv6Address: request["IPv6Address"] } }),
   };
 }

@@ -6,8 +6,8 @@ import type { PortBinding } from "../../../model/task/standalone.ts";
 
 /**
  * Throws Docker's error if a process on this host uses one of the ports, or if the host does not have the requested
- * address. Without this check, Skein's NAT rules for published ports would silently divert connections away from that
- * process. Only IPv4 is checked, because Skein's own relay may still be listening on IPv6.
+ * address. Without this check, Skein's NAT rules for published ports would silently take over the connections meant for
+ * that process. Only IPv4 is checked, because Skein's own relay may still be listening on IPv6.
  */
 export async function checkHostPorts(bindings: readonly PortBinding[]): Promise<void> {
   for (const { Protocol, PublishedPort, LastPublishedPort, HostIps = ["0.0.0.0"] } of bindings) {

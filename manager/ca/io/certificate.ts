@@ -136,9 +136,9 @@ function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "a
 }
 
 /**
- * Creates an untrusted server certificate (PEM, with its issuer) that shows a message to the client. The message is
- * used as the issuer's name. The issuer is not a CA, so verification fails. Go TLS clients such as the docker CLI then
- * quote the issuer's name in their error.
+ * Creates a deliberately untrusted server certificate (PEM, with its issuer) in order to show a message to the client.
+ * The issuer's name contains the message. Verification fails because the issuer is not a CA, and Go TLS clients such as
+ * the docker CLI then quote the issuer's name in their error.
  */
 export function createNoticeCertificate(
   message: string,

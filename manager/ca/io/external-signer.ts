@@ -142,7 +142,7 @@ function postOptions({ credentials }: SignerOptions, root?: string): Parameters<
 
 /** Extracts the certificate from a cfssl response. Throws if the response is an error. */
 function extractCertificate(response: unknown): string {
-  // The cast is safe because every field is checked before use.
+  // The cast is safe because every field is checked before it is used.
   const { result, errors } = (response ?? {}) as { result?: { certificate?: unknown } | null; errors?: unknown };
   if (typeof result?.certificate === "string") return result.certificate;
   const [first] = Array.isArray(errors) ? (errors as { message?: unknown }[]) : [];

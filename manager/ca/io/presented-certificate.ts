@@ -6,8 +6,8 @@ import { type Identity, parseIdentity } from "../identity.ts";
 import { getSigningTime, type Validity } from "../renewal.ts";
 
 /**
- * The maximum length of a certificate chain. The limit allows for a certificate signed by a known root CA. It also
- * allows for a certificate signed by the new root CA of an abandoned rotation.
+ * The maximum length of a certificate chain. The limit is high enough for a certificate signed by a known root CA, and
+ * for a certificate signed by the new root CA of a CA rotation that was abandoned.
  */
 const maxChainLength = 3;
 
@@ -24,9 +24,9 @@ export interface PresentedCertificate {
 }
 
 /**
- * Verifies a certificate (PEM, with its chain) that a node presents together with a signing request. `publicKey` is the
- * key in that request, and the certificate must contain the same key. Throws UNAUTHENTICATED unless one of this swarm's
- * root CAs signed the certificate. Validity dates are ignored.
+ * Verifies the certificate (PEM, with its chain) that a node presents together with a signing request. The certificate
+ * must contain `publicKey`, which is the key from that request. Throws UNAUTHENTICATED unless one of this swarm's root
+ * CAs signed the certificate. Validity dates are ignored.
  */
 export function verifyPresentedCertificate(
   pem: string,

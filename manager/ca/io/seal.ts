@@ -48,7 +48,10 @@ export function fingerprintUnlockKey(unlockKey: string): string {
   return createHash("sha256").update("skein unlock key").update(parseUnlockKey(unlockKey)).digest("hex").slice(0, 16);
 }
 
-/** The fields of a request for a previous unlock key. The requesting node's proof covers these fields. */
+/**
+ * The fields of a request for a previous unlock key. The requesting node computes its proof over these fields (see
+ * `createProof`).
+ */
 export interface KeyRequest {
   readonly nodeId: string;
   /** The fingerprint of the requested key. */

@@ -65,8 +65,8 @@ export function encodeName(parts: readonly (readonly [string, string])[], write 
 }
 
 /**
- * Returns the certificate's subject exactly as encoded. Certificates issued by this CA must contain the same bytes as
- * their issuer name.
+ * Returns the certificate's subject exactly as it is encoded. If the certificate is a CA, the certificates that it
+ * issues must use these exact bytes as their issuer name.
  */
 export function getSubject(certificate: string): Asn1 {
   const [content] = readItems(decode(new X509Certificate(certificate).raw));

@@ -157,8 +157,8 @@ function decideRequest(
 }
 
 /**
- * Builds the stored record of a new certificate. The record also includes the caller's current key. If the response is
- * lost, the node never receives the new certificate and keeps using its current key.
+ * Builds the stored record of a new certificate. The record also includes the caller's current key, because the node
+ * keeps using that key if the response with the new certificate is lost.
  */
 async function buildCertificateRecord({
   call,

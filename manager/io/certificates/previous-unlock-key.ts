@@ -19,9 +19,9 @@ type Response = skein.v1.FormerKeyResponse.$Properties;
 const proofBytes = 32;
 
 /**
- * Serves a locked manager whose disk is still encrypted with a previous unlock key. If the caller proves that it has
+ * Helps unlock a manager whose disk is still encrypted with a previous unlock key. If that manager proves that it has
  * the current key, it receives the previous key. Followers also serve this request, because the swarm may have no
- * leader until the caller is unlocked.
+ * leader until that manager is unlocked.
  */
 export class PreviousKeyHandler {
   readonly #options: PreviousKeyOptions;

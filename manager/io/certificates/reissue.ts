@@ -17,9 +17,9 @@ export interface LeaderlessContext {
 }
 
 /**
- * Re-signs a manager's old certificate with the current root CA. A manager needs this if it was offline during a CA
- * rotation, because its vote may be required to elect a leader. Nothing can be stored without a leader, so the key,
- * role and validity period stay the same. Returns undefined if only a leader can replace the certificate. Throws
+ * Re-signs a manager's old certificate with the current root CA. This is for a manager that was offline during a CA
+ * rotation and whose vote may be needed to elect a leader. The key, role and validity period stay the same, because
+ * nothing can be stored without a leader. Returns undefined if only a leader can replace the certificate. Throws
  * UNAUTHENTICATED or FORBIDDEN.
  */
 export async function reissueCertificate(

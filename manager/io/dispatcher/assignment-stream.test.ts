@@ -88,7 +88,8 @@ test("removes a whole set of shared assignments when a worker no longer needs th
 test("sends a reconnecting worker only the assignment buckets that differ", () => {
   const [before, after] = [new SharedPart(), new SharedPart()];
   for (const id of ["1a", "2a", "1b", "1c"]) before.put(peer(id));
-  // The worker's copy differs from the leader's: the order is different, 1a has since been removed, and 3b is new.
+  // The current assignments differ from the worker's copy: they are in a different order, 1a has been removed, and 3b
+  // is new.
   for (const id of ["1c", "1b", "2a", "3b"]) after.put(peer(id));
   const held = new Map(
     [...before.keys()].flatMap((key) => Object.entries({ [key]: before.get(key)?.item ?? peer("") })),
@@ -108,7 +109,7 @@ test("sends a reconnecting worker only the assignment buckets that differ", () =
   expect(keysIn(groupsOf(stream, sharing(after)))).toEqual([{ put: ["peer/1c"], drop: [] }]);
 });
 
-test("ignores the digests that a worker sent at connection time during a later full resync", () => {
+test("does not reuse the initial digests from a worker for a later full resync", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const stream = new AssignmentStream(digestSharedBuckets(new Map([["peer/a", peer("a")]])));

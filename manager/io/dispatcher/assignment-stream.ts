@@ -30,8 +30,8 @@ interface Put {
 interface Delta {
   readonly groups: readonly SharedGroup[];
   /**
-   * The keys of the items that are sent individually to this worker. The set contains the keys of the worker's
-   * node-specific items, and the keys of shared items that the worker must remove because it no longer needs them.
+   * The keys of the items that are sent individually to this worker. These are the worker's node-specific items, and
+   * the shared items that the worker no longer needs and must remove.
    */
   readonly keys: ReadonlySet<string>;
   /**
@@ -49,7 +49,7 @@ const maxPayloadBytes = 512 * 1024;
 
 /** Tracks the assignments sent to a worker and computes its next messages: a full set first, then deltas. */
 export class AssignmentStream {
-  /** The bucket digests that the worker reported. Cleared after the first set is sent. */
+  /** The bucket digests that the worker reported. They are cleared after the first assignment set is sent. */
   #workerDigests: ReadonlyMap<string, string>;
   #sentNodeAssignments: Assignments | undefined;
   /** For each set of shared assignments, the version that was last sent to the worker. */
@@ -67,7 +67,7 @@ export class AssignmentStream {
   }
 
   /**
-   * Whether some secrets or configs were left out of the last assignment set to keep that set small. If so, `next`
+   * Whether some secrets or configs were left out of the last assignment set to limit its size. In that case, `next`
    * returns more messages even if the assignments have not changed.
    */
   get payloadsFollow(): boolean {
@@ -181,8 +181,8 @@ export class AssignmentStream {
       if (shared.includes(part)) continue;
       const changed = part.changedSince(version);
       if (changed === undefined) return undefined;
-      // The worker no longer needs this set of shared assignments. Include every key that the worker may have received
-      // from the set, even keys that have since been removed.
+      // The worker no longer needs this set of shared assignments. Remove every key that the worker may have received
+      // from the set, including keys that are no longer in the set.
       for (const key of [...part.keys(), ...changed]) keys.add(key);
     }
     if (own === before) return { groups, keys, kept: [] };
@@ -214,7 +214,7 @@ function getBytes({ own, shared }: DesiredAssignments, key: string): Uint8Array 
   return undefined;
 }
 
-/** Returns at least one message, so that an empty set is also sent. */
+/** Splits an assignment set into messages. Returns at least one message, even if the set is empty. */
 function splitIntoMessages(
   groups: readonly SharedGroup[],
   { put, drop }: { readonly put: readonly Put[]; readonly drop: readonly string[] },

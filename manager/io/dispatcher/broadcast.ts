@@ -76,8 +76,8 @@ export class Broadcast {
 const batchSize = 100;
 /**
  * The delay before the next round is the last round's duration multiplied by one of these factors. The factors are
- * large, because most of the work is not included in the measured duration. Messages are encrypted and sent only after
- * the round has ended.
+ * large because the measured duration omits most of the work: the messages are encrypted and sent after the round has
+ * ended.
  */
 const delayFactor = { soon: 12, later: 100 } as const;
 const maxDelayMs = 2_000;

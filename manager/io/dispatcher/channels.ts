@@ -116,8 +116,8 @@ export class ChannelRelay {
     this.#pending.set(id, { node: to, resolve });
     try {
       return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
-        // Handle only errors here. A successful reply needs no action, because the node sends it only after the channel
-        // handshake has completed.
+        // Only errors need handling here. If the node replies with success, the channel handshake has already
+        // completed.
         client.sendQuery(channelTopic(kind), { ...request, id } satisfies ChannelQuery, timeout).catch(reject);
         return abortable(promise, timeout);
       });

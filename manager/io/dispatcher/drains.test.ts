@@ -115,7 +115,7 @@ test("times out the drain when a node that runs a client is unreachable", async 
   expect(countDraining()).toBe(0);
 });
 
-test("waits a fixed time for an older node that cannot confirm drains", async () => {
+test("waits a fixed time for a node that runs an older version and cannot confirm drains", async () => {
   const { run, send, countDraining, w2 } = createCluster();
   w2.queryClient.open([]);
   run("scale web 2");

@@ -28,7 +28,10 @@ interface PendingDrain {
 
 /** How often to check for timeouts and for nodes that have reconnected or gone down. */
 const retryMs = 250;
-/** No more drains are added to a request once it contains this many tasks. The last drain may exceed the limit. */
+/**
+ * The target number of tasks per drain request. Drains are added to a request until it reaches this number, so the last
+ * drain may take it over the limit.
+ */
 const tasksPerRequest = 2_000;
 
 /**

@@ -31,9 +31,9 @@ const pollMs = 250;
 const tasksPerRequest = 2_000;
 
 /**
- * Polls the ingress nodes until their proxies have no in-flight requests to a stopping task. A drain can exceed the
- * load balancers' drain timeout, but only while a node keeps replying. A failed node therefore causes no additional
- * delay.
+ * Polls the ingress nodes until their proxies have no in-flight requests to a stopping task. The drain can last longer
+ * than the load balancers' drain timeout, but only as long as the node keeps replying to the polls. A failed node
+ * therefore does not prolong the drain.
  */
 export class ProxyDrainCoordinator {
   readonly #options: ProxyDrainOptions;

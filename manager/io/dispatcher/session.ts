@@ -130,9 +130,9 @@ export class Session {
       return;
     }
     this.#sendManagers();
-    // Do not send the proxy's assignments to a node that was just downgraded. The node's stored description still lists
-    // proxy support until the new description is committed. The older version would write the proxy's private keys to
-    // disk.
+    // Do not send proxy assignments to a node that was just downgraded to a version without the proxy, because that
+    // version would write the proxy's private keys to disk. The node's stored description is unreliable here: it lists
+    // proxy support until the new description is committed.
     const isProxyUnsupported = desired.proxy !== undefined && !this.queryClient.supports(proxyDrainTopic);
     const parts = stream.next(
       isProxyUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,

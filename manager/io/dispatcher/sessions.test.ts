@@ -86,8 +86,8 @@ function join(world: TestLeader, name: string): void {
 }
 
 /**
- * Creates a leader with worker sessions. Building one worker's update takes `updateMs`. The returned object has a
- * function that lists the messages sent to each worker since its previous call.
+ * Creates a leader with worker sessions. Building one worker's update takes `updateMs`. The result includes a function
+ * that lists the messages that each worker has been sent since the function was last called.
  */
 function leader(
   names: readonly string[],

@@ -40,8 +40,8 @@ export class Sessions {
   }
 
   /**
-   * A new session replaces the node's previous session. A worker opens only one session at a time. A second session
-   * therefore means that the previous connection has failed, even though the leader has not detected the failure.
+   * Opens a session and replaces the node's previous session, if any. A worker opens only one session at a time, so the
+   * previous connection must have failed without the leader noticing.
    */
   open(node: NodeId, call: SessionCall, { isLocked = false } = {}): void {
     const session = new (isLocked ? LockedManagerSession : Session)(node, call, this.#port, (ended) => {
@@ -116,5 +116,5 @@ export class Sessions {
   }
 }
 
-/** The delay before a new backend is sent to workers. It applies only if the service already has other backends. */
+/** The delay before a new load balancer backend is sent to workers. There is no delay for a service's first backend. */
 const deferralMs = { firstMs: 20, maxMs: 1_000 } as const;

@@ -31,8 +31,8 @@ export class FollowerReads {
   /** The next read index request. It has not been sent yet, so new reads can still share it. */
   #nextRequest: Promise<ReadBackend | undefined> | undefined;
   /**
-   * The Raft index that this follower must apply before it serves reads again. Set when the follower lags so far behind
-   * that forwarding reads to the leader is faster.
+   * The Raft index that this follower must apply before it serves reads again. It is set when the follower is so far
+   * behind that the leader can serve the reads faster.
    */
   #catchUpIndex = 0;
 
@@ -119,9 +119,9 @@ class FollowerReadView implements ReadBackend {
   }
 
   /**
-   * Returns false if the service is not in the leader's list of no-op updates. If the service is in the list, throws so
-   * that the leader serves the read instead. The list entry could be outdated, because the local state may be newer
-   * than the list.
+   * Returns false unless the service is in the leader's list of no-op updates. For a listed service, this method throws
+   * so that the leader serves the read instead. The local state may be newer than the list, so the list entry cannot be
+   * trusted.
    */
   wasLastUpdateNoOp({ id }: Service): boolean {
     if (this.#repeatedUpdates.has(id)) throw new SkeinError("NO_LEADER", {});

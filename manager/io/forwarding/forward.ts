@@ -31,8 +31,8 @@ export function serveForward(call: ForwardCall, handle: RequestHandler): void {
 }
 
 /**
- * Converts the error to a redirect if the request had no effect. A redirect makes followers of any version retry with
- * the next leader.
+ * Converts the error to a redirect if the request had no effect. Followers of every version respond to a redirect by
+ * retrying with the next leader.
  */
 function toRedirectError(error: unknown): unknown {
   return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeaderError(undefined) : error;

@@ -31,8 +31,8 @@ interface RequestForwarderOptions {
 }
 
 /**
- * How long a client request waits for a leader, measured from the loss of the last leader. The request then fails with
- * NO_LEADER.
+ * How long a client request waits for a leader before it fails with NO_LEADER. The time is measured from the moment
+ * when the last leader was lost.
  */
 export const leaderTimeoutMs = 15_000;
 /**
@@ -47,7 +47,7 @@ export class RequestForwarder {
   #client:
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
-  /** The Raft term whose leader runs a version without the ReadPoint RPC, if any. */
+  /** The Raft term in which the leader was found not to support the ReadPoint RPC, or undefined. */
   #termWithoutReadIndex: number | undefined;
 
   constructor(options: RequestForwarderOptions) {

@@ -81,7 +81,7 @@ test("merges a user's repeated rejections into one audit entry", () => {
   ]);
 });
 
-test("does not store a rejection as the result for an Idempotency-Key", () => {
+test("does not store a rejected request as the result of its idempotency key", () => {
   const cycles = new TestLeader();
   const keyed: Command = { ...createSecret("key", "alice"), key: { id: "k", digest: "d" } };
   const noted: Command = {

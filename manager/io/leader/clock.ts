@@ -1,8 +1,8 @@
 import type { Clock, Instant } from "../../../base/clock.ts";
 
 /**
- * If the wall clock is behind the leader's last recorded time by more than this limit, the recorded time is assumed to
- * be wrong. The wall clock is then used instead.
+ * How far the wall clock may be behind the leader's last recorded time. Beyond this limit, the recorded time is assumed
+ * to be wrong, and the wall clock is used instead.
  */
 const maxBehindMs = 24 * 3_600_000;
 /** A warning is logged if the wall clock is behind by more than this. */
@@ -10,8 +10,8 @@ const behindWarningMs = 1_000;
 
 /**
  * The clock that the leader uses for its decisions. It never runs backwards. If the wall clock is set back, or if a new
- * leader's wall clock is behind, this clock runs at half speed until the wall clock catches up. If the leader used the
- * wall clock directly, setting the time back by an hour would delay a pending restart by an hour.
+ * leader's wall clock is behind, this clock runs at half speed until the wall clock catches up. Without this clock,
+ * setting the wall clock back by an hour would delay a pending task restart by an hour.
  */
 export class LeaderClock {
   readonly #clock: Clock;

@@ -114,7 +114,7 @@ test("accepts status reports that exceed the Raft entry size limit", () => {
   expect(leader.count((task) => task.status.state === "running")).toBe(12);
 });
 
-test("removes a node whose tasks exceed the entry size limit", () => {
+test("removes a node even if its tasks do not fit into one Raft entry", () => {
   const leader = withLargeServices();
   leader.submit({ kind: "removeNode", id: asId("w1"), force: true });
   expect(leader.count((task) => task.status.state === "orphaned")).toBe(12);

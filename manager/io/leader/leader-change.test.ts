@@ -69,7 +69,7 @@ describe("the `skein` CLI", () => {
   const runOn = ({ socket }: TestNode, args: readonly string[]) =>
     skein(args, { host: `unix://${socket}`, now: () => performance.now() });
 
-  test("keeps waiting while its manager restarts and there is no leader", async () => {
+  test("keeps waiting when the manager that it uses restarts and the swarm has no leader", async () => {
     const [first, second, third] = await threeManagers();
     const created = runOn(second, create);
     await until("the service to exist", async () => (await namesAt(first)).includes("web"));

@@ -519,8 +519,8 @@ export class Leader implements ManagerBackend {
         await this.#reconcileMembers();
         await this.#advanceCaRotation();
       } catch (error) {
-        // The next reconciliation retries the failed step. For example, a member that could not be removed because
-        // there was no quorum stays in Raft until then.
+        // The next reconciliation retries the failed step. For example, if there was no quorum to remove a member, the
+        // member stays in Raft until a retry succeeds.
         if (!this.#shutdown.signal.aborted)
           this.#options.log("failed to reconcile Raft membership", { error: getErrorMessage(error) });
       }

@@ -10,8 +10,8 @@ interface Lease {
 }
 
 /**
- * The multiplier for the adaptive heartbeat timeout. The node's longest recent heartbeat delay is multiplied by this
- * value. The node times out if a heartbeat is later than the result.
+ * The multiplier for the adaptive heartbeat timeout. A node times out if its heartbeat is late by more than this
+ * multiple of its longest recent heartbeat delay.
  */
 const delayMultiplier = 4;
 /** The adaptive timeout never exceeds the normal timeout multiplied by this factor. */

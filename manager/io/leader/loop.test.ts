@@ -281,7 +281,7 @@ describe("a new leader", () => {
       expect(await states(12_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
     });
 
-    test("quadruples the timeout for a node that did not connect to the previous leader either", async () => {
+    test("quadruples the timeout if the node was not connected to the previous leader", async () => {
       await succeed({});
       loop.stop();
       await run;

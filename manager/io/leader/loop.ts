@@ -45,8 +45,8 @@ interface QueuedInput {
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: unknown) => void;
   /**
-   * True if the caller has aborted. The input is then dropped, unless a planning cycle is already processing that
-   * input.
+   * True if the caller has aborted its request. An aborted input is dropped, unless a planning cycle is already
+   * processing it.
    */
   isAborted: boolean;
   readonly isOwn: boolean;
@@ -182,7 +182,8 @@ export class LeaderLoop {
       // Do not replace the lease of a node that has already connected to this leader.
       if (isNew && !this.#leases.has(id)) this.expect(id);
       if (!this.#leases.has(id)) expectedNodeIds.push(id);
-      // A node that is already "unknown" never connected to the previous leader either, so allow a longer grace period.
+      // Allow a longer grace period if a node is already in the "unknown" state, because that node never connected to
+      // the previous leader either.
       if (status?.state === "unknown" && !isNew) needsLongerGrace = true;
       if (status?.state === "unknown") continue;
       const message = 'Node moved to "unknown" state due to leadership change in cluster';
@@ -199,8 +200,8 @@ export class LeaderLoop {
       quietMs,
       graceMs,
     });
-    // Put the "unknown" updates at the front of the queue. A node that has already connected reports "ready" only once,
-    // so its report must be applied after these updates.
+    // Put the updates to the "unknown" state at the front of the queue, so that they cannot overwrite a "ready" report.
+    // A node that has already connected sends that report only once.
     this.#queue.unshift(...unknownStatusInputs);
   }
 
@@ -305,8 +306,8 @@ export class LeaderLoop {
   }
 
   /**
-   * Commits the entry. If a command changed nothing, there is no entry to commit. This manager must then still confirm
-   * that it is the leader.
+   * Commits the entry. If a command changed nothing and there is no entry, this method only confirms that this manager
+   * is still the leader.
    */
   async #commit(entry: PlanningCycle["entry"], inputs: readonly Input[]): Promise<void> {
     const { raft, store } = this.#options;

@@ -50,8 +50,8 @@ export interface CycleOptions {
 /**
  * Runs one planning cycle: applies the inputs, runs the planner on the result, and returns one Raft entry. Each input
  * is applied in its own transaction (a draft), so that it can fail independently. If the entry is too large, the cycle
- * retries with half as many inputs until the entry fits. A single input may use Raft's maximum entry size. The next
- * cycle processes the remaining inputs and continues an unfinished plan.
+ * halves the number of inputs until the entry fits. An entry with a single input may be as large as Raft allows. Any
+ * remaining inputs and unfinished planning are left for the next cycle.
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
   for (let inputCount = countFittingInputs(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
@@ -85,8 +85,8 @@ function attemptPlannableCycle(
     }
     if (inputs.length > 1) return undefined;
     const isCommand = inputs[0]?.kind === "command";
-    // Reject the input, but still commit the plan that was computed without that input. The planner's cache already
-    // reflects this plan, so the cluster state must reflect it too.
+    // Reject the input, but still commit the plan that was computed without it. The planner's cache already contains
+    // this plan, and the cache must match the cluster state.
     if (cycle.cause instanceof EntryTooLargeError && (isCommand || cycle.faultyRows.length === 0)) {
       return { ...before, outcomes: [{ kind: "refused", error: invalid(cycle.cause.message) }] };
     }
@@ -159,9 +159,9 @@ function attemptCycle(
 class EntryTooLargeError extends Error {}
 
 /**
- * Builds the error for an oversized entry. The error names the service that takes up most of the entry, so that this
- * service is quarantined. Without the quarantine, Raft would reject the same plan in every cycle. This can happen only
- * with oversized objects that an older version accepted.
+ * Builds the error for an oversized Raft entry. The error names the service that takes up most of the entry, so that
+ * the planner quarantines that service. Otherwise Raft would reject the same plan in every cycle. An oversized entry
+ * can result only from oversized objects that an older version accepted.
  */
 function createTooLargeError(
   bytes: number,
@@ -225,8 +225,8 @@ function tryInput(draft: Draft, input: Input, { context, onInternalError, size }
     const result = input.kind === "command" ? execute(subDraft, input.command, context) : noResult;
     if (input.kind === "observation") observe(subDraft, input.observation, context);
     for (const change of subDraft.changes()) {
-      // Count only the appended part of the audit record. All commands in a cycle append to the same record, and the
-      // entry contains that record only once.
+      // Add only the size of the item that this input appended to the audit record. All commands in a cycle append to
+      // the same record, and the Raft entry contains that record only once.
       if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
       else size.add(change);
     }

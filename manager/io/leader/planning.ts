@@ -12,8 +12,8 @@ const emptyDirtySet: DirtySet = { services: new Set(), nodes: new Set() };
 const suspensionMs = 10_000;
 
 /**
- * Runs the planner incrementally, using a cache. The cache is valid only if every plan that was computed from it has
- * been committed.
+ * Runs the planner incrementally, using a cache. The cache is valid only as long as every plan that was computed with
+ * the cache gets committed.
  */
 export class IncrementalPlanner {
   readonly #quarantine = new Quarantine();

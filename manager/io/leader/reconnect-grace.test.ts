@@ -55,7 +55,7 @@ test("suspends heartbeat timeouts after each reconnect", () => {
   expect(grace.suppressExpiryUntil).toBe(3_200);
 });
 
-test("ends when all nodes have reconnected", () => {
+test("ends the grace period when all nodes have reconnected", () => {
   const grace = createGrace();
   for (const node of [a, b, c]) grace.markReconnected(node, 200);
   expect(grace.next).toBe(Number.POSITIVE_INFINITY);

@@ -4,11 +4,11 @@ export interface ReconnectGraceTimes {
   readonly now: number;
   /** The minimum time before a missing node is marked down. */
   readonly timeoutMs: number;
-  /** A missing node is marked down only after no node has reconnected for this long. */
+  /** Missing nodes are marked down only after this much time has passed without any node reconnecting. */
   readonly quietMs: number;
   /**
-   * Replaces `quietMs` while many nodes are missing, because those nodes are probably slow to reconnect rather than
-   * down. The heartbeat timeouts of connected nodes are also suspended for this long after each reconnect.
+   * The value that is used instead of `quietMs` while many nodes are missing. The nodes are then more likely to be slow
+   * than down. After each reconnect, the heartbeat timeouts of connected nodes are also suspended for this long.
    */
   readonly graceMs: number;
   /** After this time, all missing nodes are marked down unconditionally. */
@@ -17,8 +17,8 @@ export interface ReconnectGraceTimes {
 
 /**
  * Tracks the nodes that have not reconnected after a leader change. A leader needs time to accept thousands of
- * sessions, and a node that is still waiting for its session is not down. The leader therefore marks the missing nodes
- * as down only after nodes have stopped reconnecting.
+ * sessions, so a missing node may just be waiting for its session. The leader therefore waits until no more nodes are
+ * reconnecting before it marks the missing nodes as down.
  */
 export class ReconnectGrace {
   readonly #missingNodes: Set<NodeId>;

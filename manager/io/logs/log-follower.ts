@@ -7,8 +7,8 @@ import { type FollowContext, TaskFollower } from "./task-follower.ts";
 /** The interval for both retries and heartbeats. */
 export const followTickMs = 1_000;
 /**
- * The number of ticks to wait before warning about a node that has no session but is not marked down. Workers need a
- * moment to connect to a new leader.
+ * How many ticks a node may be without a session before the client is warned, unless the node is marked down. Workers
+ * need a moment to connect to a new leader.
  */
 const reconnectGraceTicks = 3;
 

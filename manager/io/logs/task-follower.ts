@@ -39,8 +39,8 @@ export class TaskFollower {
   #position: LogPosition | undefined;
   #source: LogSource | undefined;
   /**
-   * True if the request to the worker is sent noticeably later than the client's request. In that case, `tail` could
-   * skip lines that were written between the two requests.
+   * True if the log is requested from the worker noticeably later than the client sent its request. With the `tail`
+   * option, the worker could then skip lines that were written between the two requests.
    */
   #isRequestDelayed: boolean;
   #ignoresTail = false;
@@ -130,9 +130,9 @@ export class TaskFollower {
   }
 
   /**
-   * Handles the end of a log stream. A stream also ends without an error when the engine or the worker restarts, so the
-   * log may still be incomplete. The log is therefore requested again after the task has terminated. The log is
-   * complete if that request returns no new lines.
+   * Handles the end of a log stream. The log may still be incomplete, because a stream also ends without an error when
+   * the engine or the worker restarts. The log is therefore requested again after the task has terminated, and is
+   * considered complete if that request returns no new lines.
    */
   #handleStreamEnd(end: SourceEnd, isDrained: boolean): void {
     this.#source = undefined;

@@ -50,8 +50,8 @@ export async function addManager(
   // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
   const member = raft.status().members.find(({ id }) => id === raftId);
-  // Do not re-add a member that was removed. At any moment, the member could apply the log entry of its own removal and
-  // shut down. The quorum might already depend on the member's vote by then.
+  // Do not re-add a member that was removed. The member could apply the log entry for its own removal at any moment and
+  // shut down, possibly after the quorum has come to depend on its vote.
   if (request.returns && member === undefined) return { removed: true };
   const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.

@@ -7,8 +7,8 @@ import { isHealthy } from "./full-disks.ts";
 /** One step in reconciling the Raft membership with the managers in the cluster state. */
 export type MembershipAction =
   /**
-   * This manager has recovered from a loss of quorum and is now the only Raft member. The cluster state still contains
-   * this manager's previous Raft ID, and still lists managers that are no longer members.
+   * This manager has recovered from a loss of quorum and is now the only Raft member. The cluster state must be
+   * updated, because it still contains this manager's previous Raft ID and the managers that are no longer members.
    */
   | { readonly kind: "takeOver"; readonly manager: Member; readonly lost: readonly NodeId[] }
   /** Demotes a manager: removes it from Raft, and then updates the stored node. */

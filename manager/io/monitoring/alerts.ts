@@ -30,7 +30,10 @@ const maxRetryDelayMs = 600_000;
  */
 export class AlertNotifier {
   readonly #port: AlertsPort;
-  /** The time of each problem's last change: when it appeared or, if it was already reported, when it disappeared. */
+  /**
+   * The time at which each problem last changed. This is the time when the problem appeared, or the time when an
+   * already reported problem disappeared.
+   */
   #changedAt = new Map<string, number>();
   readonly #backoffs = new Map<AlertId, { readonly until: number; readonly ms: number }>();
 
@@ -56,8 +59,8 @@ export class AlertNotifier {
       .concat([...notifiedIds].filter((id) => !problems.has(id)));
     this.#changedAt = new Map(changingIds.map((id) => [id, this.#changedAt.get(id) ?? now]));
     const hasAlertDelayElapsed = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= alertDelayMs;
-    // Problems that were already sent to any webhook skip the delay, so a newly added webhook receives them
-    // immediately.
+    // Skip the alert delay for a problem that was already sent to some webhook, so that a newly added webhook receives
+    // the problem immediately.
     const shouldAlert = ({ id }: Problem): boolean => notifiedIds.has(id) || hasAlertDelayElapsed(id);
     const lasting = [...problems.values()].filter(shouldAlert);
     const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && hasAlertDelayElapsed(id);
@@ -94,8 +97,8 @@ export class AlertNotifier {
     } catch (error) {
       if (signal.aborted) return;
       failure = getErrorMessage(error);
-      // If the webhook accepted some messages before it failed, assume that it is only rate limiting, and reset the
-      // backoff.
+      // Reset the backoff if the webhook accepted some messages before it failed, because the failure is then probably
+      // just a rate limit.
       const ms = nextBackoffDelay(
         { first: periodMs, max: maxRetryDelayMs },
         notifiedIds === alert.told ? backoff?.ms : undefined,

@@ -13,8 +13,8 @@ const route = "skein.http.host=shop.test skein.http.port=80 skein.http.tls=off";
 const { signal } = new AbortController();
 
 /**
- * A service with two replicas and an update that is waiting for promotion, and a proxy whose access log is written by
- * the test.
+ * A test fixture with a two-replica service whose update is waiting for promotion. The test writes the proxy's access
+ * log.
  */
 class Fixture {
   readonly script = new ScenarioRunner();
@@ -113,7 +113,7 @@ test("rolls back before the period ends when many responses are errors", async (
   expect(titles(fixture.world.now + 3_600_000)).toEqual(titles(fixture.world.now));
 });
 
-test("fails the canary at the end of the observation period when there were only a few responses and they were errors", async () => {
+test("fails the canary only at the end of the observation period when it has served just a few requests, with errors", async () => {
   const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
   await fixture.checkAfter(0);
   fixture.respond("canary", 500, 2);
@@ -125,7 +125,7 @@ test("fails the canary at the end of the observation period when there were only
   ]);
 });
 
-test("never promotes a manual canary, but applies its error limit", async () => {
+test("never promotes a manual canary automatically, but still enforces its error limit", async () => {
   const fixture = new Fixture(`${route} skein.canary.max-error-rate=50%`);
   await fixture.checkAfter(0);
   expect(await fixture.checkAfter(3_600_000)).toBe("canary_ready");
@@ -147,7 +147,7 @@ test("restarts the observation period after a leader change, and does not promot
   expect(await fixture.checkAfter(2_000)).toBe("updating");
 });
 
-test("ignores a decision about an earlier attempt", () => {
+test("ignores a decision to promote or fail a canary when the decision is for an earlier update attempt", () => {
   const { world, service } = new Fixture("skein.canary.promote-after=1m");
   const decision = { id: service.id, attempt: "1/0", reason: "" };
   const { changes } = world.turn([
@@ -157,7 +157,7 @@ test("ignores a decision about an earlier attempt", () => {
   expect(changes).toEqual([]);
 });
 
-test("sends only the preview route to the new tasks of a blue-green update", () => {
+test("routes only preview traffic to the new tasks during a blue-green update", () => {
   const preview = "skein.http.next.host=next.test skein.http.next.port=80 skein.http.next.tls=off";
   const fixture = new Fixture(`${route} ${preview} skein.canary.traffic=0% skein.canary.preview-route=next`);
   const listVersions = () => {

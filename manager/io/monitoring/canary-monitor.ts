@@ -36,7 +36,10 @@ interface Tally {
   since: Instant | undefined;
   requests: number;
   errors: number;
-  /** For each proxy, the end time of the last request that has been read, on the proxy's own clock. */
+  /**
+   * For each proxy, the position up to which its access log has been read. The position is the end time of a request,
+   * according to the proxy's clock.
+   */
   readonly cursors: Map<NodeId, number>;
 }
 
@@ -131,8 +134,8 @@ export class CanaryMonitor {
 
   async #readProxy(node: NodeId, service: Service, tally: Tally, signal: AbortSignal): Promise<void> {
     const cursor = tally.cursors.get(node);
-    // Use a proxy's first reply only to initialize the cursor, because earlier requests may have gone to another task
-    // that had the same address.
+    // Use a proxy's first reply only to initialize the cursor. Earlier requests are not counted, because they may have
+    // gone to another task that had the same address.
     const limit = cursor === undefined ? 1 : accessLogTailMax;
     const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
     const request = { serviceId: service.id, since: 0, endedAfter: cursor ?? 0, limit };

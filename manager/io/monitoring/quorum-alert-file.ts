@@ -4,7 +4,7 @@ import type { ClusterId } from "../../../base/id.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { getField } from "../../api/json.ts";
 
-/** A loss-of-quorum alert that this manager has sent and has not resolved yet. */
+/** A quorum loss alert that this manager has sent, and for which it has not yet sent the resolution. */
 export interface SentQuorumAlert {
   readonly since: Instant;
   readonly alertIds: readonly string[];

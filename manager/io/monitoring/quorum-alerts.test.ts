@@ -123,7 +123,7 @@ test("retries the alert and its resolution until the webhook accepts them", asyn
   }
 });
 
-test("sends the resolution only once after the manager that sent the alert has restarted", async () => {
+test("sends the resolution exactly once when the manager that sent the alert restarts", async () => {
   await start(1, now);
   await start(2, now);
   expect(await watch(60)).toEqual([lost("m1")]);

@@ -38,8 +38,9 @@ const periodMs = 5_000;
  */
 const alertDelayMs = 30_000;
 /**
- * The delay between the attempts of successive managers. It exceeds the check interval plus the webhook timeout, so
- * that each manager can see whether the previous manager delivered the alert.
+ * The delay between one manager's attempt to send the alert and the next manager's attempt. The delay is longer than
+ * the check interval plus the webhook timeout, so that each manager can see whether the previous manager delivered the
+ * alert.
  */
 const staggerMs = 25_000;
 const retryDelays = { first: 10_000, max: 300_000 } as const;
@@ -61,7 +62,10 @@ export class QuorumAlerts {
     this.#port = port;
   }
 
-  /** The IDs of the webhooks that received an alert from this manager, but not yet its resolution. */
+  /**
+   * The IDs of the webhooks that have received an alert from this manager but have not yet been notified that it is
+   * resolved.
+   */
   get notifiedIds(): readonly string[] {
     return this.#sent?.alertIds ?? [];
   }
@@ -86,8 +90,8 @@ export class QuorumAlerts {
     if (clock.monotonic() < (this.#backoff?.until ?? Number.NEGATIVE_INFINITY)) return;
     // Require a leader in two consecutive checks, so that a short-lived leader does not resolve the alert.
     if (hasLeader && isUnchanged) await this.#resolve(signal);
-    // Skip the alert if this manager has had no leader since it started, because it has not yet applied the Raft log
-    // that contains the current webhooks.
+    // Skip the alert if this manager has had no leader since it started. Its list of webhooks may be out of date,
+    // because it has not applied the Raft log yet.
     else if (since !== undefined && Number.isFinite(since)) await this.#alert(clock.monotonic() - since, signal);
   }
 

@@ -91,7 +91,7 @@ test("does not double-count a service's usage during an update", async () => {
   expect((await cores(newLeader(), "day", { node: asId("w1"), task: asId("t1") })).at(-1)).toBe(2);
 });
 
-test("keeps a node's usage history on the leader when the node loses it", async () => {
+test("keeps the usage history on the leader when the node loses its own copy", async () => {
   const leader = newLeader();
   await pass(2, leader);
   w1.history = new UsageHistory();
@@ -102,7 +102,7 @@ test("keeps a node's usage history on the leader when the node loses it", async 
   expect((await leader.machines()).size).toBe(0);
 });
 
-test("tolerates a node clock that is off by a year or jumps", async () => {
+test("tolerates a node whose clock jumps or is wrong by a year", async () => {
   const leader = newLeader();
   for (const days of [365, -365, 0]) {
     w1.aheadMs = days * 1_440 * minuteMs;

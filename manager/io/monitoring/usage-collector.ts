@@ -44,8 +44,8 @@ const queryBatch = { nodes: 25, pauseMs: 25 } as const;
 const seriesPerBatch = 100;
 
 /**
- * Copies each node's usage history into the leader's memory once a minute, so that it stays available if the node
- * fails. A new leader fetches the whole day with its first query.
+ * Copies each node's usage history into the leader's memory once a minute, so that the history stays available if the
+ * node fails. A new leader fetches the history of the last 24 hours with its first query.
  */
 export class UsageCollector implements UsageBackend {
   readonly #port: CollectorPort;

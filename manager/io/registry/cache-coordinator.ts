@@ -115,8 +115,8 @@ export class ImageCacheCoordinator {
     const response = this.#decide(requester);
     const lease = this.#leases.get(getLeaseKey(requester.wanted));
     if (response.action !== "wait" || lease === undefined) return response;
-    // Wait until the current lease ends, but do not grant the lease here. The worker must send another request. This
-    // ensures that the lease never goes to a worker that has disconnected in the meantime.
+    // Wait until the current lease ends, and then let the worker request the lease again. Granting the lease here could
+    // give it to a worker that has disconnected during the wait.
     await withTimeout(imageCacheTimeouts.pollMs, signal, (limited) => abortable(lease.ended.promise, limited)).catch(
       () => signal.throwIfAborted(),
     );
@@ -181,8 +181,8 @@ export class ImageCacheCoordinator {
     const { content, plan } = this.#plan(requester, manifests);
     if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngineResponse;
     const seeds = [requester.node.id, ...plan.seeds];
-    // Mark the image as unprivileged, because any deployer can trigger a download. Otherwise the cached copy would make
-    // a later push of the same digest appear trusted.
+    // Mark the image as unprivileged, because any deployer can trigger a download. Otherwise an image that is later
+    // pushed with the same digest would be trusted because of the cached copy.
     await this.#port.submit({ kind: "stageImage", ...requester.wanted, content, seeds, isUnprivileged: true }, signal);
     this.#release(requester, false);
     return { action: "useStore", blobCount: content.blobs.length };

@@ -156,7 +156,7 @@ test.each<[string, () => void]>([
   ["the planner", () => undefined],
   ["service rollback", () => update({ rollback: true })],
   ["a revision number", () => leader.mustRun({ kind: "rollBackService", id: getService().id, revision: 1 })],
-])("never deploys a digest again after a rollback by %s", async (cause, rollBack) => {
+])("does not redeploy a digest that was rolled back by %s", async (cause, rollBack) => {
   await create();
   registry.release = 2;
   brokenImage = cause === "the planner" ? pinned(2) : "";

@@ -34,7 +34,10 @@ const firstCheckMs = 30_000;
 /** The retry delay while a service update is in progress. It is also the initial retry delay after a network error. */
 const retryMs = 10_000;
 const backoffMaxMs = 3_600_000;
-/** The number of consecutive network errors that are not reported, so that a brief outage causes no alert. */
+/**
+ * The number of consecutive network errors to tolerate before reporting a failure, so that a brief outage causes no
+ * alert.
+ */
 const toleratedFailures = 2;
 
 /**
@@ -96,8 +99,8 @@ async function followService(port: FollowPort, id: ServiceId, intervalMs: number
     failures = reason === undefined ? 0 : failures + 1;
     delayMs = getDelay(intervalMs, failures, reason) * (0.9 + 0.2 * port.random.fraction());
     if (reason === undefined || (failures <= toleratedFailures && !isRejection(reason))) continue;
-    // Keep the recorded failure if the network error persists. The error messages contain varying ports and addresses,
-    // so storing each new message would cause a write for every check.
+    // Do not replace the recorded failure if a network error persists. The error messages contain varying ports and
+    // addresses, so storing each new message would cause a write for every check.
     if (service.follow?.failure !== undefined && !isRejection(reason) && failures > toleratedFailures + 1) continue;
     port.log("failed to check an image tag for updates", { service: service.spec.Name, error: reason });
     // Ignore errors while storing the failure. The next failed check stores the failure again.

@@ -22,8 +22,8 @@ import { asObject } from "../../api/json.ts";
 const timeoutMs = { head: 15_000, engine: 30_000 } as const;
 
 /**
- * Checks the service's tag at the source of its current image. The source is either the cluster's image store or a
- * registry. A push to the store can therefore never replace an image from a registry.
+ * Checks the service's tag in the place that its current image came from: either the cluster's image store or a
+ * registry. A push to the image store can therefore never replace an image that came from a registry.
  */
 export async function checkTag(engine: Engine, view: View, service: Service, signal: AbortSignal): Promise<TagCheck> {
   return checkStoredTag(view, service) ?? (await checkRegistryTag(engine, service, signal));
@@ -40,8 +40,9 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
   const owner = current && getImageOwner(current, stack);
   if (owner === undefined || owner.source !== undefined) return undefined;
   const tag = normalizeTag(spec.TaskTemplate.ContainerSpec.Image);
-  // Use a tag that belongs to no stack only if this stack deployed the current image while the image had that tag. A
-  // deployer can put any name in front of a digest, and that must not give the deployer access to another image.
+  // A shared tag is a tag that belongs to no stack. Follow a shared tag only if the current image had that tag when
+  // this stack deployed it. Otherwise a deployer could gain access to another image by writing its tag in front of the
+  // current digest.
   const shared = owner.sharedTags?.includes(tag) === true ? resolveStoredTag(view, "", tag) : undefined;
   const image = resolveStoredTag(view, stack, tag) ?? shared;
   if (image === undefined) {
@@ -54,9 +55,9 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
 }
 
 /**
- * Checks a service's tag in its registry, normally with a single HEAD request. Docker Engine downloads the whole
- * manifest instead. The engine is therefore used in only two cases: to get the platforms of a new digest, and if Skein
- * cannot reach the registry directly.
+ * Checks a service's tag in its registry, normally with a single HEAD request. Docker Engine is avoided where possible,
+ * because it downloads the whole manifest. It is used only to get the platforms of a new digest, or when Skein cannot
+ * reach the registry directly.
  */
 export async function checkRegistryTag(engine: Engine, service: Service, signal: AbortSignal): Promise<TagCheck> {
   const image = getTaggedName(service.spec.TaskTemplate.ContainerSpec.Image);

@@ -14,11 +14,10 @@ import type { ServerNames } from "../../ca/io/server-certificate.ts";
 import type { SignerOptions } from "../../ca/io/signer.ts";
 
 /*
- * A worker or a locked manager cannot sign a server certificate for the API. Such a node must not be given a
- * certificate either, because the node could then collect the tokens of clients. Instead, the node relays a client's
- * TLS connection to a manager. The manager completes the handshake. It responds to every request with an error that
- * explains why the node cannot serve the request. The private key stays on the manager, and relayed requests are never
- * executed.
+ * Relays API connections from a worker or a locked manager to a manager. The relaying node cannot sign a server
+ * certificate for the API. It must not be given a certificate either, because it could then collect the tokens of
+ * clients. The manager therefore completes the TLS handshake, and responds to every request with an error that explains
+ * why the node cannot serve the request. The private key stays on the manager, and relayed requests are never executed.
  *
  * Protocol: the node sends one line of JSON. The manager accepts the connection by replying with one byte. The client's
  * bytes then follow.
@@ -49,7 +48,8 @@ interface Responder {
 
 const maxRequestBytes = 16_384;
 /**
- * The minimum interval between two certificates signed for the same node. This limits the work that a node can cause.
+ * The minimum time between signing two certificates for the same node. This limits the load that a node can put on the
+ * manager.
  */
 const signingIntervalMs = 5_000;
 const responderLifetimeMs = 600_000;
@@ -99,8 +99,8 @@ export class ApiRelayHandler {
       return cached.server;
     const server = createResponder(spec, this.#options);
     this.#responders.set(key, { purpose, createdAt: now, server });
-    // If signing fails, store an empty `purpose`. An empty `purpose` matches no request, so the first request after
-    // `signingIntervalMs` retries the signing.
+    // If signing fails, store an empty `purpose`, which matches no request. The signing is then retried by the first
+    // request that arrives after `signingIntervalMs`.
     server.catch(() => this.#responders.set(key, { purpose: "", createdAt: now, server }));
     return server;
   }

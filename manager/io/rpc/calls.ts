@@ -179,8 +179,8 @@ export function unary<Request, Response>(
 }
 
 /**
- * Converts the error to UNAVAILABLE with an in-progress marker. Callers that run an older version ignore the marker,
- * but still retry until their timeout.
+ * Converts the error to the status UNAVAILABLE, with a marker that the operation is still in progress. Callers that run
+ * an older version ignore the marker, but still retry until they time out.
  */
 function inProgressStatus({ message: reason }: InProgressError): grpc.ServerErrorResponse {
   const status = toServiceError(new SkeinError("UNAVAILABLE", { reason }));

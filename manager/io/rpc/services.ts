@@ -123,8 +123,8 @@ function buildPingResponse(manager: Manager): skein.v1.PingResponse.$Properties 
 }
 
 /**
- * Returns the root CA certificate whose digest is in the join tokens. This is not always the only trusted root: during
- * a CA rotation, managers trust both root CAs.
+ * Returns the root CA certificate whose digest is in the join tokens. During a CA rotation, managers also trust a
+ * second root CA.
  */
 function getRootCertificate({ store, options }: Manager): string {
   return store.state.cluster()?.rootCa.certificate ?? options.trust.credentials.root;

@@ -14,7 +14,8 @@ import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./por
 import { MoveRunner } from "./runner.ts";
 
 /**
- * The polling interval while the loop is waiting for a node, either to move volumes off a drained node or to clean up.
+ * The polling interval while the loop is waiting for a node. The loop waits for nodes when it moves volumes off a
+ * drained node and when it cleans up.
  */
 const recheckMs = 2_000;
 /**

@@ -22,8 +22,9 @@ import { parseFingerprints, parseSourceReport } from "../../volume/move-replies.
 import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./port.ts";
 
 /**
- * The limits for the copy passes that run before the task is stopped. Copying ends when a pass takes less than
- * `shortMs`, when a pass is not much faster than the previous pass, or after `max` passes.
+ * The limits for copying the volume while the task is still running. The data is copied in repeated passes. The passes
+ * end when a pass takes less than `shortMs`, when a pass is not much faster than the previous pass, or after `max`
+ * passes.
  */
 const passLimits = { shortMs: 1_000, minGain: 0.75, max: 6 } as const;
 /**
@@ -39,8 +40,9 @@ const connectTimeoutMs = 60_000;
 const sessionCheckMs = 250;
 
 /**
- * Performs one volume move on the leader. Only the `commit` step changes which copy the service uses. If the move ends
- * in any other way, the task restarts on the source node. This includes a leader change after the task has stopped.
+ * Performs one volume move on the leader. The service switches to the new copy only in the `commit` step. If the move
+ * ends before that step, the task restarts on the source node. This also applies if the leader changes after the task
+ * has stopped.
  */
 export class MoveRunner {
   readonly #port: MovePort;
@@ -194,7 +196,10 @@ export class MoveRunner {
     };
   }
 
-  /** Builds a partial assignment for the slot's next task, with only the fields that determine its image. */
+  /**
+   * Builds a partial assignment for the task that will run in this slot after the move. It contains only the fields
+   * that determine the task's image.
+   */
   #buildTaskItem(): TaskItem {
     const [view, service] = [this.#port.view(), this.#service];
     const spec = getTaskSpec(service);

@@ -16,7 +16,7 @@ import { getNodeValidity } from "../../../ca/renewal.ts";
 
 /* Real servers on loopback: Pebble as the CA, pebble-challtestsrv as a resolver, and Knot as a primary nameserver. */
 
-/** `freePort` reserves the UDP port on 127.0.0.1, so DNS servers listen on another loopback address. */
+/** The DNS servers listen on a second loopback address, because `freePort` keeps the UDP port reserved on 127.0.0.1. */
 const dnsHost = "127.0.0.2";
 
 export interface Server {

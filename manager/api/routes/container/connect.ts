@@ -152,8 +152,8 @@ async function disconnect(change: NetworkChange, target: string): Promise<ApiRes
     return await relay(context, call);
   }
   const response = await reconcileConnections(change, networking);
-  // A container that was created on swarm networks keeps its attachment, because the attachment provides the
-  // container's DNS server and published ports.
+  // Remove the attachment only if the container was not created on swarm networks. A container that was created on them
+  // needs the attachment for its DNS server and published ports.
   if (rest.length === 0 && !(attachmentLabel in container.labels))
     await context.node.detach(attachedTask.task.serviceId);
   return response;
@@ -165,8 +165,8 @@ function isTask({ labels }: Container): boolean {
 
 function findConnection({ connections }: Container, target: string): Container["connections"][number] | undefined {
   const swarmConnections = connections.filter(({ swarmId }) => swarmId !== "");
-  // An ID prefix must have at least five characters. A shorter string could be the name of another network, and match
-  // an ID prefix only by chance.
+  // Treat the string as an ID prefix only if it has at least five characters. A shorter string could be the name of
+  // another network that matches an ID by chance.
   return (
     swarmConnections.find(({ network }) => network === target) ??
     swarmConnections.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
@@ -243,8 +243,8 @@ export async function reconcileConnections(
 }
 
 /**
- * Adds the endpoint settings that the user specified and that only the engine uses. The settings come from the request,
- * or from the existing connection if that connection is being recreated.
+ * Adds the user's endpoint settings that are relevant only to the engine. The settings come from the request. If an
+ * existing connection is being recreated, they come from that connection instead.
  */
 function buildEndpointSettings({ container, body }: NetworkChange, { network, endpoint }: Endpoint): Document {
   if (network.startsWith("skein_gateway_")) return endpoint;

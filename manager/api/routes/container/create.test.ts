@@ -132,7 +132,7 @@ test("releases the network attachment when the container cannot be created", asy
 
 const publishing = (PortBindings: object) => ({ HostConfig: { NetworkMode: "shop", PortBindings } });
 
-test("leaves a port that has a HostIp out of the legacy Ports field", async () => {
+test("omits a port from the legacy Ports field when the port has a HostIp", async () => {
   await run(publishing({ "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8000-8010" }] }));
   expect(endpoint.node.attached).toMatchObject([
     { Ports: [], Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },
@@ -194,7 +194,7 @@ test("removes the container when connecting its second network fails", async () 
   expect(endpoint.node.detached).toEqual([place.id]);
 });
 
-test("passes containers that use only engine networks straight to the engine", async () => {
+test("passes the request straight to the engine when the container uses only engine networks", async () => {
   const body = { Image: "busybox", HostConfig: { NetworkMode: "bridge" } };
   expect(await run(body)).toMatchObject({ status: 201 });
   expect(JSON.parse(endpoint.engine.bodies[0] ?? "")).toEqual(body);

@@ -72,7 +72,9 @@ async function createContainer(context: LocalContext, call: Call): Promise<ApiRe
   return await createAndConnect(context, call, { body, endpoints: requestedEndpoints });
 }
 
-/** The requested networks that are not engine networks. Each value is the ID or name to look up in the swarm. */
+/**
+ * The requested networks that are not local engine networks. Each map value is the ID or name to look up in the swarm.
+ */
 type SwarmTargets = ReadonlyMap<string, string>;
 
 /** The predefined engine networks. Clients send "default" if the user specified no network. */
@@ -90,7 +92,7 @@ export async function findSwarmTargets(
   requestedEndpoints: readonly Endpoint[],
 ): Promise<SwarmTargets> {
   if (context.node.state().local !== "active") return new Map();
-  // Engine networks are resolved without the managers, so that they work when there is no leader.
+  // Check the local engine first, so that engine networks can be used even when there is no leader.
   const namedEndpoints = requestedEndpoints.filter(({ network }) => !predefinedNetworkNames.has(network));
   const found = await Promise.all(
     namedEndpoints.map(async ({ network }): Promise<readonly [string, string][]> => {
@@ -101,8 +103,8 @@ export async function findSwarmTargets(
       // swarm.
       if (!isNameMatch && network.length < shortIdLength) return [[network, network]];
       if (!isSwarmNetwork(local.value)) return [];
-      // If the user gave a name, look up that name in the swarm. The engine removes a network slightly later than the
-      // swarm does, so the name may already belong to a new swarm network.
+      // If the user gave a name, look up the name rather than the ID in the swarm. The engine removes a network
+      // slightly later than the swarm does, so the name may already belong to a new swarm network.
       return [[network, isNameMatch ? network : getSwarmId(local.value)]];
     }),
   );

@@ -73,9 +73,10 @@ async function reserve(context: LocalContext, call: Call, container: Container):
   );
   const requestAttachment = (request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment> =>
     withTimeout(timeoutMs, call.signal, async (signal) => {
-      // First report the container's current state, and wait until the report is committed. State reports are sent
-      // separately from this request, and a "stopped" report releases the container's ports. If such a report arrived
-      // after the reservation, it would cancel the reservation, and the node would never receive the ports.
+      // Before reserving the ports, report the container's current state and wait until the report is committed. State
+      // reports are sent separately from this request, and a "stopped" report releases the container's ports. A
+      // "stopped" report that arrived late would therefore cancel the reservation, and the node would never receive the
+      // ports.
       if (request.Id !== undefined) await context.node.reportContainer(toContainerKey(container));
       return await context.node.attach(
         { ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) },
@@ -104,8 +105,8 @@ async function reserve(context: LocalContext, call: Call, container: Container):
 const leaderErrorCodes: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
 
 /**
- * Whether the container is still waiting for its requested static address. This happens if another container was using
- * the address when this container was created.
+ * Whether the container has not yet received the static address that it requested. This happens if the address was in
+ * use when the container was created.
  */
 function lacksStaticAddress({ task }: AttachedTask): boolean {
   return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {

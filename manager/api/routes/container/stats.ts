@@ -28,13 +28,13 @@ interface EventSubscription {
 }
 
 /**
- * Makes `docker stats` on a manager include tasks on other nodes. `docker stats` requests the same container list as
- * `docker ps`. The list for `ps` must contain only local containers, because scripts remove the containers that `ps`
- * lists.
+ * Makes `docker stats` on a manager include tasks on other nodes. `docker stats` and `docker ps` send the same request
+ * for the container list. The list for `docker ps` must contain only local containers, because scripts remove the
+ * containers in that list.
  *
- * The two commands can be distinguished by how they use connections. Every docker command pings first and sends its
- * next request on the same connection. For `stats`, that request is the endless event stream, so `stats` must open a
- * new connection for its list request. `ps` never opens a new connection for its list request.
+ * The two commands are told apart by how they use connections. Every docker command pings first, and then sends its
+ * next request on the same connection. For `docker ps`, the next request is the container list. For `docker stats`, it
+ * is the endless event stream, so `docker stats` must open a new connection for the container list.
  */
 export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
   const subscriptions = new Set<EventSubscription>();

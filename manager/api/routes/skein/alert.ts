@@ -69,7 +69,7 @@ async function removeAlert(manager: ManagerBackend, call: Call): Promise<ApiResp
 
 /**
  * Sends a test message from the leader, because the leader also sends the real alerts. A failed delivery is reported in
- * the response body. An error status such as 502 would make clients retry.
+ * the response body, because an error status such as 502 would make clients retry.
  */
 async function testAlert(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = buildWebhookRequest(findAlert(manager, call), { kind: "greeting" });

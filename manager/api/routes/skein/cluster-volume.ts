@@ -91,8 +91,8 @@ function requireCopies(manager: ManagerBackend, name: string): readonly Volume[]
 }
 
 /**
- * Returns the volume copies on the given node. If a current node has this hostname, omits the copies of earlier nodes
- * with the same hostname.
+ * Returns the volume copies on the given node. If the hostname belongs to a node that is in the swarm now, copies on
+ * earlier nodes with the same hostname are omitted.
  */
 function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
   const members = new Set(findNodesByHostname(view.nodes(), node).map(({ id }) => id));

@@ -68,7 +68,7 @@ const getShopRoutes = () => list({ stack: ["shop"] });
 const listProblems = (now = sample.at) => findProblems(endpoint.manager.view(), now);
 
 describe("the route list", () => {
-  test("shows read-only users the routes and certificates of their stack, but no private keys", async () => {
+  test("lets read-only users see the routes and certificates of their stack, but not the private keys", async () => {
     putCertificate(60);
     putService("shop", {
       "skein.http.api.host": "a.test,b.test",
@@ -192,7 +192,7 @@ describe("proxy problems", () => {
     expect(findProblems(new VisibleView(viewer, endpoint.manager.view()), sample.at)).toEqual([]);
   });
 
-  test("reports missing ingress nodes only while routes exist", () => {
+  test("reports that there are no ingress nodes only if at least one route exists", () => {
     for (const id of ["n1", "n2"]) endpoint.manager.put("node", sample.node(id, id));
     expect(listProblems()).toMatchObject([{ id: "ingress-nodes" }]);
     endpoint.manager.tables.service.clear();

@@ -62,7 +62,8 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
       const now = clock.now();
       const applied = context.node.appliedRows();
       const view = applied && restrictView(caller, applied);
-      // The state object is replaced when this manager installs a snapshot or has just joined.
+      // Send a full snapshot if there are too many changes or the state object was replaced. The object is replaced
+      // when this manager joins the swarm or installs a Raft snapshot.
       if (view !== undefined && (applied !== rows || changes.areTooMany)) yield* streamSnapshot(view, changes);
       else if (view !== undefined) yield* changes.take(view);
       rows = applied;
@@ -95,7 +96,10 @@ async function* streamSnapshot(view: View, changes: PendingChanges): AsyncGenera
   yield encodeLine({ kind: "complete" });
 }
 
-/** Yields "rows" lines, one per event loop iteration. Only the last line includes `drop`. */
+/**
+ * Yields the stream's "rows" messages, one JSON line per event loop iteration. Only the last message includes the
+ * `drop` field.
+ */
 async function* streamRowLines(
   table: SummaryTable,
   put: Iterable<LiveRow>,
@@ -113,8 +117,8 @@ async function* streamRowLines(
 }
 
 /**
- * Tracks the rows that changed since the last message to the client. Only row IDs are stored, so a slow client misses
- * no change and needs little memory.
+ * Tracks the rows that changed since the last message to the client. Only row IDs are stored, so little memory is
+ * needed even for a slow client, and no change is lost.
  */
 class PendingChanges {
   areTooMany = false;

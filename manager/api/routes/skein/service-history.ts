@@ -29,8 +29,8 @@ async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiRespons
 }
 
 /**
- * Returns the revisions, newest first. The changes of the oldest stored revision are unknown, because there is no
- * earlier revision to compare it with. Revision 1 is the exception.
+ * Returns the revisions, newest first. Each revision lists its changes from the previous revision. The oldest stored
+ * revision lists no changes, unless it is revision 1, which lists "created".
  */
 function convertHistory(service: Service): readonly answer.Revision[] {
   const { number: running } = getCurrentRevision(service);
