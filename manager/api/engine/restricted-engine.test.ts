@@ -64,7 +64,7 @@ describe("exec", () => {
     endpoint.caller = shopDeployer;
   });
 
-  test("allows exec only in containers that belong to the stacks of the caller, even if their labels name another stack", async () => {
+  test("denies exec in a container outside the stacks of the caller, whatever its labels say", async () => {
     expect(await exec("web")).toMatchObject({ status: 201, value: { Id: "made" } });
     for (const name of ["db", "hand", "nobody"]) {
       expect(await exec(name)).toMatchObject({ status: 404, value: { message: `container ${name} not found` } });

@@ -57,7 +57,7 @@ test("keeps the pinned digest when the tag still points to that digest", async (
 test.each([
   ["shop", 2],
   ["blog", 1],
-])("looks up an image in a registry only with credentials from the stack of the caller (%s)", async (stack, requests) => {
+])("uses only credentials from the stack of the caller for a registry lookup (%s)", async (stack, requests) => {
   const spec = {
     ...sample.spec("web", work("registry.example/app:1")),
     Labels: { "com.docker.stack.namespace": "shop" },

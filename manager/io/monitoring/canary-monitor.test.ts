@@ -113,7 +113,7 @@ test("rolls back before the period ends when many responses are errors", async (
   expect(titles(fixture.world.now + 3_600_000)).toEqual(titles(fixture.world.now));
 });
 
-test("fails the canary only at the end of the observation period when it has served just a few requests, with errors", async () => {
+test("waits until the observation period ends before failing a canary that returned only a few errors", async () => {
   const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
   await fixture.checkAfter(0);
   fixture.respond("canary", 500, 2);

@@ -51,7 +51,7 @@ test("ignores a pushed tag when the service runs an image from a registry", () =
   expect(check()).toBeUndefined();
 });
 
-test.each(["blog", ""])("does not resolve a tag to an image that the service may not use (image in stack %j)", (stack) => {
+test.each(["blog", ""])("does not resolve a tag to an image that the service may not use (stack %j)", (stack) => {
   push("", "app:1", 1);
   push(stack, "private:1", 2);
   create("private:1");
