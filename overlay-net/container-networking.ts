@@ -50,10 +50,13 @@ const reservedNames: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns the network configuration for a task's container. It consists of the networks, in the user's order, and the
- * DNS server. The default route uses the first non-internal network, or the gateway network if the task has no such
- * network. As in Docker, a task with no networks and no published ports uses the engine's default bridge. As in Swarm,
- * networks with built-in engine drivers come first and provide the default route.
+ * Returns the network configuration for a task's container: its networks, in the order that the user specified, and its
+ * DNS server.
+ *
+ * The default route uses the first non-internal network. If all networks are internal or there are none, it uses the
+ * gateway network. There are two exceptions:
+ * - As in Docker, a task with no networks and no published ports uses the engine's default bridge.
+ * - As in Swarm, networks with built-in engine drivers come first and provide the default route.
  */
 export function getContainerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {
   const self = assignments.get("self");
@@ -97,7 +100,8 @@ function getOverlayNetworking(
 ): ContainerNetworking {
   const mesh = stripPrefixLength(task.gatewayAddress);
   const gateway = { network: getTaskGatewayNetwork(task, self), address: mesh };
-  // A standalone container may have been created with Skein's DNS server, so it always needs a route to that server.
+  // A standalone container always needs a route to Skein's DNS server, because it may have been created with that
+  // server in its DNS settings.
   if (attachedNetworks.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
     return { attachments: [defaultBridge], dns: [], gateway };
   const nonInternalEntries = attachedNetworks.filter(({ network }) => !network.internal);

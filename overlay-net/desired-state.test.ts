@@ -143,7 +143,7 @@ describe("desired state", () => {
     expect([app, back].map((id) => buildDesired(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
   });
 
-  test("generates no nftables rules for assignments that have no address", () => {
+  test("generates no nftables rules for assignments without an address", () => {
     const blank = items.map((item): AssignmentItem => {
       if (item.kind === "peer") return { ...item, dataPathAddress: "" };
       if (item.kind === "task") return { ...item, gatewayAddress: "" };
@@ -186,7 +186,7 @@ describe("host rules", () => {
     expect(rules).not.toContain("port-udp-53");
   });
 
-  test("maps each peer's MAC address to its reply packet mark", () => {
+  test("maps each peer's MAC address to the packet mark for replies to that peer", () => {
     expect(rules).toContain("elements = { 02:ee:00:00:00:02 : 0x5c020000, 02:ee:00:00:00:fe : 0x5cfe0000 };");
   });
 
@@ -219,7 +219,7 @@ describe("host rules", () => {
 });
 
 describe("rules inside a container", () => {
-  test("includes only the services on the container's networks in its rules", () => {
+  test("builds a container's rules only from the services on the container's networks", () => {
     const rules = buildVipRules(getVirtualServices(desired.networks, [app]));
     expect(rules).toContain("dnat to numgen random mod 2 map { 0 : 10.0.1.10, 1 : 10.0.1.11 };");
     expect(rules).toContain("add element ip skein services { 10.0.1.100 : goto to-10-0-1-100 }");

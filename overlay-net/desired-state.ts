@@ -65,7 +65,10 @@ interface LocalTask {
    * open outbound connections.
    */
   readonly confined: boolean;
-  /** Set if the task is also on a network with a built-in engine driver. Such a network adds its own routes. */
+  /**
+   * Set if the task is also on a network that uses one of the engine's built-in drivers. That network adds its own
+   * routes to the container.
+   */
   readonly hasOtherRoutes?: true;
   /** True if the service configures custom DNS servers for external names. */
   readonly hasNameservers: boolean;
@@ -108,8 +111,8 @@ export function computeDesiredState(
 }
 
 /**
- * Returns the MTU inside the VXLAN tunnel. The routing mesh uses this MTU, and so does every overlay network that has
- * no MTU option.
+ * Returns the MTU inside the VXLAN tunnel. This MTU applies to the routing mesh and to every overlay network without an
+ * MTU option.
  */
 export function getVxlanInnerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
   return underlayMtu - vxlanOverhead[getFamily(self.dataPathAddress)];

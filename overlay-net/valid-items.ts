@@ -12,9 +12,9 @@ import { familyKeywords, token } from "./nft/script.ts";
 export type ReportInvalid = (message: string) => void;
 
 /**
- * Returns the assignments without their invalid parts, so that one bad value does not block the other assignments. An
- * older manager may have stored such a value, for example. Items without an address are dropped without a warning,
- * because they are normal in two cases: a node whose data path address is not known yet, and a task on the host
+ * Removes the invalid parts of the assignments, so that one bad value does not block the other assignments. For
+ * example, a manager that runs an older version may have stored an invalid value. Items without an address are dropped
+ * without a warning. They are normal for a node whose data path address is not known yet, and for a task on the host
  * network.
  */
 export function filterValidItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
@@ -26,7 +26,8 @@ export function filterValidItems(assignments: Assignments, reportInvalid: Report
         check();
         return true;
       } catch (error) {
-        // Examples of the part's description are "peer 1a2b" and "an address of port tcp 8080".
+        // The message starts with a description of the skipped part, such as "peer 1a2b" or "an address of port tcp
+        // 8080".
         reportInvalid(
           `ignoring ${part}${getItemKey(item).replaceAll("/", " ")} in the data plane: ${getErrorMessage(error)}`,
         );

@@ -11,7 +11,7 @@ const many = Array.from({ length: 10_000 }, (_, index) => `10.1.${index >> 8}.${
 const addresses = new Map([
   ["web", ["10.0.1.100"]],
   ["tasks.web", ["10.0.1.10", "10.0.1.11"]],
-  ["some", many.slice(0, 31)], // The DNS name "many" has too many addresses for a UDP response, by exactly one.
+  ["some", many.slice(0, 31)], // The DNS name "many" has one more address than fits in a UDP response.
   ["many", many],
 ]);
 const pointers = new Map([["10.0.1.100", "web.app"]]);
@@ -44,7 +44,7 @@ describe("DNS responses", () => {
     expect(respond(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
   });
 
-  test("returns the question and no records for other record types", () => {
+  test("responds with the question but no records when the name has no record of the requested type", () => {
     expect(respond("100.1.0.10.in-addr.arpa", "PTR").answers).toMatchObject([{ type: "PTR", data: "web.app", ttl: 5 }]);
     const empty = respond("Web", "AAAA");
     expect(empty).toMatchObject({ id: 7, type: "response", answers: [], questions: [{ name: "Web", type: "AAAA" }] });

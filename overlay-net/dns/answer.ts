@@ -48,8 +48,8 @@ export function resolveClusterName(
 }
 
 /**
- * If the client's external queries must not be forwarded, returns the response to send instead. Otherwise returns
- * undefined. The callback reports whether a container is also on a non-Skein network.
+ * Decides whether the client's external queries may be forwarded. Returns undefined if they may, and otherwise the
+ * response to send. The callback reports whether a container is also on a non-Skein network.
  */
 export function getForwardingDeniedResponse(
   zone: Zone,
@@ -109,8 +109,8 @@ export function encodeResponse(
 }
 
 /**
- * Maps consecutive counter values to positions that are far apart (Fibonacci hashing). As a result, consecutive
- * truncated responses contain mostly different addresses.
+ * Maps consecutive counter values to positions that are far apart (Fibonacci hashing). Each truncated response
+ * therefore contains mostly different addresses than the previous response.
  */
 function scatterIndex(rotation: number, length: number): number {
   return Math.floor(((Math.imul(rotation, 0x9e3779b1) >>> 0) / 2 ** 32) * length);

@@ -33,7 +33,7 @@ export class FairLimiter {
     if (this.#count >= this.#options.totalMax && !this.#evictFromBusiestClient(clientSlotCount)) return undefined;
     const slots = this.#slots.get(client) ?? new Set();
     this.#slots.set(client, slots);
-    // The callback is wrapped so that each slot is a distinct entry in the set, even if callers pass the same callback.
+    // Wrap the callback, so that each slot gets its own entry in the set even if callers pass the same callback.
     const revoke = (): void => onRevoke();
     slots.add(revoke);
     this.#count += 1;
@@ -46,8 +46,8 @@ export class FairLimiter {
   }
 
   /**
-   * Tries to free a slot for the requesting client. This always succeeds if that client has no slots. Otherwise the
-   * function evicts a slot only if the eviction distributes the slots more evenly.
+   * Tries to free a slot for the requesting client by evicting the busiest client's oldest slot. A client without slots
+   * always gets a slot. For any other client, a slot is evicted only if this makes the distribution more even.
    */
   #evictFromBusiestClient(clientSlotCount: number): boolean {
     let [largest, busiest] = [clientSlotCount === 0 ? 0 : clientSlotCount + 1, ""];

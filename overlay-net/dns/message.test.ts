@@ -40,7 +40,7 @@ test("parses queries encoded by dns-packet", () => {
   expect(parseQuery(encodeQuery({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
-test("returns only responses that match the query, even for arbitrary input", () => {
+test("always encodes a response that matches the query, even for arbitrary input", () => {
   fc.assert(
     fc.property(arbitraryBytes, fc.nat(200), (message, count) => {
       const question = parseQuery(message);
@@ -121,7 +121,7 @@ describe("upstream response matching", () => {
     expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(matches);
   });
 
-  test("does not confuse record types whose codes differ like upper- and lowercase letters", () => {
+  test("does not apply case-insensitive matching to the record type", () => {
     const [sent, other] = [encodeQuery({ name: "web.example", type: "TXT" }), answer({})];
     sent.writeUInt16BE(65, sent.length - 4);
     expect(isResponseTo(parseOrThrow(sent), other)).toBe(false);

@@ -65,8 +65,8 @@ export function isQuery(message: Uint8Array): boolean {
 }
 
 /**
- * Returns whether the message is the response to this query. A response must have the same ID and repeat the question.
- * The exception is error responses, in which some servers omit the question.
+ * Returns whether the message is the response to this query. A response must have the same ID as the query, and must
+ * repeat the question. Error responses may omit the question, because some servers leave it out.
  */
 export function isResponseTo({ head }: Pick<DnsQuery, "head">, message: Uint8Array): boolean {
   if (message.length < headerBytes || isQuery(message)) return false;

@@ -119,7 +119,7 @@ describe("nameserver health", () => {
     }
   });
 
-  test("waits for an unresponsive nameserver during the first query, but not during later queries", () => {
+  test("waits for an unresponsive nameserver only during the first query", () => {
     const health = new NameserverHealth();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
     expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, health, start).tookMs)).toEqual([timeoutMs, 5, 5]);

@@ -5,8 +5,8 @@
 export type DnsOutcome = "answer" | "denial" | "failure";
 
 /**
- * The nameservers to query now, and the time to check again if no response arrives. `isOver` is true if no further
- * response is worth waiting for.
+ * The next step of a query: which nameservers to query now, and when to check again if no response arrives. `isOver` is
+ * true if the caller should stop waiting for responses.
  */
 export interface QueryStep {
   readonly ask: readonly string[];
@@ -17,13 +17,13 @@ export interface QueryStep {
 /** How long to wait for one nameserver before also querying the next. Recursive resolution rarely takes longer. */
 const hedgeDelayMs = 1_000;
 /**
- * After a nameserver responds with NXDOMAIN, how long to keep waiting for the nameservers that follow it in
- * resolv.conf.
+ * When a nameserver responds with NXDOMAIN, the nameservers listed after it in resolv.conf get this much more time to
+ * respond.
  */
 const nxdomainGraceMs = 1_000;
 /**
- * A nameserver is considered slow after other servers have answered first on `overtakenMax` consecutive queries. It is
- * considered unresponsive after it leaves one query unanswered for `silentMs`.
+ * A nameserver is considered slow if other servers answer before it on `overtakenMax` consecutive queries. It is
+ * considered unresponsive if it does not respond to a query within `silentMs`.
  */
 const thresholds = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
 /**
@@ -87,9 +87,9 @@ interface Attempt {
 }
 
 /**
- * Schedules one query across the nameservers. The next server is queried when the previous servers have failed. It is
- * also queried in parallel if they are slow. The first answer is used. An NXDOMAIN response is accepted only when no
- * other server is still expected to resolve the name.
+ * Decides when to send a query to each nameserver. The next server is queried when the previous servers have failed or
+ * are slow to respond. The first answer is used. An NXDOMAIN response is accepted only when no other server is still
+ * expected to resolve the name.
  */
 export class QueryScheduler {
   /** In resolv.conf order. */

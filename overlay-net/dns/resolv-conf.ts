@@ -58,7 +58,10 @@ export function isSystemdStub({ nameservers }: ResolvConf): boolean {
 
 export interface NameserverChoice {
   readonly host: ResolvConf;
-  /** The parsed file with systemd-resolved's upstream servers. Set if `host` lists only the stub resolver. */
+  /**
+   * The parsed contents of the file that lists systemd-resolved's upstream servers. Set if `host` lists only the stub
+   * resolver.
+   */
   readonly systemd?: ResolvConf | undefined;
   /** Returns whether an IPv4 address belongs to a Skein resolver. Querying such an address would create a loop. */
   readonly isSkeinResolver: (address: string) => boolean;

@@ -26,7 +26,7 @@ export function getSelfRecord({ serviceId, spec, desiredState, attachments }: Ta
   return { serviceId, addresses: Object.fromEntries(addresses) };
 }
 
-/** Returns the task's own address on the network if `name` resolves to the tasks of the task's service. */
+/** If `name` resolves to the task addresses of this task's own service, returns this task's address on the network. */
 export function findOwnAddress(
   { serviceId, addresses }: SelfRecord,
   network: DesiredNetwork,

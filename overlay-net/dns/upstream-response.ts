@@ -15,7 +15,7 @@ export function classifyResponse(reply: Uint8Array, protocol: "udp" | "tcp"): Dn
   if (code !== 0) return code === nxdomain ? "denial" : "failure";
   // Over UDP, the client receives the truncated response and retries over TCP. Over TCP, the response must be complete.
   if ((flags & flag.truncated) !== 0) return protocol === "udp" ? "answer" : "failure";
-  // An empty response is treated as a failure if the server is neither recursive nor authoritative.
+  // Treat an empty response as a failure, unless the server is recursive or authoritative.
   const isUsableAnswer = answers > 0 || (flags & (flag.authoritative | flag.recursionAvailable)) !== 0;
   return isUsableAnswer ? "answer" : "failure";
 }

@@ -61,8 +61,8 @@ export function lookUpAddresses(
     ...networksMatchingSuffix.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
   ].filter(({ network, key }) => network.addresses.has(key));
   // Take the IPv4 and IPv6 addresses from the same network, because the name may refer to a different service on
-  // another network. As in Docker, a service without running tasks does not hide a service with the same name on
-  // another network.
+  // another network. If the service on one network has no running tasks, use the service of the same name on another
+  // network, as Docker does.
   const match = candidates.find(({ network, key }) => getNetworkAddresses(network, key, 4).length > 0) ?? candidates[0];
   return match && getNetworkAddresses(match.network, match.key, family);
 }
@@ -96,7 +96,8 @@ function buildDualStackNames(network: DesiredNetwork): NetworkNames {
 function buildNames({ name, services }: DesiredNetwork): NetworkNames {
   const records = new Map<string, Set<string>>();
   const pointers = new Map<string, string>();
-  // Services may share an alias, and tasks may share a hostname. Such a name resolves to all their addresses.
+  // Services may share an alias, and tasks may share a hostname. A shared name resolves to the addresses of all these
+  // services or tasks.
   const add = (key: string, values: readonly string[]): void => {
     const addresses = records.get(key.toLowerCase()) ?? new Set();
     for (const value of values) addresses.add(value);

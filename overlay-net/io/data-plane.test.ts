@@ -126,11 +126,11 @@ test("logs an invalid assignment only once, even when other assignments change",
   }
   await dataPlane.stop();
   const fault = 'ignoring peer n2 in the data plane: "here" is not a valid host address';
-  // The error is logged a second time, because the item was valid between the two failures.
+  // The error is logged twice, because the item became valid and then invalid again.
   expect(logged).toEqual([fault, fault]);
 });
 
-test("delays a DNS response until the starting container's rules are written", async () => {
+test("delays a DNS response to a starting container until the container's rules are written", async () => {
   const stateDir = join(directory, "starting");
   const store = new AttachmentStore(stateDir);
   await store.setSelf(self);

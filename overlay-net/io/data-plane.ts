@@ -59,7 +59,7 @@ export interface DataPlaneOptions {
   readonly keyDir?: string;
   /** The engine's plugin directory, usually "/run/docker/plugins". */
   readonly pluginDir: string;
-  /** The Docker Engine socket. It is used to recover endpoints, and by teardown() to remove Skein's networks. */
+  /** The Docker Engine socket. It is used to recover endpoints. teardown() also uses it to remove Skein's networks. */
   readonly engineSocket?: string;
   /** The file that lists the nameservers for external names. Defaults to "/etc/resolv.conf". */
   readonly resolvConf?: string;
@@ -86,9 +86,9 @@ export interface DataPlane {
   /** Runs one step of `skein doctor`. */
   diagnose(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
-   * Registers a listener for loss of connectivity. The listener receives the reason when the data plane has been broken
-   * for a while and cannot be repaired. It receives undefined when the data plane recovers. This covers only
-   * assignments that were once applied successfully; apply() reports failures of new assignments.
+   * Registers a listener for loss of connectivity. When the data plane has been broken for a while and cannot be
+   * repaired, the listener receives the reason. When the data plane recovers, the listener receives undefined. A
+   * failure to apply new assignments does not trigger the listener, because apply() reports that failure.
    */
   onConnectivityChange(listener: (reason: string | undefined) => void): void;
   /** Stops managing the data plane. Kernel state stays in place, so traffic keeps flowing. */
@@ -235,8 +235,8 @@ class KernelDataPlane implements DataPlane {
   apply(assignments: Assignments): Promise<void> {
     this.#assignments = withKnownEncryption(assignments, this.#store.self);
     return this.#reconciler.request().catch((error: unknown) => {
-      // Make the drift monitor retry even if the failure happened before any change to the kernel. The caller relies on
-      // that retry.
+      // The caller relies on the drift monitor to retry after a failure. Request that retry even if the failure
+      // happened before the kernel was changed.
       this.#drift.markApplying();
       throw error;
     });
@@ -379,7 +379,7 @@ class KernelDataPlane implements DataPlane {
       await overlay.ensure(network, desired.self);
       await overlay.setRemotes(network.remotes);
     });
-    // Includes networks that are no longer assigned but still have containers attached.
+    // Update the NAT mappings of every network that has containers attached, even if the network is no longer assigned.
     const networksInUse = new Map(
       [...this.#store.endpoints.values()].map(({ network }) => [network, this.#store.network(network)]),
     );

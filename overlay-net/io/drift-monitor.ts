@@ -46,8 +46,8 @@ export class DriftMonitor {
   /** The time of the last successful full check. Undefined if a full check is needed. */
   #lastFullCheckAt: number | undefined;
   /**
-   * The time when repairs started to fail. A repair reapplies assignments that were applied successfully before.
-   * Failures of new assignments do not set this field.
+   * The time when repairs started to fail. A repair means applying assignments again that were already applied
+   * successfully. A failure to apply new assignments does not set this field.
    */
   #failingSince: number | undefined;
   #onApplied: () => void = () => {};
@@ -75,7 +75,10 @@ export class DriftMonitor {
     this.#lastReconcileAt = performance.now();
   }
 
-  /** Records that the network configuration is about to change. The monitor retries until `markApplied` is called. */
+  /**
+   * Records that the network configuration is about to change. Until `markApplied` is called, the monitor keeps
+   * retrying the reconcile.
+   */
   markApplying(): void {
     this.#needsReconcile = true;
   }

@@ -70,7 +70,7 @@ async function expectAllFlows(): Promise<void> {
 
 const untilAllFlows = () => vi.waitFor(expectAllFlows, soon);
 
-test("keeps traffic flowing after firewalld starts and blocks the host's other ports", async () => {
+test("keeps cluster traffic flowing when firewalld starts, while the host's other ports are blocked", async () => {
   const metrics = "busybox nc -w 2 w1 9324 -e true";
   await on("client", metrics);
   await Promise.all(hosts.map(startFirewalld));

@@ -87,7 +87,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.at.node1.sh("nft list tables")).not.toContain("doctor");
   });
 
-  test("restores Skein's sysctls after another process has hardened every interface", async () => {
+  test("restores Skein's sysctls after another process has applied stricter settings to every interface", async () => {
     const harden = `cd /proc/sys/net/ipv4; echo 0 | tee fwmark_reflect conf/*/route_localnet
       echo 1 | tee conf/*/arp_ignore conf/all/src_valid_mark conf/*/rp_filter`;
     await cluster.at.node1.sh(harden);
@@ -97,7 +97,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
   });
 
-  test("removes the obsolete reply routes of older versions at startup", async () => {
+  test("removes at startup the reply routes that an older Skein version created", async () => {
     await cluster.killNode(2);
     await cluster.at.node2.sh(`
       nft add table netdev skein

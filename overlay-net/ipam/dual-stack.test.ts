@@ -84,7 +84,7 @@ test("keeps IPv6 interfaces at an MTU of 1280 even when the path MTU is smaller"
   ]);
 });
 
-test("sends IPv6 clients only to dual-stack tasks while a service is changing networks", () => {
+test("sends IPv6 clients only to dual-stack tasks when a service also has IPv4-only tasks", () => {
   const backends = [backend, { ...backend, address: "10.200.2.3", hasIpv6: true } as const];
   expect(buildHostRules6(desired([{ ...port, ipv6: "direct", backends }]))).toContain(
     "dnat to [fd73:6b65:696e::ac8:203]:80;",

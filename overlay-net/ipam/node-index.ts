@@ -24,9 +24,9 @@ export function chooseMeshPool(networks: readonly string[]): string {
 
 /**
  * Allocates a node index. Throws PRECONDITION if no index is free. Indexes are grouped into blocks of 256, and the
- * blocks are filled in order. Within a block, a binary search finds a free index that directly follows a used index.
- * The binary search keeps the number of lookups low in large clusters. If no node has ever left, the result is the
- * lowest free index.
+ * blocks are filled in order. To keep the number of lookups low in large clusters, each block is searched by binary
+ * search. The search finds a free index that directly follows a used index. This is the lowest free index, unless nodes
+ * have left the cluster.
  */
 export function allocateNodeIndex(isTaken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
@@ -60,8 +60,8 @@ export function getMeshBlock(nodeIndex: number): number {
 }
 
 /**
- * Returns the numbers of the /16 blocks that cannot be used for nodes because they overlap one of the given subnets.
- * Only blocks after the mesh pool are checked.
+ * Returns the numbers of the /16 blocks that overlap one of the given subnets. Nodes cannot use these blocks. Only
+ * blocks after the mesh pool are checked.
  */
 export function findConflictingBlocks(meshPool: string, subnets: readonly string[]): ReadonlySet<number> {
   const ranges = subnets.map(parseSubnet);
@@ -74,7 +74,7 @@ export function findConflictingBlocks(meshPool: string, subnets: readonly string
   return new Set(numbers.filter(overlapsOtherSubnet));
 }
 
-/** Returns the mesh pool, and the following /16 blocks that contain node subnets. */
+/** Returns the mesh pool, plus every later /16 block that contains a node's subnet. */
 export function getBlocksInUse(meshPool: string, isUsed: (block: number) => boolean): readonly string[] {
   const numbers = Array.from({ length: blocks }, (_, block) => block).filter((block) => block === 0 || isUsed(block));
   return numbers.map((block) => getBlockSubnet(meshPool, block));

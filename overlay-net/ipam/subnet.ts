@@ -23,8 +23,8 @@ export interface SubnetRequest {
   /** The result must not overlap these subnets. They include all other networks and the mesh pool. */
   readonly taken: readonly string[];
   /**
-   * The hosts' own subnets. The result overlaps them only if no other subnet is free, because tasks cannot reach a host
-   * whose subnet overlaps the tasks' network.
+   * The hosts' own subnets. They are avoided unless no other subnet is free, because tasks cannot reach a host whose
+   * subnet overlaps their network.
    */
   readonly avoided?: readonly string[];
   /** The subnet requested by the user. It may be outside the pools. */

@@ -48,8 +48,8 @@ export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request
 }
 
 /**
- * Ranges with a special meaning. In order, they cover loopback and embedded IPv4 addresses, link-local and site-local
- * addresses, and multicast addresses.
+ * Reserved ranges. The first range contains the loopback address and embedded IPv4 addresses. The second contains
+ * link-local and site-local addresses, and the third contains multicast addresses.
  */
 const reservedSubnets = ["::/8", "fe80::/9", "ff00::/8"];
 

@@ -26,8 +26,8 @@ export const gatewayInterfaceGroup = 77;
 
 /**
  * Returns the locally administered MAC address of an overlay's bridge on a node. Without an explicit address, the
- * bridge would inherit the MAC address of one of its ports. It would then lose its neighbour entries whenever the
- * inherited address changed.
+ * bridge would inherit the MAC address of one of its ports. The bridge would then lose its neighbour entries whenever
+ * the inherited address changed.
  */
 export function getBridgeMac(vni: number, nodeIndex: number): Script {
   // Node indexes up to 255 use the prefix 02:ff. Higher indexes use 06 followed by the index's high byte.

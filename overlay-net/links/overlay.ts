@@ -14,9 +14,9 @@ export interface OverlaySetup {
   /** Changes to apply in the overlay's namespace. */
   readonly before: readonly KernelChange[];
   /**
-   * Changes to apply in the host's namespace. The VXLAN must be created in that namespace, because only the host can
-   * reach the underlay network. The VXLAN's UDP socket stays there after the interface is moved. Encrypted networks use
-   * the WireGuard namespace instead of the host's.
+   * Changes to apply in the host's namespace, or in the WireGuard namespace for an encrypted network. The VXLAN must be
+   * created there, because the overlay's namespace cannot reach the underlay network. When the interface is moved
+   * later, its UDP socket stays in the namespace where it was created.
    */
   readonly host: readonly KernelChange[];
   /** Changes to apply in the overlay's namespace. */

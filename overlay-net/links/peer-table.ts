@@ -80,8 +80,8 @@ export function observePeerTable(
   const [vxlanIndex, neighbourIndex] = [indexOf(vxlan), indexOf(bridge ?? vxlan)];
   const vxlanEntries = forwarding.filter(({ link }) => link === vxlanIndex);
   const tunnels = vxlanEntries.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
-  // Select only static entries, because Skein added those. This excludes the permanent entry that the bridge itself
-  // adds for the VXLAN's MAC address.
+  // Select only static entries, because these are the entries that Skein added. The bridge also has a permanent entry
+  // of its own for the VXLAN's MAC address, which must be ignored.
   const bridgeEntries = vxlanEntries.filter(({ belongsToBridge, isStatic }) => belongsToBridge && isStatic);
   const permanentNeighbours = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
   return {

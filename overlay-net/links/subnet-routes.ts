@@ -28,8 +28,8 @@ import { linkNames } from "./names.ts";
 export const minContainersForRouting = 32;
 
 /**
- * Returns the routes for a container's interface. Each subnet is split into two halves, because routes for the halves
- * are more specific and so take precedence over the existing subnet route.
+ * Returns the routes for a container's interface. Each subnet gets two routes, one for each half. These routes are more
+ * specific than the existing subnet route, so they take precedence.
  */
 export function planContainerRoutes(
   link: string,

@@ -142,9 +142,9 @@ export function buildNatRules(all: readonly AddressMapping[], family: IpFamily =
 }
 
 const suppressDnsUnreachable = [
-  // Suppress ICMP "port unreachable" errors for DNS, because clients retry a lost query but not a refused query. Such
-  // errors occur while this process exits, because the sockets close before the DNS redirect is removed. An ICMP error
-  // embeds the original packet, and the offset in the rule selects that packet's destination port.
+  // Drop ICMP "port unreachable" errors for DNS queries, because clients retry a lost query but not a refused query.
+  // These errors occur while this process exits, because its sockets close before the DNS redirect is removed. The rule
+  // identifies DNS by the destination port of the original packet, which is embedded in the ICMP error.
   script`chain patient {`,
   script`  type filter hook output priority 0;`,
   script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,

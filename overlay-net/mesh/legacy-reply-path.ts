@@ -9,12 +9,12 @@ import { replyMarkBits } from "./reply-mark.ts";
 import { hasRule } from "./reply-routes.ts";
 
 /*
- * Removes the reply routing that older versions set up. Those versions route all mesh replies to one placeholder
+ * Removes the reply routing that older Skein versions set up. Those versions route all mesh replies to one placeholder
  * neighbour, and an nftables egress hook then rewrites the destination MAC address.
  *
- * The old configuration is kept until reply-routes.ts has set up the new configuration, so that no packets are lost
- * during an upgrade. After a downgrade, the rules from reply-routes.ts have no effect, because the old routing rule has
- * a higher priority.
+ * To avoid packet loss during an upgrade, the old routing is removed only after reply-routes.ts has set up the new
+ * routing. A downgrade needs no cleanup: the old routing rule has a higher priority, so the rules from reply-routes.ts
+ * have no effect.
  */
 
 export const legacyTable = script`netdev skein`;

@@ -100,7 +100,7 @@ export function getMeshPeers({ self, peers }: DesiredDataPlane): readonly Peer[]
   }));
 }
 
-/** Returns the changes that remove the mesh. They also remove the state that would remain after mesh0 is deleted. */
+/** Returns the changes that remove the mesh, including the state that deleting mesh0 would leave behind. */
 export function planMeshRemoval(observed: ObservedMesh, meshPool: string | undefined): readonly KernelChange[] {
   const blackholes = observed.blackholes.filter(({ to }) => meshPool !== undefined && isNodeSubnet(to, meshPool));
   return [

@@ -13,8 +13,9 @@ const probeIntervals = {
   unresponsiveIntervalMs: 500,
 } as const;
 /**
- * A node is considered unresponsive after this many consecutive missed probes. With 10% packet loss in each direction,
- * one in five probes fails, so the chance of eight failures in a row is about two in a million.
+ * A node is considered unresponsive after this many consecutive missed probes. False alarms are rare even with 10%
+ * packet loss in each direction. One in five probes then fails, so the chance of eight failures in a row is about two
+ * in a million.
  */
 const maxMissedProbes = 8;
 const maxInFlightProbes = 32;
@@ -106,7 +107,8 @@ export function getProbeAddress(meshPool: string, nodeIndex: number): string {
 }
 
 /**
- * Returns the indexes of the other nodes that run backends used by this node's nftables rules, proxy or DNS records.
+ * Returns the indexes of the other nodes that run this node's backends. These are the tasks that appear in this node's
+ * nftables rules, proxy or DNS records.
  */
 export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<number> {
   const nodes = createNodeLookups(desired);
@@ -160,8 +162,8 @@ function filterBackends<Item extends { readonly backends: readonly { readonly ad
 }
 
 /**
- * Returns functions that map an address to the index of the remote node that has the address. These functions return
- * undefined for local addresses.
+ * Returns functions that look up which remote node owns an address. They return the node's index, or undefined for a
+ * local address.
  */
 function createNodeLookups({ self, peers }: DesiredDataPlane): {
   readonly onMesh: NodeIndexLookup;

@@ -13,9 +13,9 @@ export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort"
 }
 
 /**
- * Returns the ports that need the relay because the kernel cannot forward their traffic. This applies to IPv6 traffic
- * for IPv4-only tasks, and to traffic for ::1. The relay hides the client's address and bypasses the FORWARD chain, so
- * it is used only if IPv6 was explicitly configured for the service or the node.
+ * Returns the ports that need the relay. The kernel cannot forward IPv6 traffic to IPv4-only tasks, or forward traffic
+ * that is sent to ::1. The relay hides the client's address and bypasses the FORWARD chain, so it is used only if IPv6
+ * was explicitly configured for the service or the node.
  */
 export function getRelayedPorts(
   { self, ports }: Pick<DesiredDataPlane, "self" | "ports">,

@@ -7,8 +7,8 @@ import { type Script, script, token } from "../nft/script.ts";
  */
 const tag = 0x40000000;
 /**
- * The top five bits of a mark's node index field have this value for the first 256 nodes. In most clusters, marks
- * therefore start with 0x5c.
+ * For the first 256 nodes, the top five bits of the mark's node index field are set to this value. Most clusters have
+ * no more nodes than that, so their marks all start with 0x5c.
  */
 const firstNodeBlockMarkBits = 0x1c;
 

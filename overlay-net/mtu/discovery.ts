@@ -30,8 +30,8 @@ export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pa
 
 /**
  * Returns the peers to probe. In a small swarm, each node probes all peers. In a large swarm, each node probes an
- * evenly spaced sample of peers, starting with the node that has the next higher index. Every node is therefore probed
- * by at least one peer.
+ * evenly spaced sample of peers. The sample always starts with the node that has the next higher index, so every node
+ * is probed by at least one peer.
  */
 export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
   ownNodeIndex: number,
@@ -47,10 +47,10 @@ export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
 }
 
 /**
- * Searches for the largest packet size that reaches a peer, up to the interface MTU. The generator yields bursts of
- * packet sizes to send in order, and receives the sizes that were acknowledged. Each burst ends with a small packet
- * that should always arrive. If only that packet is acknowledged, the peer is reachable but the MTU is low. Returns
- * undefined if the peer does not respond.
+ * Searches for the largest packet size that reaches a peer, up to the interface MTU. The generator yields bursts. A
+ * burst is a list of packet sizes to send in order, and the caller passes back the sizes that the peer acknowledged.
+ * Each burst ends with a small packet that should always arrive. If only the small packet is acknowledged, the peer is
+ * reachable but the other packets were too large. Returns undefined if the peer does not respond.
  */
 export function* searchPathMtu(
   maxMtu: number,

@@ -64,8 +64,8 @@ interface NewVxlan {
   readonly mtu: number;
   readonly mac?: string;
   /**
-   * The network namespace in which to create the interface. The interface's UDP socket stays in the namespace that
-   * applies the change.
+   * The network namespace in which to create the interface. The interface's UDP socket stays in the namespace from
+   * which the change is applied.
    */
   readonly namespace?: string;
 }

@@ -21,8 +21,9 @@ export function buildFlowsRequest(family: IpFamily, sequence: number): Uint8Arra
 }
 
 /**
- * Builds the request for the number of conntrack entries in the namespace. The kernel marks the response as multipart,
- * so the reader needs a final message to detect the end. The request therefore asks for an acknowledgement.
+ * Builds the request for the number of conntrack entries in the namespace. The request asks for an acknowledgement,
+ * which tells the reader that the response is complete. The reader needs this final message, because the kernel marks
+ * the response as multipart.
  */
 export function buildFlowCountRequest(sequence: number): Uint8Array {
   return encodeMessage({ type: statistics, flags: 0x5, sequence }, inet, []);

@@ -20,8 +20,8 @@ const types = {
   deleteSetting: 81,
 } as const;
 /**
- * The protocol number of routes that the kernel manages automatically. An example is the route that a bridge gets when
- * its first container starts.
+ * The protocol number of routes that the kernel manages automatically. For example, the kernel adds such a route for a
+ * bridge when the bridge's first container starts.
  */
 const kernelProtocol = 2;
 const routerAdvertisementProtocol = 9;
@@ -90,9 +90,9 @@ function wasTakenDown(link: Uint8Array): boolean {
 }
 
 /**
- * Returns whether forwarding was just turned off on an interface. The attribute count distinguishes a change from a new
- * interface. A change has only two attributes (the interface index and the setting), whereas the notification for a new
- * interface includes all settings.
+ * Returns whether forwarding was just turned off on an interface. The kernel sends the same type of notification for a
+ * changed setting and for a new interface. The notification for a changed setting has only two attributes: the
+ * interface index and the setting. The notification for a new interface includes all settings.
  */
 function isForwardingOff(setting: Uint8Array): boolean {
   const attributes = parseAttributes(setting, 4);

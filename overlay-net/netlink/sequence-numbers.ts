@@ -1,6 +1,6 @@
 /**
- * Allocates the sequence numbers of netlink requests. The numbers wrap around at 32 bits. A larger number would be
- * truncated, so the response would never match the request.
+ * Allocates the sequence numbers of netlink requests. The numbers wrap around at 32 bits. Otherwise a larger number
+ * would be truncated in the message, and the response would never match the request.
  */
 export class SequenceNumbers {
   #next = 1;

@@ -41,7 +41,10 @@ function encodeAttribute([type, value]: Attribute): Uint8Array {
 }
 
 export interface Message extends Header {
-  /** The netlink port of the socket whose request caused this response or notification, or 0 for the kernel. */
+  /**
+   * The netlink port of the socket that sent the request behind this response or notification. The value is 0 if the
+   * kernel itself caused the message.
+   */
   readonly port: number;
   readonly body: Uint8Array;
 }

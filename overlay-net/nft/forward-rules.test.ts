@@ -46,7 +46,7 @@ test("restores the jump to DOCKER-USER after a flush", () => {
   expect(forwardAfter([...flushed, skeinJump, ...accepts])[0]).toBe("-j DOCKER-USER");
 });
 
-test("accepts default bridge traffic only while Docker's rules are missing", () => {
+test("adds accept rules for the default bridge only while Docker's own rules are missing", () => {
   const bridge = "-A SKEIN-FORWARD -i docker0 ! -o br-+ -j ACCEPT";
   expect(planForwardRules([...docker, skeinJump, ...skeinChain])).toContain(bridge);
   const filled = (planForwardRules([...docker, skeinJump, ...skeinChain]) ?? "").split("\n");

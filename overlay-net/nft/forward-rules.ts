@@ -17,9 +17,10 @@ const acceptRules: readonly string[] = [
   `-m devgroup --dst-group ${group} -j ACCEPT`,
 ];
 /**
- * Replacements for Docker's rules for the default bridge. Skein adds them if another process has flushed Docker's
- * rules. Tasks without a network depend on the default bridge, and Docker restores its rules only when it starts or
- * when firewalld reloads. Docker's other bridges remain isolated from the default bridge.
+ * Replacements for the rules that Docker adds for its default bridge. Skein adds the replacements if another process
+ * has flushed Docker's rules. Tasks without a network depend on the default bridge, and Docker restores its rules only
+ * when it starts or when firewalld reloads. The replacements keep Docker's other bridges isolated from the default
+ * bridge.
  */
 const bridgeAcceptRules: readonly string[] = [
   "-o docker0 -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT",

@@ -17,8 +17,8 @@ const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
 const group = token.number(gatewayInterfaceGroup);
 
 /**
- * Builds the nft script for the host's tables. The tables cover allowed VXLAN senders, published ports, reply routing
- * and outbound traffic. The script replaces the tables in one transaction. See `Tunnels` for `attached`.
+ * Builds the nft script that replaces the host's tables in one transaction. The tables filter VXLAN senders, publish
+ * ports, route replies and handle outbound traffic. The `attached` parameter is documented in `Tunnels`.
  */
 export function buildHostRules(desired: DesiredDataPlane, attached: Tunnels["attached"] = []): Script {
   return buildHostTables(desired, attached, buildTaskSets(desired));
@@ -121,8 +121,8 @@ function buildTaskSets(desired: DesiredDataPlane): readonly TaskSet[] {
   const type = script`ipv4_addr`;
   const pairs = desired.tasks.map(toMeshAddressToken).map((address) => script`${address} . ${address}`);
   return [
-    // Match hairpin packets against a set that pairs each address with itself, because nft cannot compare the source
-    // address with the destination address.
+    // A hairpin packet has the same source and destination address. nft cannot compare the two addresses directly, so
+    // the rule looks them up in this set, which pairs each address with itself.
     { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
     { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(toMeshAddressToken) },
     ...groupTasksByNetwork(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
@@ -164,9 +164,9 @@ function buildSets(desired: DesiredDataPlane): readonly Script[] {
   return [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
-    // This set pairs each node's host address with its mesh subnet. It matches a request that another node sent and
-    // that is being forwarded back to a task on the same node. Such requests are masqueraded. Otherwise the sending
-    // node would receive a mesh packet with its own address as the source.
+    // This set pairs each node's host address with its mesh subnet. It matches a request that came from another node's
+    // host and is being forwarded to a task on that same node. These requests are masqueraded. Otherwise that node
+    // would receive a mesh packet with its own address as the source.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${formatElements(nodeSubnets)} }`,
   ];
 }
@@ -182,8 +182,8 @@ function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
     // tracking would need three conntrack entries per connection.
     script`chain untracked_in { type filter hook prerouting priority -300; udp dport ${port} notrack; }`,
     script`chain untracked_out { type filter hook output priority -300; udp dport ${port} notrack; }`,
-    // Publishing ports on 127.0.0.1 requires route_localnet. Without this chain, that setting would expose the host's
-    // loopback addresses to tasks and other nodes.
+    // This chain stops tasks and other nodes from reaching the host's loopback addresses. They could otherwise do so,
+    // because route_localnet must be enabled to publish ports on 127.0.0.1.
     script`chain guard {`,
     script`  type filter hook prerouting priority -300;`,
     script`  iifgroup ${group} ip daddr 127.0.0.0/8 drop`,
@@ -226,8 +226,8 @@ export function buildConnectionChains(
     script`  ${mesh} ct state new ${ip} daddr != ${slice} drop`,
     script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
     // Update the mark on every UDP packet, because a UDP client may switch to another ingress node while using the same
-    // socket. The client's packets then still match the existing conntrack entry, and that entry has the mark of the
-    // old ingress node.
+    // socket. Its packets then still match the existing conntrack entry, which would otherwise keep the mark of the old
+    // ingress node.
     script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
     script`  iifgroup ${group} ct direction reply ${replyMarkMatch} meta mark set ct mark`,
     script`}`,
@@ -261,9 +261,9 @@ function buildMeshLeakPreventionRules(desired: DesiredDataPlane): readonly Scrip
   const peerSubnets = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
   return [
     script`set others { type ipv4_addr; flags interval; ${formatElements(peerSubnets)} }`,
-    // The first rule matches all traffic to other nodes' subnets. This includes relay traffic, which is not NATed. The
-    // second rule covers the whole mesh pool, but matches only DNATed traffic, because unrelated hosts may use the pool
-    // addresses that are not assigned to a node.
+    // The first rule matches all traffic to other nodes' subnets, including relay traffic, which does not use NAT. The
+    // second rule matches traffic to the whole mesh pool, but only after DNAT. Other traffic to the pool must not be
+    // dropped, because unrelated hosts may use addresses that are not assigned to a node.
     ...buildMeshLeakPreventionChain([
       script`ip daddr @others`,
       script`ip daddr ${formatMeshSubnets(desired)} ct direction original ct status dnat`,
@@ -313,7 +313,8 @@ function buildNatChains({ self, tasks }: DesiredDataPlane): readonly Script[] {
     script`chain translate_out { type nat hook output priority -100; ${publishedPortRule}; }`,
     script`chain masquerade_out {`,
     script`  type nat hook postrouting priority 100;`,
-    // These tasks have other routes, so without SNAT they would reply to the client over a different interface.
+    // Apply SNAT to requests for tasks that also have routes through another network. Otherwise these tasks would reply
+    // to the client over a different interface.
     ...tasks
       .filter((task) => task.hasOtherRoutes)
       .map((task) => script`  ip daddr ${toMeshAddressToken(task)} snat to ${gateway}`),

@@ -20,7 +20,7 @@ export const hostTable6 = script`ip6 skein-mesh`;
 const group = token.number(gatewayInterfaceGroup);
 const mesh = script`"${linkNames.mesh}"`;
 
-/** Present if Skein is the only reason why IPv6 forwarding is enabled on the host. */
+/** This object is passed only if IPv6 forwarding would be off on the host without Skein. */
 export interface ForwardingGuard {
   /**
    * The interface indexes of the host's bridges. They are needed because bridged packets pass through the same
@@ -52,8 +52,9 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     ...buildConnectionChains(6, { slice, gateway, meshPool: self.meshPool }),
     // Handles a request that this host sent to another node, which then forwarded the request back to a task on this
     // host. The other node cannot masquerade the request, because it does not have a list of this host's IPv6
-    // addresses. The reply must still go back through that node to undo the NAT. The kernel never forwards a packet
-    // that is addressed to the host itself, so the rule sends a duplicate of the reply and drops the original.
+    // addresses. The reply must still go back through the other node, so that the NAT is undone. However, the reply is
+    // addressed to this host, so the kernel would never forward it. The rule therefore sends a copy of the reply to the
+    // other node, and drops the original.
     script`map address_by_node { type mark : ipv6_addr; ${formatElements(peerAddresses)} }`,
     script`chain own_replies {`,
     script`  type filter hook input priority -300;`,

@@ -10,7 +10,7 @@ test("distributes clients roughly evenly across backends", () => {
   expect(Math.max(...counts)).toBeLessThan(42);
 });
 
-test("reassigns only the removed backend's clients when a backend is removed", () => {
+test("moves only the clients of a removed backend to other backends", () => {
   const owners = assignBuckets(backends).map((owner) => backends[owner]);
   const removed = backends[3];
   const remaining = backends.filter((backend) => backend !== removed).reverse();

@@ -2,9 +2,9 @@
 const bucketCount = 256;
 
 /**
- * Clients are hashed into buckets, and this function returns the backend index for each bucket. Adding or removing a
- * backend moves only that backend's buckets, and every node computes the same result. This is rendezvous hashing
- * (Thaler and Ravishankar, 1998).
+ * Returns the backend index for each hash bucket of clients, using rendezvous hashing (Thaler and Ravishankar, 1998).
+ * Every node computes the same result. When a backend is added or removed, only the buckets of that backend are
+ * reassigned.
  */
 export function assignBuckets(backends: readonly number[]): readonly number[] {
   return Array.from({ length: bucketCount }, (_, bucket) => pickBackend(bucket, backends));

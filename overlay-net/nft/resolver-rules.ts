@@ -24,8 +24,8 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
   const protocols = [script`udp`, script`tcp`];
   const resolverTrafficMatch = script`iifgroup ${group} ip daddr ${gateway}`;
   return [
-    // A container that publishes port 53 on all addresses would capture the DNS queries. This no-op DNAT rule prevents
-    // that, because only the first NAT rule that matches a connection takes effect.
+    // This no-op DNAT rule prevents a container that publishes port 53 on all addresses from capturing the DNS queries.
+    // It works because only the first NAT rule that matches a connection takes effect.
     script`chain dns_keep {`,
     script`  type nat hook prerouting priority -110;`,
     script`  ${resolverTrafficMatch} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}:53`,

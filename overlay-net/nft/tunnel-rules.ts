@@ -26,8 +26,8 @@ export function buildTunnelRules(tunnels: Tunnels): readonly Script[] {
  */
 export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
   if (!isOverIpv6(tunnels)) return [];
-  // As in the IPv4 table, VXLAN packets are excluded from connection tracking. The `ct state` match only serves to make
-  // the kernel reassemble IPv6 fragments before they reach the filter.
+  // As in the IPv4 table, VXLAN packets are excluded from connection tracking. The `ct state` match is included only
+  // for its side effect: it makes the kernel reassemble IPv6 fragments before they reach the filter.
   const notrackRule = script`udp dport ${token.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
   return [
     replaceTable(script`ip6 skein`, [
@@ -52,8 +52,8 @@ function getNftFamily(tunnels: Pick<Tunnels, "self">): Script {
 
 /**
  * Builds a standalone script with the rules that accept VXLAN packets only from cluster nodes. The script runs before a
- * VXLAN is created or a node is added, so that packets from the new node are accepted immediately. The script only adds
- * nodes. A full table update follows, and removes the nodes that have left or changed their address.
+ * VXLAN is created or a node is added, so that packets from the new node are accepted immediately. The script never
+ * removes a node's address. Outdated addresses are removed by the full table update that follows.
  */
 export function buildVxlanSenderAllowRules(tunnels: Tunnels): Script {
   const table = script`${getNftFamily(tunnels)} skein`;

@@ -39,7 +39,7 @@ test("ignores outbound flows that are only routed through the host, on any port"
   expect(isStale({ address: "192.0.2.9", port: 514, backend: "192.0.2.9", backendPort: 514 })).toBe(false);
 });
 
-test("treats only flows to virtual IPs as potentially stale inside a container", () => {
+test("never treats a container's flow as stale unless its destination is a virtual IP", () => {
   const isStale = createStaleContainerFlowFilter([
     makeService("10.0.1.100", ["10.0.1.10"]),
     makeService("10.0.1.101", []),
@@ -50,7 +50,7 @@ test("treats only flows to virtual IPs as potentially stale inside a container",
   expect(isStale({ address: "127.0.0.11", backend: "127.0.0.11" })).toBe(false);
 });
 
-test("reports possible stale flows in a container only after a backend is removed", () => {
+test("detects whether a change to a container's services removes a backend", () => {
   const [one, two] = [makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
   expect(removesBackend([one], [two, makeService("10.0.1.101", ["10.0.1.12"])])).toBe(false);
   expect(removesBackend([two], [one])).toBe(true);
@@ -71,7 +71,7 @@ test.each([
     ],
     false,
   ],
-])("defers only non-urgent rule updates (%s: from %j to %j)", (_, before, after, expected) => {
+])("allows a rule update to be delayed only if it adds backends to services that already have backends (%s: from %j to %j)", (_, before, after, expected) => {
   const addresses = ["10.0.1.10", "10.0.1.11"];
   const services = (list: typeof before) =>
     list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));

@@ -8,9 +8,9 @@ import { familyKeywords, joinScripts, type Script, script, toAddressToken, token
 
 /**
  * Builds the nft rules that DNAT virtual IPs to ready tasks inside one container. The rules are in the container's
- * namespace instead of on the host, so that a task can reach itself through its service and replies need no special
- * route. If `isNew` is set, the script does not delete the old table, and so does not wait for the kernel to release
- * old rules.
+ * namespace instead of on the host. As a result, a task can reach itself through its service, and replies need no
+ * special route. If `isNew` is set, the script skips deleting the old table, which avoids waiting for the kernel to
+ * release old rules.
  *
  * This layout has a chain per service and works with every supported nftables version. Containers use the layout in
  * vip-table.ts where possible.

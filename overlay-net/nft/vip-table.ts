@@ -24,7 +24,10 @@ interface VipEntry {
   readonly slots: readonly string[];
 }
 
-/** Returns whether this `nft --version` output indicates support for maps keyed by an address and a random number. */
+/**
+ * Returns whether nft supports maps whose keys combine an address and a random number. `version` is the output of `nft
+ * --version`.
+ */
 export function supportsVipTable(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = /v(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? [];
   return major * 1e6 + minor * 1e3 + patch >= 1_000_006;
@@ -138,8 +141,8 @@ function findMissingElements(
 }
 
 /**
- * Returns the backend-selection chains that the table needs. Each chain name maps to one of the entries that use the
- * chain.
+ * Returns the chains that the table needs for selecting backends. The result maps each chain's name to one of the
+ * entries that use the chain.
  */
 function getSelectionChains(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
   const entriesWithBackends = [...table].filter(

@@ -33,8 +33,8 @@ interface LocalPeerSettings {
 
 /** Returns the WireGuard peers for the nodes that have a key. */
 export function buildWireguardPeers(nodes: readonly PeerItem[], local: LocalPeerSettings): readonly WireguardPeer[] {
-  // Nodes that report the same public key share one WireGuard peer. Otherwise a node could remove another node's tunnel
-  // address by reporting that node's key as its own.
+  // If several nodes report the same public key, they share one WireGuard peer. Otherwise a malicious node could report
+  // another node's key, and so remove that node's tunnel address from the device.
   const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
   return [...byKey].flatMap(([publicKey, nodesWithKey]) => {
     const [node] = nodesWithKey;
@@ -76,9 +76,9 @@ export interface ConfigChange {
 }
 
 /**
- * Returns only the settings that differ, so that existing WireGuard sessions continue. If WireGuard has learned a
- * peer's endpoint, the learned endpoint is kept even when the peer's key changes. The learned endpoint is replaced only
- * if the configured endpoint has changed since `before`.
+ * Returns only the settings that differ, so that existing WireGuard sessions continue. An endpoint that WireGuard has
+ * learned for a peer is kept, even when the peer's key changes. It is replaced only if the peer's endpoint in `desired`
+ * differs from its endpoint in `before`.
  */
 export function diffConfig(observed: WireguardConfig, desired: WireguardConfig, before = desired): ConfigChange {
   const [current, previous] = [indexByAddress(observed), indexByAddress(before)];

@@ -27,7 +27,7 @@ test("chooses a peer's WireGuard endpoint based on its NAT router", () => {
   ]);
 });
 
-test("resets a peer's learned WireGuard endpoint only when its address changes", () => {
+test("replaces the endpoint that WireGuard has learned for a peer only when the peer's configured address changes", () => {
   const before = buildConfig(node(2));
   expect(diffConfig(learned, before)).toEqual({ text: "", removedKeys: [] });
   expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({
@@ -48,7 +48,7 @@ test("rotates keys one node at a time without waiting for offline nodes", () => 
   expect([3, 4].map((slice) => isNextToRotate(slice, nodes, 1))).toEqual([true, false]);
 });
 
-test("keeps encryption on when an older leader sends no encryption settings", () => {
+test("keeps encryption on when a leader that runs an older version sends no encryption settings", () => {
   const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4789 };
   const bare: SelfItem = { ...node(1), ...mesh, kind: "self", hostname: "", wantedRole: "worker" };
   const encryption = { covers: "mesh", port: 4790, generation: 0, secret: "" } as const;

@@ -13,8 +13,8 @@ export const wireguardLink = "skein-wg";
 export const wireguardOverhead = 80;
 
 /**
- * Returns a node's address inside the WireGuard tunnel. Tunnel addresses are in a reserved range, so a VXLAN is
- * encrypted exactly if its local address is in that range.
+ * Returns a node's address inside the WireGuard tunnel. Tunnel addresses come from a reserved range, so a VXLAN's local
+ * address shows whether the VXLAN is encrypted.
  */
 export function getTunnelAddress(slice: number): string {
   return `240.0.${slice >>> 8}.${slice & 255}`;
@@ -62,8 +62,8 @@ export function isNextToRotate(slice: number, peers: readonly PeerItem[], genera
 }
 
 /**
- * Keeps the last known encryption settings if an older leader sends no such settings. This prevents the mesh from
- * falling back to plaintext.
+ * Keeps the last known encryption settings if the leader sends none because it runs an older version. This prevents the
+ * mesh from falling back to plaintext.
  */
 export function withKnownEncryption(assignments: Assignments, known: SelfItem | undefined): Assignments {
   const self = assignments.get("self");

@@ -144,7 +144,7 @@ describe.runIf(isRoot)("over TCP", () => {
     const streams = [await tcp(task), await tcp(task), await tcp(task)];
     for (const stream of streams) stream.write(questions);
     const otherClient = await udp(neighbour);
-    // These queries give the resolver enough time to stop reading from the stream.
+    // Send other queries for a while, so that the resolver has time to stop reading from the TCP stream.
     for (let count = 0; count < 2_000; count += 1) await queryResponseCode(otherClient, "web");
     expect(process.memoryUsage().rss - before).toBeLessThan(100_000_000);
     for (const stream of streams) {

@@ -39,8 +39,8 @@ export interface Listener {
 }
 
 /**
- * The DNS server for this node's tasks. It identifies each client by address. A client can resolve a cluster name only
- * if the name is on one of that client's networks.
+ * The DNS server for this node's tasks. It identifies each client by its address. A client can resolve only the cluster
+ * names on its own networks.
  */
 export class Resolver {
   readonly #options: ResolverOptions;
@@ -86,8 +86,8 @@ export class Resolver {
   }
 
   /**
-   * Serves DNS in a network namespace, on port 53 of all addresses, until the listener is closed. The callback maps a
-   * sender's address to the client's mesh address.
+   * Serves DNS in a network namespace until the listener is closed. The server listens on port 53 of all addresses. The
+   * callback maps a sender's address to the client's mesh address.
    */
   async listenIn(namespace: string, getClient: (sender: string) => string | undefined): Promise<Listener> {
     const [datagrams, streams] = runInNamespace(namespace, () => [
@@ -217,7 +217,7 @@ function send(socket: Socket, reply: Uint8Array, { port, address }: RemoteInfo):
   try {
     socket.send(reply, port, address, () => {}); // Ignores send errors, because the client may have disconnected.
   } catch {
-    // The resolver was closed concurrently, or the query came from port 0.
+    // Ignore the error. It means that the resolver was closed in the meantime, or that the query came from port 0.
   }
 }
 

@@ -15,7 +15,7 @@ import { createProcessTable } from "../nft/process-table.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 import { serveStream } from "./tcp-stream.ts";
 
-/** The addresses that Docker's embedded DNS server and this resolver have inside the container. */
+/** The addresses inside the container of Docker's embedded DNS server and of this resolver. */
 const [engineAddress, resolverAddress] = ["127.0.0.11", "127.0.0.12"];
 /** Long enough for the Docker Engine to try up to three nameservers for four seconds each. */
 const queryTimeoutMs = 13_000;

@@ -29,9 +29,9 @@ export class SandboxResolvers {
   }
 
   /**
-   * Starts the container's resolver after `ready` resolves. The call waits for the resolver only if the container's
-   * network namespace already exists. If the container is still starting, the Docker Engine creates the namespace
-   * later.
+   * Starts the container's resolver after `ready` resolves. If the container's network namespace already exists, the
+   * call waits until the resolver has started. For a starting container the call does not wait, because the Docker
+   * Engine creates the namespace later.
    */
   async expect(sandbox: string, ready: Promise<void>): Promise<void> {
     const resolversApplied = ready.then(() => this.apply());

@@ -34,7 +34,7 @@ const items: readonly AssignmentItem[] = [
 
 afterEach(() => vi.restoreAllMocks());
 
-test("does not redirect queries if the kernel cannot remove the redirect rules after a crash", async () => {
+test("does not redirect queries if the redirect rules would remain in the kernel after a crash", async () => {
   vi.spyOn(Resolver.prototype, "listen").mockResolvedValue(61_553);
   const nft = vi.spyOn(NetworkStack.prototype, "nft").mockResolvedValue();
   nft.mockRejectedValueOnce(new Error("unknown table option owner"));

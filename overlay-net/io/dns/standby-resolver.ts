@@ -15,7 +15,7 @@ import { Resolver } from "./resolver.ts";
 
 /** Answers the UDP DNS queries of this node's tasks from a separate process, while skeind restarts. */
 export interface StandbyResolver {
-  /** Replaces the DNS records. Queries are still redirected for the same set of tasks. */
+  /** Replaces the DNS records. This does not change which tasks have their queries redirected. */
   update(assignments: Assignments): void;
   /** Sends new queries to skeind again. Queries that this process has already received are still answered. */
   stopRedirecting(): Promise<void>;
@@ -26,8 +26,8 @@ export interface StandbyResolver {
 const placeholderMtu = 1_500;
 
 /**
- * Redirects DNS queries from the tasks in `assignments` to this process. Tasks that start later keep using skeind's
- * resolver, because that resolver delays its response until the task's nftables rules exist. Returns undefined if the
+ * Redirects DNS queries from the tasks in `assignments` to this process. Tasks that start later still use skeind's
+ * resolver, because they need its responses to be delayed until their nftables rules exist. Returns undefined if the
  * node has no tasks. `stateDir` is the data plane's state directory; this function only reads it.
  */
 export async function startStandbyResolver(
@@ -56,8 +56,8 @@ export async function startStandbyResolver(
     await host.close();
   };
   try {
-    // Use a table that the kernel removes when this process exits. skeind does not manage this table. If the table
-    // survived a crash of this process, the tasks would have no DNS until a reboot.
+    // Use a table that the kernel removes when this process exits. skeind would never remove the table, so a table left
+    // behind by a crash would break the tasks' DNS until the next reboot.
     await createOwnedTable(host, getStandbyTable(port), buildStandbyRules(zone.self, port, clients));
   } catch (error) {
     await close();
@@ -66,8 +66,8 @@ export async function startStandbyResolver(
   }
   return {
     update(changed) {
-      // Keep the previous state if the assignments are missing. This happens briefly while a stopping worker moves its
-      // state from one file to another.
+      // Keep the previous state if the assignments are missing. They are briefly missing when the worker stops, because
+      // it then moves its state from one file to another.
       desired = computeDesiredState(changed, placeholderMtu) ?? desired;
       zone = buildZone(desired);
     },

@@ -25,8 +25,8 @@ export interface UpstreamOptions {
   /** Returns whether an IPv4 address belongs to a Skein resolver. Querying such an address would create a loop. */
   readonly isSkeinResolver: (address: string) => boolean;
   /**
-   * The nameservers to use if the host has no nameservers. Without this fallback, such a host cannot resolve external
-   * names.
+   * The nameservers to use if the host has none configured. If this option is omitted, a host without nameservers
+   * cannot resolve external names.
    */
   readonly fallback?: readonly string[];
   /** Nameserver health learned from earlier queries. */
@@ -82,7 +82,7 @@ export function readNameservers(options: UpstreamOptions): { host: ResolvConf; s
 interface QueryContext {
   readonly host: ResolvConf;
   readonly scheduler: QueryScheduler;
-  /** For each outcome, the first response that had this outcome. */
+  /** The first response that was received for each outcome. */
   readonly replies: Map<DnsOutcome, Uint8Array>;
 }
 
@@ -163,8 +163,8 @@ async function queryOverUdp(
 }
 
 /**
- * Queries over TCP, and falls back to UDP on failure. Some nameservers do not support TCP, but can send a long response
- * over UDP without truncating it.
+ * Queries over TCP, and falls back to UDP on failure. The fallback helps with nameservers that do not support TCP but
+ * send long UDP responses without truncating them.
  */
 async function queryOverTcp(
   request: DnsRequest,

@@ -10,12 +10,13 @@ import { createProcessTable } from "../nft/process-table.ts";
 import { getTestEndpoint } from "./test-endpoint.ts";
 
 /*
- * Probes the path that external requests take through the routing mesh. The ingress node DNATs such a request, so the
- * request reaches the task's node with a source address outside the mesh. Unlike other mesh traffic, external requests
- * depend on reverse-path filtering and on the routes that send replies back through the ingress node.
+ * Probes the path that external requests take through the routing mesh. The ingress node applies DNAT to an external
+ * request, so the request reaches the task's node with a source address outside the mesh. Unlike other mesh traffic,
+ * external requests are affected by reverse-path filtering, and need the routes that send replies back through the
+ * ingress node.
  *
- * This node's test endpoint acts as the client, and uses the node's data path address as its source address. Peers need
- * no setup, so they may run an older version.
+ * This node's test endpoint acts as the client, and uses the node's data path address as its source address. The probe
+ * needs no setup on the peers, so it also works with peers that run an older version.
  */
 
 /** Returns the destination that is DNATed to the peer's test endpoint. */
@@ -24,8 +25,8 @@ export function getPublishedEndpoint(meshPool: string, nodeIndex: number): Desti
 }
 
 /**
- * Adds DNAT rules that make the peers' test endpoints look like published ports to this node's test endpoint. The rules
- * are removed when `cleanup` is disposed.
+ * Adds DNAT rules so that this node's test endpoint can reach each peer's test endpoint as if it were a published port.
+ * The rules are removed when `cleanup` is disposed.
  */
 export async function publishTestEndpoints(
   { meshPool, slice: nodeIndex, dataPathAddress }: SelfItem,
@@ -42,8 +43,8 @@ export async function publishTestEndpoints(
     peers.map((peer) => endpointToken(peer.slice)),
     ", ",
   );
-  // Use the same source address as real IPv4 requests. If the node's data path address is IPv6, those requests come
-  // from the IPv6-to-IPv4 relay, and the relay uses the node's mesh address.
+  // Use the source address that a real IPv4 request would have. Normally that is the data path address. If the data
+  // path address is IPv6, real requests come from the IPv6-to-IPv4 relay, which uses the node's mesh address.
   const source = token.address(isIpv4(dataPathAddress) ? dataPathAddress : getNodeGateway(meshPool, nodeIndex));
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const table = await createProcessTable(stack, script`ip skein-doctor-client`, [

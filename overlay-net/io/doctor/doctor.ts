@@ -157,7 +157,7 @@ export function findOversizedNetworks({ self, networks }: DesiredDataPlane, mesh
   return [...networks.values()].flatMap((network) => {
     const { name, mtu, isEncrypted } = network;
     const maxMtu = getOverlayMtu(unencryptedMtu, isEncrypted);
-    // A dual-stack network always has at least the IPv6 minimum MTU, regardless of its MTU option.
+    // The MTU of a dual-stack network is never below the IPv6 minimum, regardless of the network's MTU option.
     return mtu > raiseMtuForIpv6(network, maxMtu)
       ? [
           {

@@ -2,8 +2,8 @@ import type { ProbeResult } from "../../../model/network/doctor.ts";
 import { run } from "../command.ts";
 
 /**
- * The minimum acceptable gc_thresh3 (the neighbour table's size limit). It is large enough for a node with the maximum
- * number of tasks, assuming that each task needs neighbour entries for 30 other tasks.
+ * The minimum acceptable value of gc_thresh3, the neighbour table's size limit. This value is enough for a node that
+ * runs the maximum number of tasks, if each task needs neighbour entries for 30 other tasks.
  */
 const minTableLimit = 8_192;
 const familyNames: Readonly<Record<string, string>> = { inet: "ipv4", inet6: "ipv6" };

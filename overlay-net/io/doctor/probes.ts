@@ -35,7 +35,7 @@ function describeFailure(error: unknown): string {
 
 /** Opens a TCP connection and closes it. */
 export async function connectTo({ host, port }: Destination, namespace?: string): Promise<void> {
-  // Create the socket paused, because it must not be read before it is connected.
+  // Create the socket in the paused state, because it must not be read before it is connected.
   const socket = new Socket(
     namespace === undefined
       ? {}

@@ -8,8 +8,8 @@ import { NetworkStack } from "../kernel/network-stack.ts";
 import { createProcessTable } from "../nft/process-table.ts";
 
 /*
- * VXLAN and WireGuard ports do not respond to probes. Instead, nftables rules on the receiving node record the senders
- * of probe datagrams. The rules run both before and after the host's firewalls. The records show which direction is
+ * VXLAN and WireGuard ports do not respond to probes. Instead, nftables rules on the receiving node record who sent
+ * each probe datagram, once before the host's firewalls and once after them. These records show which direction is
  * blocked, and whether the host's own firewall is the cause.
  */
 

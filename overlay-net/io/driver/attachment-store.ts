@@ -65,8 +65,8 @@ interface StateFileContent {
  * containers. After a crash, the file may list stale endpoints. A stale endpoint is easy to detect, because its
  * interface is missing.
  *
- * Engine networks survive a power loss, so they are also written to networks.json, and that file is fsynced. Older
- * versions use only attachments.json, so that file may be the newer of the two.
+ * The engine keeps its networks after a power loss, so the network records are also written to networks.json, which is
+ * fsynced. Older Skein versions write only attachments.json, so attachments.json may be newer than networks.json.
  */
 export class AttachmentStore {
   readonly #directory: string;

@@ -15,9 +15,9 @@ const overlayCheckIntervalMs = 5_000;
 type Endpoint = readonly [id: string, record: EndpointRecord];
 
 /**
- * Repairs the outer end of each container's veth pair, which is on the host or on a bridge. A repair is needed if that
- * interface is down, is detached from its bridge, or has lost its route. A deleted veth pair cannot be repaired, so the
- * worker replaces the task instead.
+ * Repairs the end of each container's veth pair that is outside the container, on the host or on a bridge. A repair is
+ * needed if that interface is down, is detached from its bridge, or has lost its route. A deleted veth pair cannot be
+ * repaired, so the worker replaces the task instead.
  */
 export class EndpointRepair {
   readonly #store: Pick<AttachmentStore, "endpoints" | "network" | "getOverlayId">;

@@ -78,7 +78,7 @@ export class Endpoints implements EndpointHandler {
       await this.setMappings(network);
       await overlays.get(network.network).removeEndpoint(linkNames.port(endpointId));
     } else {
-      // The engine has moved the container's interface back to the host.
+      // Remove the interface from the host, because the engine has already moved it out of the container.
       await this.#removeLink(network === undefined ? linkNames.container(endpointId) : linkNames.gateway(endpointId));
     }
     await removeUnusedOverlays();

@@ -15,7 +15,7 @@ interface EngineNetworkResponse {
 
 const timeoutMs = 20_000;
 const driverFilter = { driver: [driverName] };
-/** A filter that also matches the swarm's macvlan, ipvlan and bridge networks. */
+/** Unlike the default filter, this filter also matches the swarm's macvlan, ipvlan and bridge networks. */
 const swarmFilter = { label: [managedLabel, networkOption.network] };
 
 /**

@@ -38,7 +38,7 @@ const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), 
 
 const store = new AttachmentStore(directory);
 const noop = async (): Promise<void> => {};
-/** For each call of `added`, the containers that were in the store at that time. */
+/** Each element lists the containers that were in the store during one call of `added`. */
 const recorded: string[][] = [];
 const methods = createNetworkDriver(store, {
   add: noop,

@@ -113,8 +113,8 @@ export function buildNetworkRecord({
 }: EngineNetworkInfo): NetworkRecord {
   const slice = options[networkOption.slice];
   const network = options[networkOption.network];
-  // Also check that this is not an overlay network. The node index option alone does not identify a gateway network,
-  // because a user could set an option with the same name on an overlay network.
+  // A gateway network has the node index option and no overlay network option. Check both conditions, because a user
+  // could set the node index option on an overlay network.
   if (slice !== undefined && network === undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const vni = Number(options[networkOption.vni]);
   if (network === undefined || !(vni > 0)) {

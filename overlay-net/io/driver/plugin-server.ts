@@ -55,9 +55,9 @@ interface Reply {
 type RequestHandler = (path: string, body: string | Promise<string>) => Promise<Reply>;
 
 /**
- * The plugin's HTTP server. It never closes a connection while the Docker Engine may be sending a call on it. The
- * engine discards a request body after writing it, so it would retry such a call without the body. If the connection
- * attempt itself fails, the engine retries the complete call.
+ * The plugin's HTTP server. It never closes a connection on which the Docker Engine may be sending a call. The engine
+ * would retry the interrupted call without its body, because it discards a body after writing it. A failed connection
+ * attempt is harmless, because the engine then retries the complete call.
  *
  * Each container needs ten calls, and each call uses a new connection. To save CPU time, typical requests bypass
  * Node.js's HTTP server, which needs two to three times as much CPU. All other requests fall back to that server.

@@ -14,7 +14,7 @@ export async function connectInContainer(
   // the host or in another container.
   if (!readFileSync(`/proc/${pid}/cgroup`, "utf8").includes(id)) throw new Error("its container is not running");
   const fd = runInNamespace(`/proc/${pid}/ns/net`, () => openBoundSocket("stream", 0));
-  // Create the socket paused, because it must not be read before it is connected.
+  // Create the socket in the paused state, because it must not be read before it is connected.
   const options = { fd, allowHalfOpen: true, pauseOnCreate: true };
   const socket = new Socket(options);
   const timer = setTimeout(() => socket.destroy(new Error("the connection timed out")), connectTimeoutMs);

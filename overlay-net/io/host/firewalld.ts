@@ -3,16 +3,16 @@ import { linkNames } from "../../links/names.ts";
 import { CommandError, run } from "../command.ts";
 
 /*
- * firewalld forwards a packet only if this host applied DNAT to the packet, or if the packet comes from a zone that
- * allows forwarding. By default, firewalld would therefore reject all outbound traffic from tasks, and all requests
- * that another node has forwarded with DNAT.
+ * firewalld forwards a packet only in two cases: this host applied DNAT to the packet, or the packet comes from a zone
+ * that allows forwarding. By default, firewalld would therefore reject all outbound traffic from tasks. It would also
+ * reject all requests for which another node applied the DNAT.
  */
 
 /** Skein's interfaces on the host. In firewalld, a trailing "+" is a wildcard. */
 const interfaces: readonly string[] = [linkNames.mesh, linkNames.gateway("+"), "sku+"];
 /**
- * Two zones that accept all traffic. The Docker Engine creates the first zone for its bridges. The second zone is built
- * into firewalld, and serves as a fallback.
+ * Two firewalld zones that accept all traffic. The Docker Engine creates the "docker" zone for its bridges. The
+ * "trusted" zone is built into firewalld, and serves as a fallback.
  */
 const [dockerZone, trustedZone] = ["docker", "trusted"];
 

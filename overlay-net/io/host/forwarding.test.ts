@@ -18,7 +18,7 @@ test("runs iptables only after firewall rules have changed", async () => {
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("waits for the next full check to run iptables after Skein itself has changed the firewall", async () => {
+test("does not run iptables until the next full check when Skein itself has changed the firewall rules", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   forwarding.recordChanges({ rules: false, anyRules: true });

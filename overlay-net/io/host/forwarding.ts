@@ -29,7 +29,10 @@ export function createHostForwarding(log: (message: string, error: unknown) => v
 /** Ensures that the host keeps forwarding cluster traffic. Runs `iptables` only after firewall rules have changed. */
 export class Forwarding {
   readonly #backend: ForwardingBackend;
-  /** True once the rules are verified. Reset when another process may have changed them. */
+  /**
+   * True once the forwarding rules have been verified. The flag is cleared when another process may have changed the
+   * rules.
+   */
   #areForwardRulesVerified = false;
   #hasSkeinChangedRules = false;
 

@@ -10,7 +10,7 @@ const sysctlDirectory = "/proc/sys/net/ipv4";
 export function enableForwarding(): void {
   if (isOn(`${sysctlDirectory}/ip_forward`)) return;
   const interfaces = readdirSync(`${sysctlDirectory}/conf`).filter((name) => name !== "all" && name !== "default");
-  // Sets the default first, so that no new interface is missed.
+  // Change the "default" setting first, so that an interface that is created during this loop inherits it.
   for (const name of ["default", ...interfaces]) enableSetting(`${sysctlDirectory}/conf/${name}/forwarding`);
 }
 

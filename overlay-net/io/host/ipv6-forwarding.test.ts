@@ -50,7 +50,7 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", {
   });
 
   test.each(["before", "after"])(
-    "leaves IPv6 forwarding on when an administrator also enables it (%s Skein does)",
+    "leaves IPv6 forwarding on if an administrator enabled it %s Skein enabled it",
     (when) => {
       if (when === "before") sh(host, `echo 1 >${all}; echo 0 >${all.replace("all", "default")}`);
       onHost((forwarding) => forwarding.enable());

@@ -11,22 +11,22 @@ export function kernelHasIpv6(): boolean {
 }
 
 /**
- * Controls IPv6 forwarding on the host. The sysctl `all/forwarding` alone decides whether packets are forwarded.
- * However, writing it also turns on `forwarding` for every interface. An interface with `forwarding` on ignores router
+ * Controls IPv6 forwarding on the host. Packets are forwarded only if the sysctl `all/forwarding` is on. However,
+ * writing that sysctl also turns on the `forwarding` setting of every interface. Each interface then ignores router
  * advertisements, and drops the routes that it has learned from them. This class therefore restores the per-interface
  * settings after the write.
  */
 export class Ipv6Forwarding {
   readonly #marker: string;
 
-  /** `marker` is the path of a file that records that Skein enabled forwarding. The file survives restarts. */
+  /** `marker` is the path of a marker file. The file records across restarts that Skein enabled forwarding. */
   constructor(marker: string) {
     this.#marker = marker;
   }
 
   /**
    * Whether forwarding is on only because Skein enabled it. The result becomes false if another process later enables
-   * forwarding too. Skein can detect such a write to `all/forwarding`, because the write also changes
+   * forwarding too. Skein can detect this, because that process's write to `all/forwarding` also changes
    * `default/forwarding`.
    */
   get isEnabledOnlyBySkein(): boolean {

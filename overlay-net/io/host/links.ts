@@ -68,7 +68,7 @@ function getMtuBehindNat(): number {
   }
 }
 
-/** The kernel lists the default route with the lowest metric first. */
+/** Uses the first default route, because the kernel lists default routes in order of increasing metric. */
 function getDefaultRouteLink(): string | undefined {
   const rows = readFileSync("/proc/net/route", "utf8")
     .split("\n")

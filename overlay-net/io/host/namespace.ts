@@ -44,7 +44,8 @@ export async function removeNamespace(path: string): Promise<void> {
 }
 
 /**
- * Lists the namespaces in a directory. The list includes namespace files that are no longer mounted after a power loss.
+ * Lists the namespace files in a directory. After a power loss, some of these files may no longer have a namespace
+ * mounted on them.
  */
 export function listNamespaces(directory: string): readonly string[] {
   return existsSync(directory) ? readdirSync(directory) : [];

@@ -55,9 +55,9 @@ export const meshSysctls: Readonly<Record<string, string>> = {
 
 /** The IPv4 sysctls for a task-facing host interface. */
 export function getTaskLinkIpv4Sysctls(link: string): Readonly<Record<string, string>> {
-  // A task's gateway address is on mesh0, and not on this interface. If `all/arp_ignore` were 1 or 2, the task's ARP
-  // requests would therefore go unanswered. Setting `arp_ignore` to 3 on this interface avoids the problem, because the
-  // kernel uses the higher of the two values.
+  // A task's gateway address is on mesh0, not on this interface. The host would therefore ignore the task's ARP
+  // requests if `all/arp_ignore` were 1 or 2. Setting `arp_ignore` to 3 on this interface prevents that, because the
+  // kernel uses the higher of the per-interface value and the `all` value.
   return { ...getLinkSysctls(link), [`net/ipv4/conf/${link}/arp_ignore`]: "3" };
 }
 

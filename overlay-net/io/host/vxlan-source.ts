@@ -23,8 +23,8 @@ export class VxlanSource {
 
   /**
    * Returns whether the address was assigned to the host since the last call, for example by DHCP after boot. The
-   * method ignores the removal of the address. Otherwise a brief interface outage would recreate every VXLAN interface
-   * twice, first when the address disappears and again when it returns.
+   * removal of the address is deliberately ignored. Otherwise, after a brief interface outage, every VXLAN interface
+   * would be recreated twice: when the address disappears and when it returns.
    */
   async hasAddressAppeared(): Promise<boolean> {
     const cached = this.#cached;

@@ -69,7 +69,7 @@ test.runIf(isRoot)("reports only changes made by other processes", async () => {
   expect(await watch.pollChanges()).toEqual(none);
 });
 
-test.runIf(isRoot)("ignores container interfaces being added and removed", async () => {
+test.runIf(isRoot)("ignores the creation and removal of container interfaces", async () => {
   await watch.pollChanges();
   const line = "ip link add v1 type veth peer name v2; ip link set v1 up; ip link set v2 up; ip link delete v1";
   expect(await changesAfter(line)).toEqual(none);

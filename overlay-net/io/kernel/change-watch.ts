@@ -21,8 +21,8 @@ const maxPacketBytes = 1 << 16;
 
 /**
  * Detects changes that other processes have made to the host's network since the last poll. Polling every second is
- * cheap, because a poll spawns no process and dumps no kernel tables. Changes made with the `iptables` command always
- * count as changes by another process, even if Skein ran the command.
+ * cheap, because a poll spawns no process and dumps no kernel tables. Changes made with the `iptables` command are
+ * always attributed to another process, even if Skein ran the command.
  */
 export class ChangeWatch {
   readonly #host: Pick<NetworkStack, "port" | "ruleChanges">;
@@ -82,8 +82,8 @@ export class ChangeWatch {
 }
 
 /**
- * Returns the iptables-legacy filter table, or undefined if it does not exist. Checks whether the table exists first,
- * because querying a missing table would create it.
+ * Returns the iptables-legacy filter table, or undefined if it does not exist. The function first checks that the table
+ * exists, because querying a missing table would create it.
  */
 function readLegacyRules(): Uint8Array | undefined {
   const path = "/proc/net/ip_tables_names";

@@ -178,7 +178,7 @@ const mallocTrim = lazy(() => {
   }
 });
 
-/** Returns free malloc memory to the kernel, including free pages between allocated blocks. */
+/** Releases unused malloc memory to the kernel, including unused pages between allocated blocks. */
 export function trimHeap(): void {
   mallocTrim()?.(0);
 }
@@ -308,7 +308,10 @@ export function receive(socket: number, buffer: Uint8Array): Uint8Array | "lost"
   throw new SystemError("recv", errno);
 }
 
-/** Returns the name of the interface with this index in the socket's namespace, if any. Takes no kernel locks. */
+/**
+ * Returns the name of the interface with this index, or undefined if the socket's namespace has no such interface.
+ * Takes no kernel locks.
+ */
 export function queryLinkName(socket: number, index: number): string | undefined {
   const request = new Uint8Array(40);
   new DataView(request.buffer).setUint32(nameMax, index, true);
@@ -345,9 +348,10 @@ export function closeAsync(socket: number): Promise<void> {
 }
 
 /*
- * Works around a bug in libnftables 0.9.8 to 1.0.0. Creating a context replaces a global table, and freeing any context
- * frees that table. Freeing two contexts in a row therefore corrupts the heap. The workaround creates a placeholder
- * context each time a context is freed. The placeholder is freed just before the next real context is created.
+ * Works around a bug in libnftables 0.9.8 to 1.0.0. All contexts share one global table. Creating a context allocates a
+ * new table, and freeing any context frees the current table. Freeing two contexts in a row therefore corrupts the
+ * heap. The workaround creates a placeholder context each time a context is freed. The placeholder is freed just before
+ * the next real context is created.
  */
 const placeholderContexts: NftContext[] = [];
 /** libnftables 0.9.8 to 1.0.0 opens no socket if a context is created with any non-zero flag. */

@@ -174,8 +174,8 @@ export class NetworkStack {
   async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
     const socket = this.#rulesSocket();
     return nftablesQueue.run(async () => {
-      // Check the number of conntrack entries first, to avoid an unnecessary dump. A dump scans the connections of all
-      // namespaces, although most of Skein's namespaces have no connections.
+      // Check the number of conntrack entries first, and skip the dump if there are none. Most of Skein's namespaces
+      // have no entries, and a dump would scan the connections of all namespaces.
       const [count = new Uint8Array()] = await this.#request(socket, buildFlowCountRequest);
       if (parseFlowCount(count) === 0) return [];
       const rows = await this.#request(socket, (sequence) => buildFlowsRequest(family, sequence), { isList: true });
@@ -265,8 +265,8 @@ export class NetworkStack {
   }
 
   /**
-   * Returns an interface's index. If the index is cached, the method only verifies it. Unlike a new lookup, the
-   * verification takes no kernel locks.
+   * Returns an interface's index. A cached index is verified instead of being looked up again, because the verification
+   * takes no kernel locks.
    */
   async #getLinkIndex(name: string): Promise<number> {
     const socket = this.#routeSocket();

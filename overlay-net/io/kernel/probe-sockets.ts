@@ -7,7 +7,7 @@ import { checkResult, closeSocket, libc } from "./ffi.ts";
 /** SOCK_DGRAM, SOCK_NONBLOCK and SOCK_CLOEXEC. */
 const datagramSocketType = 2 | 0o4000 | 0o2000000;
 const packetFamily = 17;
-/** The socket option level and number of IP_MTU_DISCOVER and IPV6_MTU_DISCOVER. */
+/** The `setsockopt` level and option number for IP_MTU_DISCOVER and for IPV6_MTU_DISCOVER. */
 const mtuDiscoveryOption = { 4: [0, 10], 6: [41, 23] } as const;
 /** IP_PMTUDISC_PROBE: sets Don't Fragment and ignores the kernel's cached path MTU. */
 const pmtuProbeMode = 3;

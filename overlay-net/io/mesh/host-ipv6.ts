@@ -13,9 +13,9 @@ interface HostIpv6Options {
 }
 
 /**
- * Manages IPv6 routing and the IPv6-to-IPv4 relay on the host. The class does not throw on failure. It logs the failure
- * and retries at the next check. The reason is that a single IPv6 service requires IPv6 setup on every node, and a node
- * must still run its other tasks if that setup fails.
+ * Manages IPv6 routing and the IPv6-to-IPv4 relay on the host. Failures are logged and retried at the next check, but
+ * never thrown. One IPv6 service requires IPv6 setup on every node, and a failed setup must not keep a node from
+ * running its other tasks.
  */
 export class HostIpv6 {
   readonly #log: HostIpv6Options["log"];

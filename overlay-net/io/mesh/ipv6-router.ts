@@ -35,8 +35,8 @@ export class Ipv6Router {
   #mayHaveKernelState: boolean;
   #bridges: readonly number[] = [];
   /**
-   * The last applied state of the interfaces, the nftables rules and the UDP ports. If a field is set to undefined, the
-   * next call applies that part again.
+   * This field and the next two hold the last applied state of the interfaces, the nftables rules and the UDP ports.
+   * Setting a field to undefined makes the next call apply that state again.
    */
   #links: string | undefined;
   #rules: string | undefined;
@@ -71,7 +71,10 @@ export class Ipv6Router {
     this.#udpPorts = JSON.stringify(udp);
   }
 
-  /** Makes the next apply() repair changes made by other processes. `rules` indicates that firewall rules changed. */
+  /**
+   * Discards cached state, so that the next apply() call undoes changes made by other processes. `rules` is true if
+   * firewall rules have changed.
+   */
   async invalidate(rules: boolean): Promise<void> {
     this.#links = undefined;
     if (rules) this.#isAllowed = false;

@@ -56,12 +56,13 @@ export class Mesh {
   #links: string | undefined;
   #applied: { readonly desired: DesiredDataPlane; readonly mtu: number } | undefined;
   /**
-   * The desired state that the current rules were built from, and the result of `buildNonIncrementalHostRules` for that state.
+   * The desired state from which the current rules were built. `fixedRules` is the result of
+   * `buildNonIncrementalHostRules` for that state.
    */
   #rules: { readonly desired: DesiredDataPlane; readonly fixedRules: string } | undefined;
   /** The serialized inputs of `#rules`. */
   #inputs: string | undefined;
-  /** The UDP ports that were published when stale conntrack entries were last removed. */
+  /** The UDP ports that were published at the time of the last conntrack cleanup. */
   #udpPorts: string | undefined;
   #isLegacyPathRemoved = false;
 

@@ -23,8 +23,8 @@ const probeTimeoutMs = 500;
 const port = 9;
 
 /**
- * Sends liveness probes over the routing mesh to the nodes that run this node's load balancing backends. Traffic can
- * then avoid failed nodes even when there is no leader to update the assignments.
+ * Sends liveness probes over the routing mesh to every node that runs a backend of this node's load balancers. Traffic
+ * can then avoid failed nodes even when there is no leader to update the assignments.
  */
 export class Prober {
   readonly #options: ProberOptions;
@@ -49,10 +49,7 @@ export class Prober {
     return withoutUnresponsiveBackends(desired, this.#unresponsive);
   }
 
-  /**
-   * Registers a listener for the HTTP proxy's backends that are on unresponsive nodes. The listener receives their mesh
-   * addresses.
-   */
+  /** Registers a listener that receives the mesh addresses of the HTTP proxy's backends on unresponsive nodes. */
   onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
     this.#proxyListener = listener;
   }
@@ -95,8 +92,8 @@ export class Prober {
     { from, to }: { readonly from: string; readonly to: string },
     done: (result: "answered" | "missed" | "failed") => void,
   ): void {
-    // Bind to the node's mesh address. If the mesh interface is missing, the probe then fails instead of reaching an
-    // unrelated host.
+    // Bind to the node's mesh address, so that the probe fails if the mesh interface is missing. Otherwise the probe
+    // could reach an unrelated host.
     const socket = connect({ host: to, port, localAddress: from });
     this.#openSockets.add(socket);
     let result: "answered" | "missed" | "failed" = "failed";

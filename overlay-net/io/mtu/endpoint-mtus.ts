@@ -97,8 +97,8 @@ export class EndpointMtus {
 
 /**
  * Sets the MTU on both ends of an endpoint's veth pair. Returns false if the engine has not moved the interface into
- * the container yet. The end outside the container is changed last. Later checks read only that end, so they cannot
- * mistake a half-updated pair for a fully updated pair.
+ * the container yet. The end outside the container is changed last, because later checks read only that end. If the
+ * update is interrupted, those checks still see the old MTU.
  */
 async function setEndpointMtu(
   { id, mtu, sandbox, overlay }: EndpointWithMtu,
@@ -120,8 +120,8 @@ async function setEndpointMtu(
   });
   if (wasInnerLinkUpdated !== true) return false;
   await outerStack.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);
-  // If the MTU was below 1280, raising it re-enables IPv6 on the interface with default settings. Apply Skein's sysctls
-  // again.
+  // Apply Skein's sysctls again. When an interface's MTU is raised from below 1280, the kernel re-enables IPv6 on the
+  // interface with default settings.
   if (overlay === undefined) setSysctls(getTaskLinkSysctls(link));
   return true;
 }

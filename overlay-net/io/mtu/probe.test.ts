@@ -10,8 +10,8 @@ import { NetworkStack } from "../kernel/network-stack.ts";
 import { probePathMtus } from "./probe.ts";
 
 /*
- * Tests two nodes that are connected by a router, with the real mesh and nftables rules. Each node and the router runs
- * in its own network namespace.
+ * Tests two nodes that are connected by a router, with the real mesh and nftables rules. The two nodes and the router
+ * each run in their own network namespace.
  */
 
 const getNamespaceName = (host: number): string => `skein-mtu-${process.pid}-${host}`;

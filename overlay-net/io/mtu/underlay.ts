@@ -39,8 +39,8 @@ export class Underlay {
   }
 
   /**
-   * Returns the MTU that this node reports. It is the smallest of the node's interface MTU and its path MTUs to other
-   * nodes.
+   * Returns the MTU that this node reports. This is the interface MTU or the smallest path MTU to another node,
+   * whichever is lower.
    */
   ownMtu(address: string): number {
     return Math.min(this.link.getMtu(address), pathMtuMax, ...this.#lowMtuPaths.values());

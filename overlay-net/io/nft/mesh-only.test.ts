@@ -64,7 +64,7 @@ describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () 
     ["a request over IPv4", "10.99.0.1/5300"],
     ["a request over IPv6", "fd99::1/5300"],
     ["relay traffic to a task", `${task}/53`],
-  ])("lets traffic leave the host in plaintext only if the mesh is unencrypted (%s)", async (_, to) => {
+  ])("blocks %s from leaving the host in plaintext only when the mesh is encrypted", async (_, to) => {
     expect([await leavesViaUplink("networks", to), await leavesViaUplink("mesh", to)]).toEqual([true, false]);
   });
 

@@ -17,7 +17,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("delays a rule update only if the update does nothing but add tasks", async () => {
+test("debounces only the rule updates that add tasks and change nothing else", async () => {
   let services: readonly VirtualService[] = [];
   const serve = async (count: number): Promise<number> => {
     const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
@@ -41,7 +41,7 @@ test("delays a rule update only if the update does nothing but add tasks", async
   await sandboxes.stop();
 });
 
-test("collects more new tasks into each rule update when the node has more containers", async () => {
+test("batches new tasks into fewer rule updates when the node has many containers", async () => {
   const ten = Array.from({ length: 10 }, (_, index) => sandbox.replace("/self", `${"/.".repeat(index)}/self`));
   let services: readonly VirtualService[] = [];
   const sandboxes = new Sandboxes({ getServices: () => services, log: () => undefined });

@@ -15,8 +15,8 @@ const maxConcurrency = 4;
 /** The debounce delay for adding new tasks to the rules. */
 const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
- * The minimum debounce delay is this value multiplied by the number of local containers, because each container's rules
- * are written separately. The result is capped at the maximum delay.
+ * The minimum debounce delay per local container. The delay grows with the number of containers, because each
+ * container's rules are written separately. It never exceeds the maximum delay.
  */
 const debounceMsPerSandbox = 200;
 /** How long to wait for the Docker Engine to create a container's network namespace after the driver's Join call. */
@@ -94,9 +94,9 @@ export class Sandboxes {
   }
 
   /**
-   * Returns true if the container's rules need no change. The method then still records the new services array as
-   * applied. Scripts are cached by array identity, so this lets the container's next update reuse a script that was
-   * cached for another container.
+   * Returns true if the container's rules need no change. In that case, the method still records the new services array
+   * as applied. Scripts are cached by array identity, so the container's next update can then reuse a script that was
+   * built for another container.
    */
   #skipIfUnchanged(sandbox: string): boolean {
     const [before, services] = [this.#appliedRules.get(sandbox), this.#options.getServices(sandbox)];
@@ -115,8 +115,8 @@ export class Sandboxes {
   }
 
   /**
-   * Caches the last result, because containers on the same networks are compared one after another with the same
-   * arguments.
+   * Caches the last result. Containers on the same networks are processed one after another, and they all need the same
+   * comparison.
    */
   #compare(before: readonly VirtualService[], after: readonly VirtualService[]): ServiceListComparison {
     if (this.#lastComparison?.before !== before || this.#lastComparison.after !== after)
@@ -148,8 +148,8 @@ export class Sandboxes {
 
   /**
    * Writes the rules as soon as the container's network namespace exists. The engine creates the namespace after the
-   * driver's Join call, and does not notify the driver. The rules are normally ready in time, because writing them
-   * takes about 10 ms and the container's process starts after about 100 ms.
+   * driver's Join call, and does not notify the driver. The rules are normally in place before the container's process
+   * starts: writing them takes about 10 ms, and starting the process takes about 100 ms.
    */
   expect(sandbox: string, mayHaveRules = false): void {
     if (!mayHaveRules && !this.#appliedRules.has(sandbox))

@@ -80,7 +80,9 @@ test("sends traffic to all current backends, and no others, after each increment
     "10.3.0.1",
     "fd00::d",
   ]);
-  expect(nft).toHaveBeenCalledTimes(2); // Check the call count, because a failed incremental update would have caused an extra call to rewrite the whole table.
+  // Check the call count to confirm that the incremental update succeeded. If it had failed, an extra call would have
+  // rewritten the whole table.
+  expect(nft).toHaveBeenCalledTimes(2);
   expect(exec("nft", "list", "ruleset").match(/chain random-\d+/g)).toEqual(["chain random-1", "chain random-1"]);
 });
 

@@ -54,8 +54,8 @@ export class Overlays {
   async #remove(id: NetworkId): Promise<void> {
     const overlay = this.get(id);
     await overlay.remove();
-    // Keep the Overlay object if another caller started using it during the removal, because all callers must share one
-    // object per network.
+    // All callers must share one Overlay object per network, so keep the object if another caller started using it
+    // during the removal.
     if (overlay.isIdle) this.#overlays.delete(id);
   }
 }

@@ -79,7 +79,9 @@ export class SubnetRoutes {
       await stack.change(planContainerRoutes(link.name, address, gateways));
       return true;
     } finally {
-      void stack.close(); // Do not await close(), because it waits for all queued nftables changes. That could delay a DNS response that is waiting for this method.
+      // Do not await close(), because it waits for all queued nftables changes. A DNS response may be waiting for this
+      // method, and must not be delayed.
+      void stack.close();
     }
   }
 }

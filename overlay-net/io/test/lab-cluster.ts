@@ -207,8 +207,8 @@ export class LabCluster {
     const script = fileURLToPath(new URL("agent.ts", import.meta.url));
     const env = Object.entries(this.#environments[host] ?? {}).map(([name, value]) => `${name}=${value}`);
     const command = ["env", ...env, process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
-    // Run the agent in a new session, with the priority that skeind has in a lab. Load from another lab then does not
-    // delay an agent restart.
+    // Run the agent in a new session, with the same priority as skeind in a lab, so that load from another lab does not
+    // slow down an agent restart.
     const agent = new Agent(["setsid", ...getPriorityPrefix(), ...this.lab.wrapCommand(host, command)]);
     this.#agents.set(host, agent);
     await agent.readResponse();

@@ -5,8 +5,8 @@ import { release } from "node:os";
 import { run } from "../command.ts";
 
 /**
- * If a WireGuard prerequisite is missing, returns a message that names it and explains how to install it. The function
- * spawns no process, because it runs each time the node reports its details.
+ * Returns a message that names a missing WireGuard prerequisite and explains how to install it, or undefined if nothing
+ * is missing. The function runs each time the node reports its details, so it avoids spawning a process.
  */
 export function findMissingPrerequisite(): string | undefined {
   if (!isInstalled("wg")) return "the wg command is missing; install wireguard-tools";

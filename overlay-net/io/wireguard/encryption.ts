@@ -23,8 +23,9 @@ export interface EncryptionOptions extends DeviceOptions {
 const maxFailures = 3;
 const retryIntervalAfterMaxFailuresMs = 10_000;
 /**
- * The minimum and maximum delay before this node rotates its key. The delay lets the node complete handshakes with
- * peers that have already rotated their keys. Packets that are waiting for a handshake would otherwise be lost.
+ * The minimum and maximum delay before this node rotates its key. During the delay, the node completes its handshakes
+ * with peers that have already rotated their keys. Without the delay, packets that are queued for those handshakes
+ * would be lost.
  */
 const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
 
@@ -42,7 +43,7 @@ export class Encryption {
   /** The inputs of the last device configuration. */
   #inputs: string | undefined;
   #failure: { readonly count: number; readonly message: string; readonly at: number } | undefined;
-  /** The time when this node became the next node to rotate its key. */
+  /** The time when it became this node's turn to rotate its key. */
   #rotationEligibleAt: number | undefined;
   #listener: (state: NodeEncryption) => void = () => {};
 
@@ -146,8 +147,8 @@ export class Encryption {
     } catch (error) {
       this.#recordFailure(error);
     }
-    // Report the public key only after the device has switched to the new key. If a peer attempted a handshake earlier,
-    // it would have to wait five seconds before retrying.
+    // Report the public key only after the device has switched to the new key. Otherwise a peer could start a handshake
+    // too early, and would then have to wait five seconds before retrying.
     this.#key = key;
     this.#listener(this.state());
   }

@@ -51,10 +51,10 @@ function store(directory: string, name: string, content: string): void {
 }
 
 /**
- * Returns a function that derives the preshared key for a peer. That function returns undefined if the peer's public
- * key is invalid. Both nodes derive the same key, and no third party can derive it. Managers and other nodes have
- * neither of the two private keys. An outside attacker does not have the swarm's secret, so even breaking X25519 would
- * not reveal the key.
+ * Returns a function that derives the preshared key for a peer, or returns undefined if the peer's public key is
+ * invalid. Both nodes derive the same key, and no third party can derive it:
+ * - Managers and other nodes do not have the private key of either node.
+ * - An outside attacker lacks the swarm's secret, and so could not derive the key even after breaking X25519.
  */
 export function createPresharedKeyDeriver(keyPair: KeyPair, secret: string): (publicKey: string) => string | undefined {
   const privateKey = createPrivateKey(der("pkcs8", keyPair.privateKey));
