@@ -28,8 +28,8 @@ export interface AssignmentStep {
 export class AssignmentReader {
   /**
    * The assignments that the worker reported to the leader when this session began. They may differ from the current
-   * assignments, because the previous leader may have sent more changes since then. Undefined once the first complete
-   * set has arrived.
+   * assignments, because the previous leader may have sent more changes since then. The field is cleared when the
+   * leader's first complete set of assignments has arrived.
    */
   #reportedAssignments: Assignments | undefined;
   #isComplete = false;
@@ -53,14 +53,14 @@ export class AssignmentReader {
 
   /**
    * Returns the current assignments plus the items that were received during an interrupted transfer. The worker
-   * reports the result in its next session, so that the leader can resume the transfer. The extra items take effect
-   * only if the leader confirms their digests.
+   * reports the result in its next session, so that the leader can resume the transfer. The items from the interrupted
+   * transfer take effect only if the leader confirms their digests.
    */
   withPartiallyReceivedItems(current: Assignments): Assignments {
     const before = this.#reportedAssignments ?? current;
     if (this.#steps.length === 0) return before;
-    // A complete set replaces entire buckets. If new items of a bucket have already arrived, drop that bucket's old
-    // items. Otherwise the bucket's digest would not match the leader's digest.
+    // When the leader sends all assignments, each bucket is replaced as a whole. So drop the old items of any bucket
+    // for which new items have arrived. Otherwise the bucket's digest would not match the leader's digest.
     const replacedBuckets = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
     return this.#applySteps([...before].filter(([, item]) => !replacedBuckets.has(getBucket(item))));
   }

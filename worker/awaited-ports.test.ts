@@ -51,7 +51,7 @@ describe("detecting listening ports", () => {
     expect(isListening({ ports: [80], all: true }, parseListeningPorts(table))).toBe(expected);
   });
 
-  test("waits for all published ports, but for only one of the image's exposed ports", () => {
+  test("waits for all published ports, but needs only one open port if the ports come from the image", () => {
     expect(isListening({ ports: [80, 443], all: false }, [80])).toBe(true);
     expect(isListening({ ports: [80, 443], all: true }, [80])).toBe(false);
     expect(isListening({ ports: [80, 443], all: true }, [80, 443])).toBe(true);

@@ -33,8 +33,8 @@ export interface DataPlane {
   /** Calls the listener when other nodes start or stop responding on the routing mesh. */
   onMeshReach?(listener: (reach: MeshReachability) => void): void;
   /**
-   * Registers a listener for the ingress proxy's unreachable backends, which are the backends on unresponsive nodes.
-   * The listener receives their mesh addresses whenever that set may have changed.
+   * Registers a listener for the ingress proxy's backends on unresponsive nodes. The listener receives the mesh
+   * addresses of these backends whenever they may have changed.
    */
   onUnresponsiveBackends?(listener: (addresses: ReadonlySet<string>) => void): void;
 }

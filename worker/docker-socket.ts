@@ -9,8 +9,8 @@ import type { Mount, TaskSpec } from "../model/service/spec.ts";
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || usesEngineSocket(Labels)) return spec;
-  // Use a read-only bind mount for the read-only API socket. With a writable mount, the container's root user could
-  // change the socket's permissions on the host.
+  // Mount the read-only API socket with a read-only bind mount. Otherwise the container's root user could change the
+  // socket's permissions on the host.
   const replacement = usesReadOnlySocket(Labels)
     ? { Source: getReadOnlySocketPath(socket), ReadOnly: true }
     : { Source: socket };

@@ -29,8 +29,8 @@ export function renderContent(
 ): FileContent {
   const data = atob(item.data);
   if (item.template !== true) return { bytes: fromByteString(data), isSecret: item.kind === "secret" };
-  // Expand the template on a string with one character per byte. This preserves binary data, and matches Go, where
-  // strings are byte sequences.
+  // Expand the template as a byte string, with one character per byte. This preserves binary data. It also matches Go,
+  // whose strings are byte sequences.
   let isSecret = item.kind === "secret";
   const { Env = [] } = expandTemplates(task, node).ContainerSpec;
   const variables = parseEnvironment(Env);

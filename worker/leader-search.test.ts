@@ -107,7 +107,7 @@ describe("dial order", () => {
     expect([2_100, 2_300, 2_500].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
-  test("dials the leader next when a follower redirects to the leader", () => {
+  test("dials the address in a follower's redirect before any other manager", () => {
     const leaderSearch = searching(["a", "b"]);
     getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("x");
@@ -139,7 +139,7 @@ describe("dial order", () => {
     expect(dials).toBeLessThanOrEqual(25);
   });
 
-  test("tries the previous leader last after losing the session with it", () => {
+  test("tries the previous leader last after the session is lost", () => {
     const leaderSearch = searching(["a", "b", "c"]);
     getDialedAddresses(leaderSearch, 0);
     leaderSearch.markConnected(1);
@@ -201,7 +201,7 @@ describe("backoff", () => {
   });
 });
 
-/** A simulated host. Given the time at which it is dialed, it returns its response and the delay of that response. */
+/** A simulated host. It takes the time at which it is dialed, and returns its response and the response delay. */
 type Host = (now: number) => { readonly afterMs: number; readonly says: "welcome" | { readonly leader?: string } };
 
 /** Runs the search in virtual time, and returns the time at which a manager accepted the session. */

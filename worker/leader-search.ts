@@ -17,7 +17,7 @@ export interface DialStep {
 interface DialState {
   /** Whether there is a pending attempt or an open session with this manager. A busy manager is not dialed again. */
   busy: boolean;
-  /** While the connection attempt to this manager is pending, no other manager is dialed before this time. */
+  /** No other manager is dialed before this time, unless the connection attempt to this manager ends first. */
   exclusiveUntil: number;
   endedAt: number;
   /**
@@ -171,8 +171,8 @@ export class LeaderSearch {
 
   /**
    * Defines the order in which managers are dialed. The presumed leader comes first. The other managers are sorted by
-   * the time at which their last attempt or session ended, oldest first. A leader whose session was just lost therefore
-   * comes last.
+   * the end time of their last connection attempt or session, oldest first. If the session with a leader was just lost,
+   * that manager therefore comes last.
    */
   #isBefore(left: readonly [string, DialState], right: readonly [string, DialState]): boolean {
     if (left[0] === this.#hint) return true;
@@ -208,8 +208,8 @@ export class LeaderSearch {
 
 /**
  * How long to wait for a manager's response before also dialing the next manager.
- * - `certain` applies to a leader that has just issued this node's certificate. This delay is longer: if that leader is
- *   slow, many nodes are joining, and dialing other managers would only add load.
+ * - `certain` applies to a leader that has just issued this node's certificate. The worker waits longer for this
+ *   leader, because a slow response means that many nodes are joining. Dialing other managers would then only add load.
  * - `many` is the maximum delay, and applies when many workers are searching at once.
  */
 const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
@@ -222,8 +222,8 @@ const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 const timeoutMs = { first: 8_000, most: 32_000 } as const;
 const retryMs = { first: 100, urgent: 300, most: 2_000 } as const;
 /**
- * A search uses the short retry delay for this long. The period is longer than the grace period in which a new leader
- * waits for nodes to reconnect.
+ * The initial period of a search, during which the short retry delay applies. It is longer than the time that a new
+ * leader waits for nodes to reconnect.
  */
 const fastRetryPeriodMs = 10_000;
 const hintDelayMs = 100;

@@ -11,7 +11,10 @@ import type { TaskItem } from "../model/task/assignment.ts";
  */
 export const label = {
   managed: managedLabel,
-  /** The label that marks a standalone container. `managed` is the only other Skein label on such a container. */
+  /**
+   * The label that marks a standalone container. Apart from this label, Skein sets only `managed` on a standalone
+   * container.
+   */
   attachment: attachmentLabel,
   task: "com.docker.swarm.task",
   taskId: "com.docker.swarm.task.id",

@@ -42,9 +42,7 @@ export class Outbox {
     return { sequence, reports };
   }
 
-  /**
-   * Drops the reports that the leader has committed, which are the reports in all messages up to this sequence number.
-   */
+  /** Drops the reports in all messages up to this sequence number, because the leader has committed them. */
   acknowledge(sequence: number): void {
     for (const [id, entry] of this.#entries) {
       if (entry.sequence !== undefined && entry.sequence <= sequence) this.#entries.delete(id);

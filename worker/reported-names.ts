@@ -26,7 +26,7 @@ export function findReportedNames({ item, container, report }: TaskContext): Rep
 
 /**
  * Returns true if the container's DNS names differ from the names in the last report. This happens after the container
- * is renamed, or if an older Skein version sent the last report without names.
+ * is renamed. It also happens if the last report came from an older Skein version, which did not report names.
  */
 export function hasUnreportedNames(context: TaskContext): boolean {
   const { hostname, containerName } = findReportedNames(context);

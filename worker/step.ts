@@ -57,7 +57,7 @@ export interface StopProgress {
   readonly killedAt?: MonotonicTime;
   /**
    * The time by which the container should have exited. Normally this is the time when SIGKILL was sent. If the engine
-   * rejected the stop signal, it is the end of the grace period.
+   * rejected the stop signal, the end of the grace period is used instead.
    */
   readonly overdueSince?: MonotonicTime;
 }
@@ -175,8 +175,8 @@ function stepCreate(context: TaskContext, now: MonotonicTime): Step {
 
 function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
-  // A task that waited for a volume has no container yet, so create the container now. If the container already exists,
-  // repeat the create step anyway, because some networks may be missing.
+  // Run the create step in two cases. A task that waited for a volume has no container yet. And if the container
+  // already exists, it may not be connected to all its networks.
   if (!hadContainer(context) && !context.containerReady && (container?.state ?? "created") === "created")
     return stepCreate(context, now);
   if (container === undefined) return reportMissingContainer(context);
@@ -285,16 +285,16 @@ function reportExit(context: TaskContext, container: ContainerStatus): Step {
     return reportStatus(context, { state: "complete", message: "finished" });
   const exit = `task: non-zero exit (${container.exitCode})`;
   const error = container.exitCode === 0 ? cause : cause === "" ? exit : `${exit}: ${cause}`;
-  // If the container has no health check, report it as having started, even if it exited before it was reported as
-  // running.
+  // Use the message "started" for a container without a health check, even if the container exited before it was
+  // reported as running.
   const message = container.health === "none" ? "started" : (context.report?.message ?? "");
   return reportStatus(context, { state: "failed", message, error });
 }
 
 function getExitCause(context: TaskContext, container: ContainerStatus): string {
   if (context.stop?.because === "unhealthy") return context.stop.cause ?? "dockerexec: unhealthy container";
-  // The engine sets this flag if any process in the container was OOM-killed. Exit code 0 means that the container
-  // recovered.
+  // The engine sets `outOfMemory` if any process in the container was OOM-killed. Ignore the flag if the exit code is
+  // 0, because the container then recovered.
   return container.outOfMemory && container.exitCode !== 0 ? describeOutOfMemory(context.item?.spec) : container.error;
 }
 
@@ -304,8 +304,8 @@ function reportMissingContainer(context: TaskContext): Step {
 }
 
 /**
- * Returns true if any report for the task has included a container. This is the case for every task that has been
- * prepared, unless the task is waiting for a volume.
+ * Returns true if a container has ever been reported for the task. Every prepared task has had a container, except a
+ * task that is waiting for a volume.
  */
 function hadContainer({ report }: TaskContext): boolean {
   return report?.containerId !== undefined;

@@ -26,8 +26,9 @@ function usesSkeinDriver({ network }: EngineAttachment): boolean {
 
 /**
  * Returns the network attachments that are needed to reconnect the container. Returns undefined if the container must
- * be replaced instead. That is necessary in two cases: Docker's built-in drivers may assign a different address, and
- * interface sysctls are applied only when the container starts.
+ * be replaced instead, which is necessary in two cases:
+ * - The network uses one of Docker's built-in drivers, which may assign a different address.
+ * - The container has interface sysctls, which are applied only when it starts.
  */
 export function planReconnections(
   task: TaskItem,
@@ -55,8 +56,8 @@ export function findInterfaceFault(
   isSelfManaged: boolean,
 ): InterfaceFault | undefined {
   if (isSelfManaged) {
-    // Only count the interfaces instead of checking their addresses, because VPN clients and virtual machines move
-    // addresses to their own interfaces.
+    // Count the interfaces, but do not check their addresses. VPN clients and virtual machines move addresses to their
+    // own interfaces.
     const activeInterfaces = interfaces.filter(
       ({ kind, isUp }) => isUp && ["veth", "macvlan", "ipvlan"].includes(kind),
     );
@@ -81,8 +82,8 @@ export function findInterfaceFault(
 
 /**
  * Returns this node's tasks that receive external traffic (through a published port or a route) but have no overlay
- * network. If such a task started before the port was published, its container is not connected to the gateway network
- * yet.
+ * network. These tasks need the gateway network. A container that started before its port was published is not
+ * connected to that network yet.
  */
 export function findPublishedTasksWithoutOverlay(assignments: Assignments): readonly TaskItem[] {
   const items = [...assignments.values()];

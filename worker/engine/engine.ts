@@ -50,8 +50,8 @@ export interface Engine {
   relabel?(containerId: string, paths: readonly string[]): Promise<void>;
   connect(containerId: string, attachment: EngineAttachment): Promise<void>;
   /**
-   * Starts the container, or does nothing if it is already running. Starting can be slow if the file server of a remote
-   * volume is slow or down, so this method accepts `waitSignal` like `create`.
+   * Starts the container, or does nothing if it is already running. Starting can take long if a remote volume's file
+   * server is slow or down. `waitSignal` extends the wait in the same way as for `create`.
    */
   start(containerId: string, waitSignal?: AbortSignal): Promise<void>;
   /** Sends a signal. Does nothing if the container is not running or does not exist. */

@@ -233,7 +233,7 @@ test("pulls a missing image only once", async () => {
   expect(engine.calls.filter((call) => call.startsWith("pull"))).toEqual(["pull remote:1"]);
 });
 
-test("still knows which images were pulled for tasks after a restart", async () => {
+test("remembers across a restart which images were pulled for tasks", async () => {
   engine.registry.add("remote:1");
   harness.leader.assign(sampleTask("t1"), { ...taskWith("t2", { Image: "remote:1" }), slot: 2 });
   const images = async (): Promise<readonly string[]> => {
@@ -248,7 +248,7 @@ test("still knows which images were pulled for tasks after a restart", async () 
   }
 });
 
-test("marks a task as rejected or failed depending on when the engine error occurs", async () => {
+test("marks a task as rejected if creating its container fails, and as failed if starting it fails", async () => {
   engine.failNext("create", new EngineError("refused", 'invalid mount config for type "bind"'));
   harness.leader.assign(sampleTask("t1"));
   await harness.start();

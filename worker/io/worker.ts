@@ -115,9 +115,9 @@ export interface Worker {
   leader(): string | undefined;
   managers(): readonly string[];
   /**
-   * Returns the network settings for the standalone container that the given task represents. Waits until the
-   * container's networks are ready. If `awaited` describes a change to the task, also waits until this node has
-   * received that change. If the signal aborts, throws the signal's reason.
+   * Waits until the networks of a standalone container are ready, and returns the container's network settings. `id` is
+   * the task that represents the container. If `awaited` is set, also waits until this node has received that change to
+   * the task. If the signal aborts, throws the signal's reason.
    */
   attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask>;
   /** Like `attachedTask`, but finds the task by its container. Returns undefined if there is none. */
@@ -323,9 +323,8 @@ class WorkerImpl implements Worker {
       describe: () => this.#describe(),
       assignments: () => this.#assignments,
       bucketDigests: buildInventory,
-      // Do not send saved reports until the containers have been checked, because a task may have exited while this
-      // process was down. If such a task were reported as running, the leader would stop its replacement on another
-      // node.
+      // Do not send saved reports until the containers have been checked. A task may have exited while this process was
+      // down. If the worker reported that task as running, the leader would stop the replacement task on another node.
       currentReports: () => (this.#executor.isOpen ? this.#reports() : []),
       onAssignments: (assignments, complete, payloadsFollow) => {
         this.#payloadsFollow = payloadsFollow;
@@ -421,8 +420,8 @@ class WorkerImpl implements Worker {
     try {
       record.containerId ??= container.id;
       await abortable(this.#executor.inspectAndAdvance(record), signal);
-      // Send the report even if nothing has changed. While a container is starting, the leader keeps its addresses and
-      // ports reserved until the next report arrives.
+      // Send the report even if nothing has changed, because the leader waits for it. The leader keeps a starting
+      // container's addresses and ports reserved until the next report arrives.
       if (record.context.report !== undefined) this.#session.report(record.context.report);
       await this.#session.untilCommitted(record.id, signal);
     } catch (error) {
@@ -508,7 +507,8 @@ class WorkerImpl implements Worker {
     this.#notify();
     this.#save();
     this.#options.onAssignments?.(assignments);
-    // The first complete set of assignments reveals which containers are orphaned, so check all containers now.
+    // Check all containers now. Orphaned containers can be identified only once the complete assignments have arrived
+    // for the first time.
     if (first) this.#runInBackground(this.#watcher.sync());
   }
 
@@ -542,8 +542,8 @@ class WorkerImpl implements Worker {
   }
 
   /**
-   * Returns true if the item is a running task and its service has an HTTP route. A task that was created before the
-   * route does not have a mesh address yet.
+   * Returns true if the item is a running task whose service has an HTTP route. Its container may need to be connected
+   * to the gateway network, because a task that was created before the route has no mesh address yet.
    */
   #isRunningTaskWithRoute(item: AssignmentItem | undefined): boolean {
     if (item?.kind !== "task" || item.desiredState !== "running" || !hasHttpRoutePort(item)) return false;
@@ -604,7 +604,9 @@ class WorkerImpl implements Worker {
   /** Removes networks and files that no task needs. */
   async #cleanUp(): Promise<void> {
     if (!this.#hasCompleteAssignments) return;
-    await this.#openPorts(); // Connect containers to the gateway network again, in case the attempt failed when their ports were published.
+    // Retry connecting containers to the gateway network, in case the first attempt failed when their ports were
+    // published.
+    await this.#openPorts();
     await this.#actions.taskFiles.removeAllExcept(
       new Set([...this.#executor.records.keys(), ...this.backups.scratchTaskIds]),
     );

@@ -17,9 +17,8 @@ export function findUnsupportedField(spec: TaskSpec, minor: number): string | un
 }
 
 /**
- * Checks the engine's warnings from creating a container, and returns an error message if the engine ignored the CPU or
- * swap limit. It is not an error if the engine ignores memory, PID or swappiness settings (see
- * model/service/unsupported-limits.ts).
+ * Returns an error message if the engine's warnings from creating a container show that it ignored the CPU or swap
+ * limit. Ignored memory, PID and swappiness settings are not errors (see model/service/unsupported-limits.ts).
  */
 export function findDiscardedLimit({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const findWarning = (field: string, pattern: RegExp): string | undefined => {

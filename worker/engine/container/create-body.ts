@@ -185,8 +185,8 @@ function decodeBase64(base64: string): string {
 }
 
 /**
- * Returns true if a tmpfs mount must be passed in HostConfig.Tmpfs. This is needed for any option other than size and
- * mode, because HostConfig.Mounts supports only those two.
+ * Returns true if a tmpfs mount must be passed in HostConfig.Tmpfs instead of HostConfig.Mounts. That is the case if
+ * the mount has options other than size and mode, which are the only options that HostConfig.Mounts supports.
  */
 function needsHostConfigTmpfs(mount: Mount): boolean {
   return mount.Type === "tmpfs" && (mount.TmpfsOptions?.Options ?? []).length > 0;

@@ -14,7 +14,7 @@ export function toMountBody(mount: Mount): Readonly<Record<string, unknown>> {
         Propagation: bind.Propagation ?? "",
         NonRecursive: bind.NonRecursive ?? false,
         ...(bind.CreateMountpoint && { CreateMountpoint: true }),
-        // Older engines ignore this field. That is safe, because their read-only mounts are never recursive.
+        // Older engines ignore this field. That is safe, because they never make a mount read-only recursively.
         ...(bind.ReadOnlyNonRecursive && { ReadOnlyNonRecursive: true }),
         ...(bind.ReadOnlyForceRecursive && { ReadOnlyForceRecursive: true }),
       },

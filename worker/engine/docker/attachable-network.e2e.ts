@@ -33,7 +33,7 @@ async function isAttachableAfterEnsure(): Promise<boolean | undefined> {
   return ((await http.call({ path: `/networks/${network.name}` })) as NetworkResponse).Attachable;
 }
 
-test("recreates an attachable network from an older Skein version only when the network is unused", async () => {
+test("recreates an attachable network that an older Skein version created, but only if the network is unused", async () => {
   const IPAM = { Config: [{ Subnet: network.subnet, Gateway: network.gateway }] };
   const older = { Name: network.name, Attachable: true, IPAM, Labels: { [owner]: "" } };
   await http.call({ method: "POST", path: "/networks/create", body: older });

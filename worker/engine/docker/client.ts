@@ -165,8 +165,8 @@ export class DockerEngine implements Engine {
   }
 
   async removeImage(idOrName: string): Promise<void> {
-    // Remove the image by ID. Removing it by name would fail if the name has both a tag and a digest, because the
-    // engine does not store such names.
+    // Remove the image by ID. The engine does not store names that contain both a tag and a digest, so removing the
+    // image by such a name would fail.
     const id = await this.imageId(idOrName);
     if (id !== undefined) await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
   }
@@ -217,7 +217,8 @@ export class DockerEngine implements Engine {
   }
 
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
-    // Use the timeout for log requests instead of the shorter `inspect` timeout, because a user is waiting for the log.
+    // Use the longer timeout for log requests instead of the `inspect` timeout, because this inspection is part of a
+    // user's log request.
     const inspection = await ignoreError(
       "absent",
       this.#http.call({ path: `/containers/${containerId}/json`, signal }),

@@ -10,8 +10,8 @@ import type { ExecRequest, ExecResult } from "../engine.ts";
 
 /**
  * A shell wrapper that prevents lost output. Two seconds after an exec process exits, the engine discards any output
- * that the client has not read yet, but still reports the exit code. The wrapper therefore prints a marker after the
- * command's output, and exits only after the client has received the marker and closed standard input.
+ * that the client has not read yet, and does not report the loss. To delay the exit, the wrapper prints a marker after
+ * the command's output. It then waits until the client has received the marker and closed standard input.
  */
 const execWrapperScript = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
 const messageBytesMax = 2_000;

@@ -24,7 +24,7 @@ test.each([[null], [undefined], [[["Backing Filesystem", "extfs"]] as const]])(
   },
 );
 
-test("uses the root directory that is configured for the system's containerd, or /var/lib/containerd by default", () => {
+test("uses the root directory from the configuration of the system containerd, and defaults to /var/lib/containerd", () => {
   const directory = (): string => getImageDirectory({ DockerRootDir, DriverStatus }, settings);
   expect(directory()).toBe("/var/lib/containerd");
   writeFileSync(settings, '#root = "/a"\nversion = 2\n[plugins]\n  root = "/b"\n');

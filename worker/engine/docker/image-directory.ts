@@ -11,7 +11,8 @@ const defaultContainerdRoot = "/var/lib/containerd";
 
 /**
  * Returns the directory that stores images and container file systems. Since Docker Engine 29, engines usually use the
- * containerd image store. The result is then containerd's directory, which the API does not report.
+ * containerd image store. In that case, the function must find containerd's directory itself, because the API does not
+ * report it.
  */
 export function getImageDirectory(
   { DockerRootDir, DriverStatus }: ImageStoreInfo,

@@ -41,12 +41,12 @@ export interface ImageInspection {
 }
 
 /**
- * Returns the image's digest in the registry that is named in `image`. Returns undefined if the image was only built or
- * loaded locally.
+ * Returns the digest that the image has in its registry. The registry is taken from the name in `image`. Returns
+ * undefined if the image was only built or loaded locally.
  */
 export function findRegistryDigest(image: string, { RepoDigests, Descriptor }: ImageInspection): string | undefined {
-  // With the containerd image store, every image has a digest, even if it was never pulled. Check the name annotation
-  // instead. Only locally built or loaded images have that annotation.
+  // With the containerd image store, even an image that was never pulled has a digest. Use the name annotation to
+  // detect these images, because only locally built or loaded images have it.
   if (Descriptor?.annotations?.["io.containerd.image.name"] !== undefined) return undefined;
   const repository = getRepository(image);
   return RepoDigests?.find((reference) => reference.startsWith(`${repository}@`))?.split("@")[1];

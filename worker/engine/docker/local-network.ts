@@ -4,9 +4,9 @@ import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkResponse } from "./responses.ts";
 
 /**
- * If the network refers to a config-only network, copies the settings from there into the create request. `ConfigFrom`
- * cannot be used: Skein needs labels to identify its networks, and the engine rejects a request with both `ConfigFrom`
- * and labels.
+ * If the network refers to a config-only network, copies that network's settings into the create request. The API's
+ * `ConfigFrom` field cannot be used, because the engine rejects it in combination with labels, and Skein needs labels
+ * to identify its networks.
  */
 export async function withConfigOnlyNetworkSettings(
   body: Readonly<Record<string, unknown>>,

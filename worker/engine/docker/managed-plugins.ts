@@ -19,8 +19,8 @@ const pluginTypeNames: Readonly<Record<string, string>> = {
 };
 
 /**
- * Adds the enabled plugins that were installed with `docker plugin install`. Of these plugins, the engine's `/info`
- * lists only the network plugins.
+ * Adds the enabled managed plugins (installed with `docker plugin install`) to the list. The engine's `/info` omits
+ * managed plugins, except for network plugins.
  */
 export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed: Plugins): Promise<Plugins> {
   const response = await http.call({ path: "/plugins" }).catch((error: unknown) => {

@@ -31,8 +31,8 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
 
 /**
  * Removes the network if it is attachable, and returns whether it was removed. Older Skein versions created attachable
- * networks, and the flag can be changed only by recreating the network. The network is kept if any container refers to
- * it, because a recreated network has a new ID, and a stopped container could then no longer start.
+ * networks, and this setting can be changed only by recreating the network. The network is kept if any container refers
+ * to it. A recreated network would have a new ID, so stopped containers that refer to the old ID could no longer start.
  */
 async function removeIfAttachable(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<boolean> {
   if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;
@@ -54,8 +54,8 @@ function isBuiltInNetwork({ name, driver }: EngineNetwork): boolean {
 }
 
 /**
- * Inspects the network with exactly this name. If no network has the name, the engine treats a name such as "db" as an
- * ID prefix and may return another network. The name in the response is therefore checked.
+ * Inspects the network with exactly this name. The name in the response must be checked, because the engine falls back
+ * to matching ID prefixes. A request for "db" could therefore return a network whose ID starts with "db".
  */
 async function inspect(http: DockerHttp, name: string): Promise<NetworkResponse | undefined> {
   try {

@@ -5,8 +5,9 @@ import type { Pause } from "../engine.ts";
 
 /**
  * A watchdog script that pauses a container and later unpauses it. The script runs as a separate process, so the
- * container is unpaused even if skeind is killed or hangs. The watchdog also sends the pause request. If skeind sent
- * that request and then died, the request could arrive after the watchdog's unpause request.
+ * container is unpaused even if skeind is killed or hangs. The pause request comes from the script, not from skeind, to
+ * guarantee the order of the two requests. A pause request from a dying skeind could arrive after the script's unpause
+ * request.
  */
 const watchdogScript = `
 const [socketPath, id, maxMs] = process.argv.slice(1);

@@ -203,8 +203,8 @@ function hasSecurityOption({ SecurityOptions }: InfoResponse, name: string): boo
 }
 
 /**
- * With userns-remap, returns the host UID and GID of the containers' root user. The API does not report these IDs, so
- * they are parsed from the name of the engine's data directory, which is "UID.GID".
+ * If userns-remap is enabled, returns the host UID and GID of the containers' root user. The API does not report these
+ * IDs, so they are parsed from the name of the engine's data directory. That name has the form "UID.GID".
  */
 function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
   const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];

@@ -127,8 +127,8 @@ class VolumeEvents {
   }
 
   /**
-   * Returns the events since the last call: which named volumes were created or removed, and whether any container
-   * started or exited.
+   * Returns a summary of the events since the last call. `volumes` lists the named volumes that were created or
+   * removed, and `containers` is true if any container started or exited.
    */
   take(): { readonly volumes: ReadonlySet<string>; readonly containers: boolean } {
     if (this.#failure !== undefined) throw this.#failure;
@@ -139,8 +139,8 @@ class VolumeEvents {
   }
 
   /**
-   * Waits up to `ms` for a volume event. A container event shortens the wait but does not end it immediately, so that a
-   * burst of container events causes only one check.
+   * Waits up to `ms` for a volume event. After a container event, the method returns early but not immediately, so that
+   * a burst of container events causes only one check.
    */
   async wait(ms: number, { forContainers }: { readonly forContainers: boolean }): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -1,7 +1,7 @@
 import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service/spec.ts";
 
 /*
- * A test case that maps a container spec field to the corresponding fields of the create request. Two tests use these
+ * Each test case maps a container spec field to the corresponding fields of the create request. Two tests use these
  * cases: one checks the request, and the other inspects the container on a real engine.
  */
 

@@ -1,8 +1,9 @@
 import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service/spec.ts";
 
 /*
- * Boundary values that every engine accepts or every engine rejects. The managers' validation must match the engines.
- * One test runs these cases through the managers' parser, and another through a real engine.
+ * Boundary values for container spec fields, grouped by whether engines accept them. The managers must accept and
+ * reject the same values as the engines. One test runs these cases through the managers' parser, and another through a
+ * real engine.
  */
 
 export interface BoundCase {

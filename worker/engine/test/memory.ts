@@ -46,14 +46,17 @@ export type MemoryCall = "pull" | "create" | "start" | "signal" | "remove" | "co
  */
 export class MemoryEngine implements Engine {
   /**
-   * The names of the local images. If an image's tag has moved to another image, the old image is listed by its ID. A
-   * pull copies images from `registry` into this set.
+   * The names of the local images. An image that has lost its tag to another image is listed by its ID. A pull copies
+   * images from `registry` into this set.
    */
   readonly images = new Set<string>();
   readonly registry = new Set<string>();
   /** The digests of the layers that were pulled from the image store. */
   readonly layers = new Set<string>();
-  /** Maps each tag that has moved to the ID of its new image. Local tags and registry tags are tracked separately. */
+  /**
+   * For each tag that was moved to another image, the ID of that image. Local tags and registry tags are tracked
+   * separately.
+   */
   readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
   /** Set this field to let the image cache contact registries. */
   registries: EngineInfo["registries"];

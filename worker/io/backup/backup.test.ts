@@ -34,7 +34,7 @@ const summary = `echo '{"message_type":"summary","snapshot_id":"0123abcd"}'`;
 const hangInFinalPass = (): void => fakeBackup(`[ -n "$first" ] || exec sleep 600; ${summary}; exit 0`);
 
 describe("volumes", () => {
-  test("marks only the snapshot from the paused task as complete, and plain restic can restore it, including the root directory's metadata", async () => {
+  test("marks only the snapshot taken during the pause as complete, and lets plain restic restore it with the root directory's metadata", async () => {
     chmodSync(node.path("data"), 0o710);
     if (isRoot) chownSync(node.path("data"), 999, 998);
     const pause = node.engine.pause.bind(node.engine);
@@ -79,7 +79,7 @@ describe("volumes", () => {
     ["complete", "a file was deleted", '{"message":"lstat _data/gone: no such file or directory"}', "gone"],
     ["complete", "restic 0.14 gives no cause and the file is gone", "{}", "gone"],
     ["failed", "a file is unreadable", '{"Op":"read","Err":5}', "rows"],
-  ])("a live backup is %s when %s", async (state, _, error, file) => {
+  ])("reports a backup of a running task as %s when %s", async (state, _, error, file) => {
     fakeBackup(`echo '{"message_type":"error","error":${error},"item":"_data/${file}"}' >&2; ${summary}; exit 3`);
     expect(await node.run(live)).toMatchObject({ state });
   });
@@ -108,7 +108,7 @@ describe("volumes", () => {
     expect(node.engine.paused.size).toBe(0);
   });
 
-  test("unpauses the task after skeind restarts, even without a leader, if the engine was unavailable for the first attempt", async () => {
+  test("unpauses the task after skeind restarts without a leader, if an engine outage prevented the earlier unpause", async () => {
     hangInFinalPass();
     await node.poll(node.assign(paused()), 0);
     await until("the pause", () => node.engine.paused.size > 0);
@@ -143,7 +143,7 @@ describe("volumes", () => {
     expect(readFileSync(`${node.directory}/calls`, "utf8")).toBe("version\n");
   });
 
-  test.runIf(isRoot)("restic cannot follow a symbolic link out of the volume", async () => {
+  test.runIf(isRoot)("does not let restic follow a symbolic link out of the volume", async () => {
     mkdirSync(`${node.directory}/outside`);
     writeFileSync(`${node.directory}/outside/file`, "outside");
     symlinkSync(`${node.directory}/outside`, node.path("data", "link"));
@@ -199,7 +199,7 @@ describe("restic", () => {
     expect((await node.run(live)).error).toContain("install restic 0.14 or later");
   });
 
-  test("lists no snapshots if the repository is missing, but fails if the target directory is missing or the password is wrong", async () => {
+  test("lists no snapshots for a missing repository, but fails for a missing target directory or a wrong password", async () => {
     node.access = { ...node.access, password: "another-password" };
     await expect(node.list()).rejects.toThrow("wrong password");
     rmSync(node.repository, { recursive: true });

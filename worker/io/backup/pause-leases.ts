@@ -7,8 +7,8 @@ import type { BackupStore } from "./store.ts";
 
 /**
  * Pauses containers for a backup, and guarantees that they are unpaused again. A watchdog process unpauses a container
- * if skeind dies or the time limit expires. Each pause is also recorded on disk, and this record is called a lease. If
- * the watchdog is killed too, skeind uses the lease to unpause the container later.
+ * if skeind dies or the time limit expires. In case the watchdog is killed too, each pause is also recorded on disk as
+ * a "lease". skeind uses the lease to unpause the container later.
  */
 export class PauseLeases {
   readonly #engine: Engine;
@@ -60,7 +60,7 @@ export class PauseLeases {
   }
 
   /**
-   * Unpauses the containers that are recorded on disk as paused, but that no running job is using. Returns true if any
+   * Unpauses each container whose pause is recorded on disk but does not belong to a running job. Returns true if any
    * record was removed.
    */
   async unpauseAbandonedContainers(): Promise<boolean> {

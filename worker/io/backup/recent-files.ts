@@ -4,10 +4,10 @@ import type { Instant } from "../../../base/clock.ts";
 import { ignoreMissingFile } from "../state/journal.ts";
 
 /*
- * restic skips a file whose size and timestamps are the same as in the parent snapshot. If the parent snapshot was
- * taken while the application was running, restic can therefore miss changes: timestamps are coarse, and a write
- * through mmap updates them only if the page was clean. To make restic read such files again, Skein updates their
- * change time (ctime) before the final pass of a backup.
+ * restic skips a file whose size and timestamps are the same as in the parent snapshot. This can miss changes if the
+ * application was running when the parent snapshot was taken. There are two reasons: timestamps are coarse, and a write
+ * through mmap updates them only if the page was clean. Skein therefore updates the change time (ctime) of recently
+ * changed files before the final pass of a backup, so that restic reads them again.
  *
  * Paths are buffers, because file names may not be valid UTF-8.
  */

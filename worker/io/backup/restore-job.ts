@@ -106,8 +106,8 @@ async function createStagingVolumes(
 }
 
 /**
- * restic restores the volume's root directory as a subdirectory of the mount point. This function replaces the mount
- * point with that subdirectory, so that the root directory keeps its metadata.
+ * Replaces the mount point with the subdirectory into which restic restored the volume's root directory. Moving the
+ * whole directory preserves the metadata of the volume's root.
  */
 async function moveRestoredRootToMountPoint(directory: string): Promise<void> {
   const [name, ...others] = await readdir(directory);

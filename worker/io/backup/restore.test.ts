@@ -46,7 +46,7 @@ async function createVolume(name: string, rows: string): Promise<void> {
 }
 
 describe("restore", () => {
-  test("restores into a staging volume, and then swaps it with the service's volume without deleting the previous data", async () => {
+  test("restores into a staging volume, swaps it with the service's volume, and keeps the previous data", async () => {
     chmodSync(node.path("data"), 0o710);
     symlinkSync("/etc", node.path("data", "link"));
     const snapshot = toSnapshot(await node.run({ kind: "volumes", volumes: [{ name: "data", tags: [] }] }));

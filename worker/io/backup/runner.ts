@@ -66,8 +66,8 @@ export class BackupRunner {
   readonly #uploads = new Map<string, StateUpload>();
   readonly #cleanupJob = new CoalescedJob(() => this.#removeLeftovers());
   /**
-   * The jobs that are assigned to this node. The value is undefined until a leader has sent the complete assignments,
-   * and no job is treated as canceled before then.
+   * The jobs that are assigned to this node, or undefined until a leader has sent the complete assignments. While the
+   * value is undefined, no job is treated as canceled.
    */
   #items: ReadonlyMap<string, BackupJobItem> | undefined;
   #itemsChanged = Promise.withResolvers<void>();
@@ -121,8 +121,8 @@ export class BackupRunner {
   }
 
   /**
-   * Unpauses containers and removes staging volumes that were left behind by jobs that are no longer running. The
-   * worker calls this periodically.
+   * Cleans up after jobs that are no longer running, by unpausing their containers and removing their staging volumes.
+   * The worker calls this periodically.
    */
   cleanUp(): void {
     if (this.#store.isEmpty || this.#options.signal.aborted) return;

@@ -59,8 +59,8 @@ export async function withScratchContainer(
     });
     if (keepsData) await stop(status, (task.spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs, context);
   } finally {
-    // Ignore a failed removal. The container is removed later, when the restore is cleaned up. Until the container has
-    // stopped, the staging volumes cannot replace the service's volumes.
+    // Ignore a failed removal, because the cleanup of the restore removes the container later. The data is safe in the
+    // meantime: the staging volumes cannot replace the service's volumes until the container has stopped.
     await removeScratchContainer(context, runId).catch(() => undefined);
   }
 }

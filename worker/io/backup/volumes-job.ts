@@ -8,14 +8,14 @@ import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./r
 import { getMountPoint } from "./volume.ts";
 
 /**
- * Snapshots that were taken while the application was running get a tag with this prefix, followed by a Unix time. If a
- * file changed after that time, the snapshot may contain an outdated version of it.
+ * The tag prefix for snapshots that were taken while the application was running. The prefix is followed by a Unix
+ * time. The snapshot may contain an outdated version of any file that changed after that time.
  */
 const liveTagPrefix = "live-since=";
 const firstPassTag = "first-pass";
 /**
- * Linux writes a dirty page back to disk within half of this time. Until then, further writes to a memory-mapped page
- * do not update the file's timestamps.
+ * Twice the time that Linux takes to write a dirty page back to disk. While a memory-mapped page is dirty, further
+ * writes to it do not update the file's timestamps.
  */
 const dirtyPageWindowMs = 60_000;
 const parallelVolumesMax = 4;
@@ -136,9 +136,9 @@ function runBackupPass(
 }
 
 /**
- * Throws if a running container has write access to one of the volumes and is not listed in `paused`. Returns all
- * containers that have ever run with write access. The caller can compare the results of two calls to detect a
- * container that started and exited between the calls.
+ * Throws if a running container can write to one of the volumes, unless the container is listed in `paused`. Returns
+ * all containers that have ever run with write access. By comparing the results of two calls, the caller can detect a
+ * container that started and exited in between.
  */
 async function checkVolumeWriters(
   engine: Engine,

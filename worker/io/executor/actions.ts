@@ -133,9 +133,9 @@ export class ContainerActions {
   }
 
   /**
-   * Connects running containers to the gateway network if their service published a port after they started. Before
-   * that, these containers only needed Docker's default bridge. The `containerOf` callback returns the ID of a task's
-   * running container.
+   * Connects a running container to the gateway network if its service has published a port since the container
+   * started. Without a published port, the container needed only Docker's default bridge. The `containerOf` callback
+   * returns the ID of a task's running container.
    */
   async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
     const { dataplane, engine, assignments } = this.#options;
@@ -164,7 +164,8 @@ export class ContainerActions {
 
   /**
    * Reconnects a container to the gateway network if that network is not listed in `connected`. This applies only to
-   * tasks without an overlay network. `openPorts` connects such tasks to the gateway network after they have started.
+   * tasks without an overlay network, whose containers `openPorts` connected to the gateway network while they were
+   * running.
    */
   async reconnectGatewayNetwork(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;

@@ -58,7 +58,7 @@ test("keeps the task running and the node ready when inspecting a container time
   expect(harness.leader.statesOf("t1")).toEqual(["running"]);
 });
 
-test("keeps managing other tasks while some containers hang on start", async () => {
+test("keeps managing other tasks when some containers hang while starting", async () => {
   harness.leader.assign(sampleTask("t0"));
   const first = await harness.start();
   await harness.untilState("t0", "running");
@@ -146,7 +146,7 @@ test("logs a repeated cleanup failure only once", async () => {
   expect(harness.warnings.filter((text) => text.startsWith("cleanup"))).toEqual(["cleanup failed: database is locked"]);
 });
 
-test("reports a task as running while other tasks' containers hang on start", async () => {
+test("reports a task as running even if the containers of other tasks hang while starting", async () => {
   engine.startsHang = true;
   const start = vi.spyOn(engine, "start");
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));

@@ -49,8 +49,8 @@ const failuresBeforeWarning = 5;
 
 /**
  * Runs the actions that nextStep() chooses for each task. Each task runs one action at a time. At most
- * `workerParallelMax` containers are started at once, and the same limit applies separately to stopping containers.
- * nextStep() is called again whenever a task's assignment, container or data plane state changes.
+ * `workerParallelMax` containers can be starting at once, and as many again can be stopping. nextStep() is called again
+ * whenever a task's assignment, container or data plane state changes.
  */
 export class Executor {
   readonly #options: ExecutorOptions;
@@ -286,8 +286,8 @@ export class Executor {
   #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
     if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
     if (action.do !== "create") return false;
-    // An old network with the same name must be replaced, but its containers are still stopping. Keep retrying, and
-    // start the retry timeout only after their stop grace period has expired.
+    // An old network with the same name must be replaced, but the containers on that network are still stopping. Keep
+    // retrying. The retry timeout starts only after the stop grace period of those containers has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
     const isWithinRetryTimeout = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;

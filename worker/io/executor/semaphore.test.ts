@@ -4,7 +4,7 @@ import { Semaphore } from "./semaphore.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test("releases the permit of a long-running job early, and only once", async () => {
+test("releases the permit of a long-running job early, and does not release it again when the job ends", async () => {
   const slots = new Semaphore(1);
   const started: string[] = [];
   const job = (name: string): PromiseWithResolvers<void> => {

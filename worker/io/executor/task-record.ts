@@ -19,8 +19,8 @@ export class TaskRecord {
   readonly id: TaskId;
   context: RecordContext = { isUnassigned: false, imageReady: false, containerReady: false, reportedAt: 0 };
   /**
-   * The version of the assignments in which the task last changed. The task must wait until the data plane has applied
-   * at least this version.
+   * The version of the assignments that last changed this task. The task must wait until the data plane has applied
+   * this version or a newer one.
    */
   version = 0;
   /** The ID of the task's container, if there is one. */
@@ -32,8 +32,8 @@ export class TaskRecord {
   retryAt: MonotonicTime = 0;
   readonly #inspections: CoalescedJob;
   /**
-   * The event that the engine should emit for the worker's last action on this container. The field is cleared when the
-   * event arrives.
+   * The engine event that the worker's last action on this container is expected to cause. The field is cleared when
+   * the event arrives.
    */
   #expectedEvent: ContainerEvent["action"] | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -172,7 +172,7 @@ export function statusFromListing(listed: ContainerListing): ContainerStatus {
 }
 
 /**
- * The maximum delay that setTimeout supports. For a longer wait, no timer is set, because another event will cause the
- * task to be processed before then.
+ * The maximum delay that setTimeout supports. Longer waits do not use a timer, because some other event will cause the
+ * task to be processed sooner.
  */
 const maxTimerMs = 2 ** 31;

@@ -22,8 +22,8 @@ interface ContainerWatcherCallbacks {
   /** Returns the task's record, or undefined for an unknown task. */
   findRecord(id: TaskId): TaskRecord | undefined;
   /**
-   * Returns the task's record. For an unknown task, creates a record so that the task's container will be removed. No
-   * record is created until a leader has sent the complete assignments.
+   * Returns the task's record. For an unknown task, creates a record so that the task's container will be removed.
+   * Records for unknown tasks are created only after a leader has sent the complete assignments.
    */
   ensureRecord(id: TaskId): TaskRecord | undefined;
   inspect(record: TaskRecord): Promise<void>;
@@ -52,9 +52,8 @@ export interface WatcherOptions {
  */
 const relistIntervalMs = 15_000;
 /**
- * An idle node checks its containers less often, because engines drop events only during bursts. The `after` field is
- * the number of checks without an event that make a node idle. The `every` field is the number of intervals between two
- * checks on an idle node.
+ * An idle node checks its containers less often, because engines drop events only during bursts. A node becomes idle
+ * after `after` checks without an event. It then runs a check only once per `every` intervals.
  */
 const idleCheckSchedule = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
@@ -75,7 +74,7 @@ export class ContainerWatcher {
   /** The number of consecutive failures. */
   #failures = 0;
   #lastResponseAt: number;
-  /** The number of periodic checks, including skipped checks, since the last engine event. */
+  /** The number of check intervals that have passed since the last engine event, whether or not a check ran in them. */
   #checksSinceLastEvent = 0;
 
   constructor(options: WatcherOptions) {
@@ -183,8 +182,8 @@ export class ContainerWatcher {
       seenRecords.add(record);
       const { container } = record.context;
       record.containerId ??= listed.id;
-      // Do not inspect a container that has not been started. Its list entry has all the needed details, and `inspect`
-      // would block while a start hangs.
+      // Do not inspect a container that has not been started yet, because `inspect` blocks if the container hangs while
+      // starting. The container's list entry already has all the needed details.
       if (container === undefined && listed.state === "created")
         record.update({ container: statusFromListing(listed) });
       else if (!isUnchanged(container, listed)) changedRecords.add(record);

@@ -2,8 +2,8 @@ import type { Clock, MonotonicTime } from "../../../base/clock.ts";
 import type { BlobStore } from "./blob-store.ts";
 
 /**
- * How long a blob is kept after it was written, or after it stopped being assigned to this node. The delay gives the
- * leader time to assign a new blob, and lets other nodes finish downloading the blob.
+ * The grace period before an unassigned blob is deleted. It starts when the blob is written or is unassigned from this
+ * node. The delay gives the leader time to assign a new blob, and lets other nodes finish downloading the blob.
  */
 export const gracePeriodMs = 5 * 60_000;
 
@@ -18,8 +18,8 @@ export class BlobCollector {
    */
   #assignedDigests: ReadonlySet<string> | undefined;
   /**
-   * The unassigned blobs whose grace period is running. `isNew` is true if the blob has never been assigned since it
-   * was written.
+   * The unassigned blobs that are still in their grace period. `isNew` is true if the blob was written but has not been
+   * assigned yet.
    */
   readonly #unassignedBlobs = new Map<string, { readonly since: MonotonicTime; readonly isNew: boolean }>();
 

@@ -44,9 +44,9 @@ interface Download {
 /** A source that sends nothing for this long is treated as unreachable. */
 const stallTimeoutMs = 30_000;
 /**
- * An interrupted transfer is resumed from the same node if at least `minBytes` had arrived. Interruptions are normal,
- * because a leader change closes all channels. If fewer bytes had arrived, the transfer starts over from the next node,
- * which is faster than waiting.
+ * If a transfer is interrupted after at least `minBytes`, it is resumed from the same node. A shorter transfer starts
+ * over from the next node, which is faster than waiting to resume. Interruptions are normal, because a leader change
+ * closes all channels.
  */
 export const resumeSettings = { minBytes: 8 * 1024 * 1024, attempts: 6, delayMs: { first: 250, max: 8_000 } } as const;
 

@@ -58,8 +58,8 @@ export class LoopbackRegistry {
     } finally {
       this.#grants.delete(hash("sha256", token));
       for (const response of responses) response.destroy();
-      // After a failure, close the server so that the next pull uses a different port. The failure may have been caused
-      // by a published port with the same number, which would intercept the connections.
+      // After a failed pull, close the server so that the next pull uses a different port. A published port with the
+      // same number may have intercepted the connections and caused the failure.
       if (hasFailed && this.#grants.size === 0) await this.close();
     }
   }

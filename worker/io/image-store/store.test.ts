@@ -98,7 +98,7 @@ describe("uploads", () => {
     expect([digest, isIntact(node, content)]).toEqual([digestOf(content), isKept]);
   });
 
-  test("keeps no copy of a relayed upload that is interrupted", async () => {
+  test("does not keep a copy of a relayed upload when the upload is interrupted", async () => {
     for await (const _ of node.store.keepCopy(Readable.from([base, top]))) break;
     await node.restart();
     expect(await node.store.blobs.list()).toEqual([]);
@@ -133,7 +133,7 @@ describe("pulls", () => {
     expect([...node.engine.images]).toEqual([v1, v2].map(({ digest }) => getEngineImageName("app", digest)));
   });
 
-  test("downloads a blob only once when several pulls and the replication to this node need it", async () => {
+  test("downloads a blob only once when several pulls and replication need it at the same time", async () => {
     await first.hold(v2);
     node.assign(v1.item([first], isTarget), v2.item([first]));
     await Promise.all([node.pull(v1), node.pull(v1), node.pull(v1, "other"), node.pull(v2)]);
@@ -153,7 +153,7 @@ describe("pulls", () => {
     ["truncated", () => truncateSync(first.pathOf(base), 300_000)],
     ["missing", () => rmSync(first.pathOf(base))],
   ])(
-    "downloads from the second node when a layer is %s on the first node, and the first node repairs its copy",
+    "downloads a layer from the second node when it is %s on the first node, which then repairs its own copy",
     async (_, damage) => {
       damage();
       await node.pull(v1);
@@ -204,7 +204,7 @@ describe("pulls", () => {
     await node.pull(v1);
   });
 
-  test("waits with a warning while the nodes that store the image are unreachable, and downloads it once another node has it", async () => {
+  test("shows a warning while the nodes that store the image are unreachable, and downloads the image once another node has it", async () => {
     first.isReachable = false;
     node.assign(v1.item([first]));
     const pull = node.pull(v1);
@@ -221,7 +221,7 @@ describe("pulls", () => {
     expect([countRequests(base), node.listPartialFiles()]).toEqual([0, []]);
   });
 
-  test("rejects a task that refers to a stored image by ID or local name without having access to that image", async () => {
+  test("rejects a task that has no access to a stored image but refers to the image by ID or local name", async () => {
     await node.pull(v1);
     const name = getEngineImageName("app", v1.digest);
     for (const Image of [name, `127.0.0.1:5000/${name}`, (await node.engine.imageId(name)) ?? ""])
@@ -243,7 +243,7 @@ describe("pulls", () => {
 });
 
 describe("copies", () => {
-  test("reports an assigned image as complete in the pending long poll once all its blobs are stored", async () => {
+  test("responds to a pending long poll when an image is assigned, and reports the image as complete once all its blobs are stored", async () => {
     const { version, images } = await node.report();
     expect(images).toEqual([]);
     await first.hold(v1);

@@ -60,7 +60,7 @@ export class NodeImageStore {
     [putBlobChannel]: async ({ body, isFromManager }, stream, signal) => {
       if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only managers may upload blobs" });
       await this.#track(serveUpload(this.blobs, body, stream, signal));
-      // Check the assigned images again, because the uploaded blob may be one that an image was missing.
+      // Check the assigned images again, because the uploaded blob may complete one of them.
       this.#runInBackground(this.#replicator.check());
     },
   };
@@ -115,8 +115,8 @@ export class NodeImageStore {
     const images = items.filter((item) => item.kind === "image");
     const blobs = [...images.flatMap((image) => image.blobs), ...items.filter((item) => item.kind === "blob")];
     const self = assignments.get("self");
-    // Do not delete blobs if the leader runs an older version. An older leader does not assign any images, but the
-    // cluster still needs the stored images.
+    // Do not delete blobs if the leader runs an older version without the image store. That leader assigns no images,
+    // although the cluster still needs the stored images.
     const canDeleteBlobs = self?.kind === "self" && self.hasImageStore === true;
     this.#collector.setAssigned(canDeleteBlobs ? new Set(blobs.map(({ digest }) => digest)) : undefined);
     this.#images = new Map(images.map((image) => [image.digest, image]));
@@ -160,9 +160,9 @@ export class NodeImageStore {
   }
 
   /**
-   * Yields the chunks of `source`, and also stores them as a temporary blob. When a manager relays an uploaded layer,
-   * it can then use the layer for its own tasks without downloading it again. A failure to store the blob does not
-   * affect the reader.
+   * Yields the chunks of `source`, and also stores them as a temporary blob. A manager that relays an uploaded layer
+   * can then use this copy for its own tasks, instead of downloading the layer again. A failure to store the blob does
+   * not affect the reader.
    */
   async *keepCopy(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { log, signal } = this.#options;

@@ -47,8 +47,8 @@ export async function serveUpload(store: BlobStore, body: unknown, stream: Duple
 }
 
 /**
- * Detects a layer's compression and computes its diff ID. The diff ID that an image declares is not trusted: with a
- * forged ID, an engine would use any local layer that has that ID.
+ * Detects a layer's compression and computes its diff ID. The diff ID in the image's config cannot be trusted. If it
+ * were forged, an engine would substitute whichever local layer has that ID.
  */
 async function inspectLayer(
   store: BlobStore,

@@ -92,8 +92,8 @@ export class ImageCache {
     if (!isDigest(digest)) return "absent";
     const pull = { task, digest, signal, onStatus };
     const name = getEngineImageName(image, digest);
-    // Check that the engine has the image, and also that the leader has given this task access to it. The second check
-    // is needed because all stacks share the engine's images.
+    // Check that the engine has the image, and that the leader has given this task access to it. The access check is
+    // needed because all stacks share the engine's images.
     const isPresent = async (): Promise<boolean> =>
       this.#hasAccess(pull) && (await this.#engine.imageId(name)) !== undefined;
     try {

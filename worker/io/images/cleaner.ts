@@ -10,7 +10,7 @@ import { getDiskSpace } from "../usage/disk-space.ts";
 export interface ImageCleanerOptions {
   readonly engine: Pick<Engine, "info" | "imageId" | "imageNames" | "untagImage" | "removeImage">;
   /**
-   * Maps the ID of each image that was pulled for a task to the time when the image was last needed. When the cleaner
+   * For each image that was pulled for a task, the time when it was last needed, keyed by image ID. When the cleaner
    * removes an image, it also deletes the entry from this map.
    */
   readonly pulled: Map<string, Instant>;
@@ -66,7 +66,8 @@ export class ImageCleaner {
       const isNeededAgain = pulled.get(image) !== neededAt;
       if (keptImages.has(image) || isNeededAgain) continue;
       try {
-        // An image that was pushed under several names has several tags, which would prevent its removal.
+        // If the image was pushed under several names, remove its tags first. The engine refuses to remove an image
+        // that has several tags.
         const names = await engine.imageNames(image);
         if (names.length > 1 && names.every(isEngineImageName)) for (const name of names) await engine.untagImage(name);
         await engine.removeImage(image);

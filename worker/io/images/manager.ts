@@ -39,7 +39,7 @@ interface PullContext {
 const responseTimeoutMs = {
   newVersion: 60_000,
   /**
-   * The timeout that applies after a failed pull, and to locally built images. The timeout is short, so that an
+   * This timeout applies after a failed pull, and to images that were built locally. It is short, so that an
    * unreachable registry does not delay every task start.
    */
   short: 3_000,
@@ -54,7 +54,7 @@ const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
  * registry.
  */
 const maxRecordedTagChecks = 1_000;
-/** The retry delay if the nodes that store a cached image are unreachable but have not been marked as down yet. */
+/** The delay before retrying a cached image whose nodes are unreachable but not yet marked as down. */
 const cacheRetryMs = 5_000;
 
 /**
@@ -70,7 +70,7 @@ export class ImageManager {
   readonly #cache: ImageCache | undefined;
   readonly #inspections = new Map<string, Promise<string | undefined>>();
   /**
-   * Maps the ID of each image that was pulled for a task to the time when the image was last needed. Images that users
+   * For each image that was pulled for a task, the time when it was last needed, keyed by image ID. Images that users
    * pulled are not included.
    */
   readonly pulled = new Map<string, Instant>();
@@ -193,8 +193,8 @@ export class ImageManager {
   async #refresh({ task, signal, onStatus }: PullContext, id: string): Promise<void> {
     const image = task.spec.ContainerSpec.Image;
     const digest = await this.#engine.registryDigest(image);
-    // It is normal for a pull to fail if the image was built or loaded on the node. The name of such an image usually
-    // includes no registry, so the engine tries to pull it from Docker Hub.
+    // A failed pull is expected for an image that was built or loaded on the node. Its name usually includes no
+    // registry, so the engine tries to pull it from Docker Hub.
     const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
     const useShortTimeout = isLocalBuild || this.#getLastTagCheckOutcome(task) === "failed";
     try {
@@ -237,7 +237,8 @@ export class ImageManager {
 }
 
 /**
- * Returns the digest of the task's image if the image was pushed to the cluster's image store instead of a registry.
+ * Returns the digest of the task's image, but only if a user pushed the image to the cluster's image store instead of a
+ * registry.
  */
 function getPushedImageDigest({ storedImage, isImageCached }: TaskItem): string | undefined {
   return isImageCached === true ? undefined : storedImage;
@@ -257,8 +258,8 @@ function describeMissingImage(task: TaskItem, error: unknown): string {
 }
 
 /**
- * Returns the warning for a task that uses the node's existing image after a failed pull. The warning states this
- * outcome before the cause, because the docker CLI truncates long task errors.
+ * Returns the warning for a task that uses the node's existing image after a failed pull. The cause of the failure
+ * comes last in the warning, because the docker CLI truncates long task errors.
  */
 function describeFallback(task: TaskItem, cached: string, error: unknown): string {
   return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${formatCredentialsHint(task, error)}`;

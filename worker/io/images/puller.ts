@@ -31,16 +31,16 @@ export class ImagePuller {
   }
 
   /**
-   * Pulls the task's image, or joins a pull that is already in progress. Resolves once the node has the tag's current
-   * image for this version of the service.
+   * Pulls the task's image, or joins a pull that is already in progress. Resolves once the node has the image that the
+   * tag points to for this version of the service.
    */
   async pull(task: TaskItem, localId: string | undefined, options: PullOptions): Promise<void> {
     const image = task.spec.ContainerSpec.Image;
     const key = `${image} ${task.registryAuth ?? ""}`;
     const found = this.#runningPulls.get(key);
     const running = found === undefined || found.pull.isOver ? this.#start(key, task, localId, options) : found;
-    // The pull in progress may have resolved the tag for a different spec, and the tag may have moved to a newer image
-    // since then. In that case, pull again after the current pull finishes.
+    // The pull in progress may have looked up the tag for a different task spec, and the tag may point to a newer image
+    // by now. In that case, pull again after the current pull finishes.
     const isOutdated = running.pull.hasResponse && !image.includes("@") && !isSame(running.spec, task.spec);
     await running.pull.join(options);
     if (isOutdated) await this.pull(task, await this.#engine.imageId(image), options);

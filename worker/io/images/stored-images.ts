@@ -114,8 +114,8 @@ export class StoredImagePuller {
 
 /**
  * Throws an EngineError of kind "refused" if the reference resolves to an image that came from the cluster's image
- * store. Call this for every task that has no access to a stored image. The check is needed because all stacks share
- * the engine's images.
+ * store. Call this for every task that has not been given access to a stored image. Otherwise the task could use
+ * another stack's image, because all stacks share the engine's images.
  */
 export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, image: string): Promise<void> {
   const looksLikeImageId = /^(sha256:)?[0-9a-f]+$/.test(image);

@@ -4,7 +4,8 @@ import type { LogLine } from "../../engine/engine.ts";
 /**
  * Splits the engine's log lines into parts that fit into gRPC messages to the leader. A part never ends in the middle
  * of a UTF-8 character, because clients decode each part separately. The engine itself splits long lines at 16 KiB,
- * sometimes inside a character. This function rejoins such characters, and leaves all other bytes unchanged.
+ * sometimes inside a character. This function rejoins the characters that the engine has split, and leaves all other
+ * bytes unchanged.
  */
 export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
   /** For each stream, the first bytes of a character whose remaining bytes are in the next line. */
@@ -29,8 +30,8 @@ export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenera
 /** Trims an incomplete UTF-8 character from the end. */
 function withWholeCharacters(bytes: Uint8Array): Uint8Array {
   for (let count = 1; count <= 3; count += 1) {
-    // In UTF-8, the number of leading 1 bits in a multi-byte character's first byte equals the character's length in
-    // bytes. A continuation byte has exactly one leading 1 bit.
+    // In UTF-8, the first byte of an n-byte character starts with n bits that are set to 1, unless the character is
+    // ASCII. A continuation byte starts with exactly one such bit.
     const leadingOneBits = Math.clz32(~((bytes.at(-count) ?? 0) << 24));
     if (leadingOneBits !== 1) return leadingOneBits > count ? bytes.subarray(0, -count) : bytes;
   }

@@ -60,7 +60,7 @@ export class ConnectedContainerWatcher {
   }
 }
 
-/** Returns true if the task represents the given standalone container and the task is not being removed. */
+/** Returns true if the task represents the given standalone container, unless the task is being removed. */
 export function isTaskForContainer({ id, spec, desiredState }: TaskItem, container: StandaloneContainer): boolean {
   if (spec.Runtime !== "attachment" || desiredState !== "running") return false;
   return id === container.taskId || getConnectedContainerId(spec) === container.id;

@@ -16,8 +16,8 @@ export interface DataPlaneSyncOptions {
   readonly log: Log;
   readonly signal: AbortSignal;
   /**
-   * Called after each attempt to apply assignments to the data plane, even a failed attempt. The attempt affects only
-   * tasks whose assignments changed after `version`.
+   * Called after each attempt to apply assignments to the data plane, even if the attempt failed. Only tasks that have
+   * changed since assignment version `version` are affected by the attempt.
    */
   readonly onChange: (version: number) => void;
 }

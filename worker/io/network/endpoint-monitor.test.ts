@@ -138,7 +138,7 @@ test("fails the task when reconnecting keeps failing", async () => {
   expect(await check(3)).toMatch(/disconnected from network blue, and reconnecting it failed: address in use$/);
 });
 
-test("fails the task when its container is disconnected although the engine reports it as connected", async () => {
+test("fails the task when the engine refuses to reconnect its container because the endpoint already exists", async () => {
   const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   engine.connectError = new EngineError("refused", "endpoint with name web.1.t1 already exists in network blue");

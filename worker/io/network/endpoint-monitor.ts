@@ -158,7 +158,7 @@ export class EndpointMonitor {
       this.#recordFailure(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
       return;
     }
-    // Count the reconnect as failed until the next check confirms that the endpoints work. The engine may report
+    // Treat the reconnect as a failure until the next check confirms that the endpoints work. The engine may report
     // success even though an endpoint is stale.
     this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
   }

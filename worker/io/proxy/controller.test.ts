@@ -159,7 +159,7 @@ test("assigns a hostname to the older service when two services claim it", async
   ]);
 });
 
-test("reports a task as busy while it can receive requests from the proxy or is still handling a request", async () => {
+test("reports a task as busy while the proxy can send it requests or a request is still in progress", async () => {
   const { controller, fake, update } = createController();
   const query = () => controller.topics[proxyDrainTopic]?.({ tasks: [{ id: "10.0.1.2", address: "10.0.1.2" }] });
   await update(createRoutes(["10.0.1.2"]));

@@ -45,8 +45,8 @@ export interface ProxyControllerOptions {
 /** How often the proxy's health is checked while it has routes, and how often a failed update is retried. */
 const checkIntervalMs = 2_000;
 /**
- * These limits apply to the rejections in the node description. They keep the description well below the maximum size
- * that the leader accepts.
+ * Limits on the proxy rejections that are listed in the node description. The limits keep the description well below
+ * the maximum size that the leader accepts.
  */
 const rejectionsMax = 32;
 const reasonLengthMax = 300;
@@ -83,8 +83,8 @@ export class ProxyController {
   }
 
   /**
-   * Adds the proxy's health to the node description. Also removes the proxy's own ports from the description's list of
-   * host ports that are in use.
+   * Adds the proxy's health to the node description. Also removes the proxy's own ports from the list of used host
+   * ports in the description.
    */
   describe(description: NodeDescription): NodeDescription {
     const proxyOwnedPorts: readonly number[] =
@@ -210,8 +210,9 @@ export class ProxyController {
   }
 
   /**
-   * Returns the tasks that still have requests in progress, and the tasks that can still receive new requests from the
-   * proxy. A task can still receive requests if the drain request arrives before the assignments that remove the task.
+   * Returns the tasks that still have requests in progress, or that can still receive new requests from the proxy. The
+   * second case occurs if the leader's drain request arrives before the assignments that remove the task from the
+   * proxy.
    */
   async #listBusyTasks({ tasks }: ProxyDrainRequest): Promise<readonly TaskId[]> {
     await withTimeout(drainTimeoutMs, this.#options.signal, (signal) => abortable(this.#job.request(), signal));

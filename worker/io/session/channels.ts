@@ -30,8 +30,8 @@ export interface ChannelOpener {
 
 export interface ChannelsOptions {
   /**
-   * Opens a TLS connection to a manager. Undefined if this node is a manager that is locked by autolock, because a
-   * locked manager's certificate is not allowed to open channels.
+   * Opens a TLS connection to a manager. Undefined while this node is a locked manager (see autolock), because the
+   * certificate of a locked manager does not permit opening channels.
    */
   readonly connect: ((address: string) => Socket) | undefined;
   /** Returns the current session, if there is one. The returned signal aborts when the session ends. */

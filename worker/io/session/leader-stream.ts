@@ -110,8 +110,8 @@ export class LeaderStream {
   }
 
   /**
-   * If this leader fails, workers spread their reconnection attempts randomly over this many milliseconds. Read this
-   * value after the stream has ended. The value is 0 if this worker closed the session.
+   * The time window, in milliseconds, over which workers randomly spread their reconnection attempts if this leader
+   * fails. Read this value after the stream has ended. The value is 0 if this worker closed the session.
    */
   get spreadMs(): number {
     return this.#spreadMs;
@@ -274,8 +274,8 @@ const channelOptions: grpc.ChannelOptions = {
   "grpc.max_receive_message_length": limits.grpcMessageBytesMax,
   "grpc.max_send_message_length": limits.grpcMessageBytesMax,
   "grpc.enable_retries": 0,
-  // Keeps the retry buffer small. Even with retries disabled, grpc-js accepts up to 1 MB of writes before sending them,
-  // and heartbeats would queue behind that data.
+  // Keep the retry buffer small, so that heartbeats do not queue behind other data. Even with retries disabled, grpc-js
+  // otherwise buffers up to 1 MB of writes before sending them.
   "grpc.per_rpc_retry_buffer_size": fragmentBytes / 2,
   // An HTTP proxy in the environment is meant for internet traffic, and cannot reach the managers.
   "grpc.enable_http_proxy": 0,

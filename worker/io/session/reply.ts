@@ -12,8 +12,8 @@ import type { DataPlane } from "../../data-plane.ts";
 export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>>>;
 
 /**
- * The maximum reply size. A larger message would close the session, and the leader would then repeat the request in the
- * next session.
+ * The maximum reply size. A larger reply would cause the session to be closed. The leader would then repeat the request
+ * in the next session.
  */
 const maxReplyBytes = limits.workerMessageBytesMax - 1_024;
 

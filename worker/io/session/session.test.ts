@@ -150,7 +150,7 @@ test("closes the session when the leader stops responding", async () => {
   await until("another session", () => harness.leader.sessions > 1);
 });
 
-test("runs periodic work at the same time as heartbeats", async () => {
+test("runs due periodic work on each heartbeat", async () => {
   vi.mocked(finishDueWaits).mockClear();
   harness.leader.heartbeatMs = 50;
   await harness.start();
@@ -159,7 +159,7 @@ test("runs periodic work at the same time as heartbeats", async () => {
 });
 
 test.each([1, 2])(
-  "reports a task as running while other tasks' containers hang on start (%i hanging)",
+  "reports a task as running even if the containers of other tasks hang while starting (%i hanging)",
   async (others) => {
     const { promise: held, resolve: release } = Promise.withResolvers<void>();
     const start = engine.start.bind(engine);
@@ -397,7 +397,7 @@ test("fails to leave the swarm when the engine is unavailable", async () => {
   await expect(worker.leave()).rejects.toThrow("failed to remove containers: the engine is unavailable");
 });
 
-test("does not receive shared assignments that it already has, even after a restart", async () => {
+test("does not download shared assignments again if it already has them, even after a restart", async () => {
   const peer = (id: string) => ({ kind: "peer", nodeId: asId<"node">(id), slice: 1, dataPathAddress: "" }) as const;
   harness.leader.assign(peer("a"), sampleTask("t1"));
   const before = await harness.start();

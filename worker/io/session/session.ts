@@ -87,8 +87,8 @@ export class Session {
   #commitSignal = Promise.withResolvers<void>();
   readonly #attempts = new Map<string, SessionAttempt>();
   /**
-   * Open connections to followers that have rejected a session. These connections can be reused without another
-   * handshake.
+   * Open connections to followers. These connections are kept after a follower rejects a session, so that the next
+   * attempt needs no new handshake.
    */
   readonly #idleClients = new Map<string, grpc.Client>();
   #currentAttempt: SessionAttempt | undefined;
@@ -145,9 +145,9 @@ export class Session {
    */
   switchLeader(leader: string): void {
     if (this.#currentAttempt?.address === leader) return;
-    // Also add the address to the list of managers, so that a failed attempt is retried. An address that is only a
-    // leader hint is tried just once. After `swarm reconnect`, no other manager could redirect the worker to this
-    // address again.
+    // Also add the address to the list of managers, so that it is dialed again if the first attempt fails. A hint alone
+    // would be tried only once. That is not enough after `swarm reconnect`, because no other manager could then
+    // redirect the worker to this address.
     this.#search.setManagers([...new Set([...this.#search.known, leader])]);
     this.#search.hint(leader);
     this.#currentAttempt?.stream.close(`${leader} is the leader`);
@@ -430,8 +430,9 @@ export class Session {
 }
 
 /**
- * Returns true if the managers are waiting for this report. They wait for a task to run, to terminate, or to become
- * ready to replace another task. They also wait for a container to start, so that they can publish its DNS records.
+ * Returns true if the managers are waiting for this report. That is the case when a task is running, has terminated, or
+ * is ready to replace another task. It is also the case when a container has started, because the managers then publish
+ * its DNS records.
  */
 function isReportAwaitedByManagers({ state, isStarted }: TaskReport): boolean {
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;

@@ -15,7 +15,10 @@ interface StoredEntry {
  * ignored.
  */
 const commitLine = '"commit"';
-/** The file is rewritten when its obsolete lines take up more space than its current entries plus this margin. */
+/**
+ * The file is rewritten when the size of its obsolete lines exceeds the size of its current entries by more than this
+ * margin.
+ */
 const rewriteMarginBytes = 1024 * 1024;
 
 /**
@@ -55,8 +58,8 @@ export class Journal {
         changes.push([line[0], line.length > 1 ? { value: line[1], bytes: end - start } : undefined]);
         continue;
       }
-      // A power loss can corrupt only the last batch of changes. If an earlier batch is corrupt, discard everything,
-      // because the remaining entries could be arbitrarily old.
+      // A power loss can corrupt only the last batch of changes. If an earlier batch is corrupt, discard the whole
+      // file, because the entries before that batch could be arbitrarily old.
       const commit = content.indexOf(`\n${commitLine}\n`, start);
       if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#reset();
       break;
@@ -100,8 +103,8 @@ export class Journal {
   async #rewrite(entries: Entries): Promise<void> {
     const { lines, changes } = diffEntries(new Map(), entries);
     const content = formatCommittedBatch(lines);
-    // Clear the cached state of the file first, because after a failure the path may refer to either the old or the new
-    // file.
+    // Clear the cached file state before the rewrite. If the rewrite fails, the path may refer to either the old or the
+    // new file.
     this.#reset();
     await replaceFile(this.#path, content);
     this.#apply(changes);

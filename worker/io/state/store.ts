@@ -36,7 +36,7 @@ interface StateFile {
   readonly proxyItems?: readonly AssignmentItem[];
   readonly images?: SavedState["images"];
   /**
-   * Set if the state is stored in the journal instead of this file. Older Skein versions ignore this field, and drop it
+   * Set if the state is stored in the journal instead of this file. Older Skein versions ignore this field, and omit it
    * when they write the file.
    */
   readonly hasJournal?: true;
@@ -52,8 +52,8 @@ const fileBytesMax = 256 * 1024 * 1024;
  * Persists the worker's state. Secrets and the proxy's keys are never written to disk.
  *
  * While the worker runs, the state is in worker.journal, and each save appends only the changes. worker.json then
- * contains only the managers' addresses. If an older Skein version starts after a crash, it therefore waits for the
- * leader instead of acting on stale assignments.
+ * contains only the managers' addresses. If an older Skein version starts after a crash, it finds no assignments in
+ * worker.json. It therefore waits for the leader instead of acting on stale assignments.
  *
  * When the worker stops, the state is moved back into worker.json, which every version can read.
  */
@@ -66,8 +66,8 @@ export class StateStore {
   readonly #writer = new CoalescedJob(() => this.#write());
   #collect: () => SavedState = () => emptyState;
   /**
-   * The content that this process last wrote to worker.json. This content only refers to the journal. Undefined until
-   * the first such write.
+   * The content that this process last wrote to worker.json as a pointer to the journal. Undefined until this process
+   * has written the pointer.
    */
   #reference: string | undefined;
   #isClosing = false;

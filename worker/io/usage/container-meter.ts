@@ -77,9 +77,9 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
 }
 
 /**
- * Returns a function that sums the disk I/O of the given processes and their exited children. The totals never
- * decrease. That holds even when a `docker exec` process exits, although no parent process in the container inherits
- * its counters.
+ * Returns a function that sums the disk I/O of the given processes and their exited children. The function ensures that
+ * the totals never decrease. They could otherwise drop when a `docker exec` process exits, because that process has no
+ * parent in the container to inherit its counters.
  */
 function createProcessIoCounter(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
   const totals = { read: 0, written: 0 };
@@ -116,8 +116,8 @@ function listChildCgroups(group: string): readonly string[] {
 }
 
 /**
- * Returns the container's cgroup path for each controller. For cgroup v2, the key is the empty string. A process such
- * as systemd may move into a child cgroup, so each path is truncated to the container's own cgroup.
+ * Returns the container's cgroup path for each controller. For cgroup v2, the key is the empty string. Each path is
+ * truncated to the container's own cgroup, because a process such as systemd may have moved itself into a child cgroup.
  */
 function parseCgroups(text: string, id: string): ReadonlyMap<string, string> {
   const groups = new Map<string, string>();

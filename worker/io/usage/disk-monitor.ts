@@ -17,7 +17,7 @@ export interface DiskMonitorOptions {
 
 const periodMs = 3_000;
 /**
- * The engine's directory is looked up only once in this many disk checks. The directory rarely changes, and querying
+ * The engine is asked for its directory only once per this many disk checks. The directory rarely changes, and querying
  * the engine costs far more than a statfs call.
  */
 const checksPerEngineRequest = 20;

@@ -32,8 +32,9 @@ export interface RecorderOptions {
  */
 const saveIntervalMinutes = 30;
 /**
- * If the time since the previous usage request is within these bounds, the average over that time is reported as the
- * current usage. If more time has passed, usage is measured over the next second instead.
+ * The minimum and maximum time over which the current usage is averaged. If the time since the previous usage request
+ * is within these bounds, the average covers that time. If the previous request is older, usage is measured over the
+ * next second instead.
  */
 const averagingWindowMs = { least: 1_000, most: 20_000 } as const;
 

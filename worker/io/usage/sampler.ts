@@ -75,8 +75,8 @@ export function computeIntervalUsage(before: Snapshot, after: Snapshot): Interva
     const previousReading = before.tasks.get(task.task);
     if (previousReading?.pid === task.pid)
       return { ...task, usage: computeUsage(previousReading.counters, task, seconds) };
-    // A newly detected container may have started before the previous snapshot, because the worker detects containers
-    // with a short delay.
+    // Use the container's age, because the worker detects containers with a short delay. A newly detected container may
+    // therefore have started before the previous snapshot.
     const age = after.uptime - task.meter.startedAt;
     return age <= 2 * seconds ? { ...task, usage: computeUsage(zeroCounters, task, Math.max(age, 1)) } : [];
   });

@@ -53,8 +53,8 @@ exit 125`;
 /**
  * Returns a command line that runs `command` in the volume's directory, in private mount and PID namespaces. Symbolic
  * links and device files are disabled in that directory, so a running container cannot redirect the command to the
- * host's files. File systems that are mounted below the directory are hidden. All of the command's processes are killed
- * when the returned command or skeind exits. Requires root.
+ * host's files. File systems that are mounted below the directory are hidden. When the returned command exits, or when
+ * skeind exits, all processes that the command started are killed. Requires root.
  */
 export function confineToVolume(
   directory: VolumeDirectory,

@@ -123,7 +123,7 @@ test("does not remove a volume while its directory is still a mount point", asyn
   expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
 });
 
-test("rejects a task that was scheduled when the engine had a different data directory", async () => {
+test("rejects a task if the engine's data directory has changed since the task was scheduled", async () => {
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId: "the store of the original host" }));
   await harness.untilState("t1", "rejected");
   expect(await engine.volume("data")).toBeUndefined();

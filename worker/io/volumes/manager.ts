@@ -33,9 +33,10 @@ export class VolumeManager {
   }
 
   /**
-   * Call this before creating the task's container. If a volume's options differ from the requested options and the
-   * volume holds no data, this method removes it, so that the engine recreates it. Throws PRECONDITION if such a volume
-   * must be kept. Throws VolumeInUseError if the volume can be removed only after the previous task has stopped.
+   * Call this before creating the task's container. If a volume's options differ from the requested options, this
+   * method removes the volume, so that the engine recreates it. Only volumes that hold no data are removed. Throws
+   * PRECONDITION if a volume has different options but must be kept. Throws VolumeInUseError if the volume can be
+   * removed only after the previous task has stopped.
    */
   async reconcile({ plan, task, hostname, assignments }: VolumeCheckRequest): Promise<void> {
     if (task.volumeStoreId !== undefined) await this.#checkPinnedTaskVolumes({ plan, task, hostname });
@@ -69,8 +70,8 @@ export class VolumeManager {
   }
 
   /**
-   * Checks the volumes of a task that is pinned to this node because the node stores its data. Throws PRECONDITION if
-   * the task would start without that data, or could corrupt the data.
+   * Checks the volumes of a pinned task, which runs on this node because its data is stored here. Throws PRECONDITION
+   * if the task would start without that data, or could corrupt the data.
    */
   async #checkPinnedTaskVolumes({ plan, task, hostname }: Omit<VolumeCheckRequest, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
@@ -123,8 +124,8 @@ function isFinished({ state, labels }: VolumeUser, assignments: Assignments): bo
 }
 
 /**
- * Returns true if the container belongs to the task that is being replaced. That task has the same service as the new
- * task, and the same slot or node.
+ * Returns true if the container belongs to the task that the new task replaces. The two tasks have the same service,
+ * and the same slot or node.
  */
 function belongsToReplacedTask({ labels }: VolumeUser, plan: ContainerPlan): boolean {
   const isSameService = labels[label.serviceId] === plan.labels[label.serviceId];

@@ -50,7 +50,7 @@ export class VolumeReporter {
   async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
     this.#watchLoop ??= this.#watch();
     const poll = ++this.#pollCount;
-    // Wake up any long poll from an earlier session. This request replaces the earlier poll, so that poll fails.
+    // Wake up any long poll from an earlier session. That poll then fails, because this request replaces it.
     this.#notify();
     while (this.#inventory === undefined || known === this.#version) {
       await this.#changed.promise;

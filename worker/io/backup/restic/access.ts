@@ -90,7 +90,7 @@ function buildSftpSettings(
     },
     env: {},
     // Ignore the exit code of ssh. Some servers close the session without an exit status, and restic 0.14 then fails to
-    // create a repository. Ignoring the code hides no errors, because the server acknowledges every SFTP request.
+    // create a repository. No errors are lost this way, because the server reports the result of every SFTP request.
     flags: [`--option=sftp.command=sh -c 'IFS=; ssh -F $0 target -s sftp; exit 0' '${configFile}'`],
   };
 }

@@ -15,8 +15,8 @@ const staleLockAgeMs = 30 * 60_000;
 
 /**
  * Removes the repository's locks if all of them are stale. Otherwise, returns a description of a lock that is still
- * valid. A recent lock from another host is always treated as valid, because that host may still be running even if the
- * cluster cannot reach it.
+ * valid. A recent lock from another host is always treated as valid. That host may still be running, even if it is
+ * unreachable from the cluster.
  */
 export async function removeStaleLocks(restic: Restic, now: Instant, signal: AbortSignal): Promise<string | undefined> {
   const ids = (await restic.run({ args: ["list", "locks", "--no-lock"], signal })).match(/^[0-9a-f]{64}$/gm) ?? [];

@@ -11,8 +11,8 @@ export interface ProcessRequest {
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
   /**
-   * Supplies the standard input. The process receives EOF only if `produce` resolves. `fifo` is the path for a named
-   * pipe. That path must not exist yet, and must be in a private directory.
+   * Supplies the command's standard input. The command receives EOF only if `produce` resolves. `fifo` is the path at
+   * which to create a named pipe. That path must not exist yet, and must be in a private directory.
    */
   readonly input?: { readonly fifo: string; produce(write: Write, signal: AbortSignal): Promise<void> };
   /**
@@ -32,9 +32,9 @@ export interface ProcessRequest {
  */
 const stopWithParentScript = "{ read -r _ <&3; kill -INT $$; sleep 5; kill -KILL 0; } >/dev/null 2>&1 &";
 /**
- * A shell snippet that keeps restic's input open until skeind confirms on file descriptor 4 that the data is complete.
- * restic creates a snapshot as soon as its input ends, so without this snippet it would store an interrupted dump. The
- * snippet is needed because restic 0.14 cannot run the dump command itself.
+ * A shell snippet that keeps restic's input open until skeind confirms, through file descriptor 4, that the data is
+ * complete. Otherwise restic would store an interrupted dump, because it creates a snapshot as soon as its input ends.
+ * restic 0.14 cannot detect the interruption, because it cannot run the dump command itself.
  */
 const holdInputOpenScript = [
   'fifo=$1; shift; mkfifo "$fifo" || exit; exec 5<&0',

@@ -39,9 +39,9 @@ const errorLinesMax = 8;
 
 /**
  * Runs restic in its own mount namespace, where the volume is mounted with `nosymfollow`. restic does not normally
- * follow symbolic links. However, it opens files by path, so a running container could replace a directory with a link
- * between two system calls. Unlike `confineToVolume`, this script uses no PID namespace, because repository locks
- * identify their owner by its PID.
+ * follow symbolic links. However, it opens files by path, so a running container could trick it by replacing a
+ * directory with a link between two system calls. Unlike `confineToVolume`, this script creates no PID namespace,
+ * because restic records its PID in repository locks to identify their owner.
  */
 const volumeConfinementScript = `set -e
 mount --no-mtab --bind "$1" "$1"
@@ -131,8 +131,8 @@ export class Restic {
       },
       signal,
     }).catch((error: unknown) => {
-      // Add restic's warnings to a timeout error. restic retries connection errors for minutes, so only those warnings
-      // show the cause.
+      // If restic timed out, add its warnings to the error. restic retries failed connections for minutes, so the
+      // warnings are the only place where the cause appears.
       if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
       throw new Error(`restic ${args[0]} timed out: ${details() || "the target did not respond"}`);
     });

@@ -104,8 +104,8 @@ export class VolumeMoveHandler {
   }
 
   /**
-   * Runs operations with the same key one at a time. The rsync process of a canceled operation may still be running,
-   * and must exit before the next operation touches the files.
+   * Serializes operations that have the same key. This is needed because a canceled operation's rsync process may still
+   * be running. That process must exit before the next operation touches the files.
    */
   #runExclusively<Result>(key: string, signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
     const result = (this.#queues.get(key) ?? Promise.resolve()).then(() => {

@@ -8,8 +8,8 @@ import { createPreconditionError } from "./process.ts";
 const sentinelModificationTime = 1.234_567;
 
 /**
- * Forces the next rsync pass to compare these files in a staging volume by content. The paths come from another node,
- * and the volume may contain symbolic links, so only canonical paths of regular files are accepted.
+ * Forces the next rsync pass to compare the content of the given files in a staging volume. Only canonical paths of
+ * regular files are accepted, because the paths come from another node and the volume may contain symbolic links.
  */
 export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIterable<string>): Promise<void> {
   const root = Buffer.from(directory).toString(pathEncoding);
@@ -25,8 +25,8 @@ export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIt
     }
     const stats = parent.isCanonical ? await lstat(encode(path)).catch(ignoreMissing) : undefined;
     if (stats?.isFile() !== true) continue;
-    // If the file has several hard links, delete it instead. The source may have replaced just one of the links, but
-    // updating the file in place would change all links.
+    // If the file has several hard links, delete it instead of changing its modification time. On the source node, only
+    // one of the links may have been replaced, but rsync's in-place update would change all of them.
     if (stats.nlink > 1) await unlink(encode(path));
     else await lutimes(encode(path), sentinelModificationTime, sentinelModificationTime);
   }

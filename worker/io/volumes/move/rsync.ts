@@ -8,8 +8,8 @@ import type { VolumeDirectory } from "../local-directory.ts";
 import { createExitError, createPreconditionError, type ExitResult, runInVolume, spawnInVolume } from "./process.ts";
 
 /*
- * Each node builds its own rsync arguments, and "." is the only path in them. A node never runs a command line that it
- * receives from the other node. The sending rsync passes a command line to its remote shell, but that command line is
+ * For security, a node never runs a command line that it receives from the other node. Each node builds its own rsync
+ * arguments, and "." is the only path in them. The command line that the sending rsync passes to its remote shell is
  * discarded.
  */
 

@@ -31,9 +31,9 @@ interface ChangedFiles {
 }
 
 /**
- * If a file changed less than this long before an rsync pass, it is not recorded as copied. It could change again
- * without getting a new change time, because file timestamps are coarse, and a write updates them before it stores the
- * data.
+ * A file is not recorded as copied if it changed within this time before an rsync pass. Such a recent file could change
+ * again and keep the same change time, for two reasons: file timestamps are coarse, and a write updates the timestamps
+ * before it stores the data.
  */
 const recentChangeWindowMs = 2_000;
 /**
@@ -128,8 +128,8 @@ export class MoveSource {
   }
 
   /**
-   * Returns the volume. Throws if a running container uses the volume. Containers of the service whose ID is given in
-   * `allowed` are exempt.
+   * Returns the volume. Throws if a running container uses the volume, unless the container belongs to the service with
+   * the ID `allowed`.
    */
   async #open(name: string, allowed: string | undefined): Promise<LocalVolume> {
     const volume = await requireLocalVolume(this.#engine, name);
@@ -143,9 +143,8 @@ export class MoveSource {
   }
 
   async #findChanges(name: string, { directory }: LocalVolume, isFinal: boolean, signal: AbortSignal) {
-    // A write through a memory mapping updates the file's change time only if the page is clean. The volume is
-    // therefore flushed, which makes all pages clean. Flushing has no effect on tmpfs, so files on tmpfs are never
-    // treated as unchanged.
+    // Flush the volume to make all its pages clean, because a write through a memory mapping updates the file's change
+    // time only if the page is clean. Flushing has no effect on tmpfs, so files on tmpfs are always treated as changed.
     const recentChangeCutoff = isInMemory(directory) ? 0 : realClock.now() - recentChangeWindowMs;
     if (!isFinal) await flushVolume(directory, signal);
     const sentVersions = this.#sentVersions.get(name);

@@ -111,8 +111,8 @@ export class MoveTarget {
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";
     if (found.labels[movedByLabel] !== moveId) return "unrelated";
-    // Keep the volume if it is in use or was modified. The move may in fact have completed: after the cluster state is
-    // restored from a backup, the leader may treat a completed move as failed.
+    // Keep the volume if it is in use or was modified, because the move may in fact have succeeded. The leader can
+    // mistake a completed move for a failed move after the cluster state is restored from a backup.
     const { directory, users } = await requireLocalVolume(this.#engine, name);
     const findModifiedCommand = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
     if (users.length > 0 || (await runInVolume(directory, findModifiedCommand, signal)) !== "") return "modified";
@@ -140,8 +140,8 @@ export class MoveTarget {
   }
 
   /**
-   * Returns the existing volume with this name, if there is one. That volume must be empty, or be an unmodified copy
-   * from an earlier move. Otherwise this method throws.
+   * Returns the existing volume with this name, or undefined if there is none. Throws unless the volume is empty or is
+   * an unmodified copy from an earlier move.
    */
   async #requireReplaceable(
     name: string,
