@@ -83,7 +83,9 @@ describe("stack deploy", () => {
   test("fails when Docker builds for the wrong architecture", async () => {
     const { deploy, docker } = await setUp({ web: { build: ".", platform: "linux/arm64" } });
     docker.write("arm64.json", JSON.stringify({ Id: "sha256:1", Architecture: "amd64" }));
-    expect((await deploy()).stderr).toContain("Docker built it for the wrong architecture (amd64); install Docker Buildx");
+    expect((await deploy()).stderr).toContain(
+      "Docker built it for the wrong architecture (amd64); install Docker Buildx",
+    );
   });
 
   test("shows the output of a failed build, and deploys nothing", async () => {

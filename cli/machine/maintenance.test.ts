@@ -79,13 +79,16 @@ describe("upgrade", () => {
     expect(listBuilds(fleet)).toBe("old old");
   });
 
-  test.each(["m1 w1", "m1 m2"])("requires --allow-quorum-loss when the cluster consists of the nodes %s", async (names) => {
-    const fleet = new FakeFleet(names);
-    await expect(upgrade(fleet)).rejects.toThrow(/Found 1 problem:.*\n.*--allow-quorum-loss/);
-    expect(fleet.events).toEqual([]);
-    await upgrade(fleet, { allowQuorumLoss: true });
-    expect(listBuilds(fleet)).toBe("new new");
-  });
+  test.each(["m1 w1", "m1 m2"])(
+    "requires --allow-quorum-loss when the cluster consists of the nodes %s",
+    async (names) => {
+      const fleet = new FakeFleet(names);
+      await expect(upgrade(fleet)).rejects.toThrow(/Found 1 problem:.*\n.*--allow-quorum-loss/);
+      expect(fleet.events).toEqual([]);
+      await upgrade(fleet, { allowQuorumLoss: true });
+      expect(listBuilds(fleet)).toBe("new new");
+    },
+  );
 
   test("skips a failed manager only if the other managers keep quorum", async () => {
     const [three, five] = [new FakeFleet("m1 m2 m3"), new FakeFleet("m1 m2 m3 m4 m5")];

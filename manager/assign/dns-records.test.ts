@@ -68,17 +68,20 @@ describe("a task whose start has not been reported to the leader yet", () => {
   test.each([
     [["CMD", "true"], 0],
     [["NONE"], 1],
-  ])("gives the task a DNS record only if no health check is configured (health check %j, expected addresses: %i)", (Test, count) => {
-    run("rm client", "work");
-    const TaskTemplate = {
-      ContainerSpec: { Image: "pg", Healthcheck: { Test } },
-      Networks: [{ Target: "app" }],
-      Placement: { Constraints: ["node.hostname==m1"] },
-    };
-    script.world.mustRun({ kind: "createService", spec: parseServiceSpec({ Name: "pg", TaskTemplate }) });
-    expect(resolve("tasks.pg")).toHaveLength(count);
-    expect(resolve("pg")).toHaveLength(1);
-  });
+  ])(
+    "gives the task a DNS record only if no health check is configured (health check %j, expected addresses: %i)",
+    (Test, count) => {
+      run("rm client", "work");
+      const TaskTemplate = {
+        ContainerSpec: { Image: "pg", Healthcheck: { Test } },
+        Networks: [{ Target: "app" }],
+        Placement: { Constraints: ["node.hostname==m1"] },
+      };
+      script.world.mustRun({ kind: "createService", spec: parseServiceSpec({ Name: "pg", TaskTemplate }) });
+      expect(resolve("tasks.pg")).toHaveLength(count);
+      expect(resolve("pg")).toHaveLength(1);
+    },
+  );
 });
 
 describe("container names", () => {

@@ -71,12 +71,15 @@ test.each([
     ],
     false,
   ],
-])("allows a rule update to be delayed only if it adds backends to services that already have backends (%s: from %j to %j)", (_, before, after, expected) => {
-  const addresses = ["10.0.1.10", "10.0.1.11"];
-  const services = (list: typeof before) =>
-    list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));
-  expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
-});
+])(
+  "allows a rule update to be delayed only if it adds backends to services that already have backends (%s: from %j to %j)",
+  (_, before, after, expected) => {
+    const addresses = ["10.0.1.10", "10.0.1.11"];
+    const services = (list: typeof before) =>
+      list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));
+    expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
+  },
+);
 
 function makePort(publishedPort: number, addresses: readonly string[]): PortItem {
   const backends = addresses.map((address) => ({ taskId: asId<"task">(address), address, port: 5_140 }));

@@ -57,15 +57,18 @@ test.each([
   [["bridge", "shop"], ["old"]],
   [["bridge"], []],
   [["shop"], []],
-])("excludes nodes whose version is too old for the networks of a task (networks %j, excluded nodes %j)", (networks, nodes) => {
-  const harness = withOlderNode("worker");
-  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.mustRun({ kind: "createNetwork", spec });
-  harness.mustRun({ kind: "createService", spec: serviceOn(networks) });
-  const needs = getNetworkRequirements(
-    assertPresent(harness.state.serviceByName("web"), "the service").spec.TaskTemplate,
-    harness.state,
-  );
-  expect(
-    [...harness.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
-  ).toEqual(nodes);
-});
+])(
+  "excludes nodes whose version is too old for the networks of a task (networks %j, excluded nodes %j)",
+  (networks, nodes) => {
+    const harness = withOlderNode("worker");
+    for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.mustRun({ kind: "createNetwork", spec });
+    harness.mustRun({ kind: "createService", spec: serviceOn(networks) });
+    const needs = getNetworkRequirements(
+      assertPresent(harness.state.serviceByName("web"), "the service").spec.TaskTemplate,
+      harness.state,
+    );
+    expect(
+      [...harness.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
+    ).toEqual(nodes);
+  },
+);

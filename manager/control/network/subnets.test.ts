@@ -117,14 +117,17 @@ test.each([
   ["network=net skein.publish-ipv6=relay", "relay"],
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
-])("selects the IPv6 publishing mode from the networks and labels of a service (service %s, mode %s)", (args, variant) => {
-  const harness = upgraded();
-  create(harness, [], { EnableIPv6: true });
-  create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
-  submit(harness, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...args.split(" ")]) });
-  const items = [...harness.state.services()].flatMap((service) => ingressItems(harness.state, service));
-  expect(items.map(({ ipv6 }) => ipv6)).toEqual([variant]);
-});
+])(
+  "selects the IPv6 publishing mode from the networks and labels of a service (service %s, mode %s)",
+  (args, variant) => {
+    const harness = upgraded();
+    create(harness, [], { EnableIPv6: true });
+    create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
+    submit(harness, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...args.split(" ")]) });
+    const items = [...harness.state.services()].flatMap((service) => ingressItems(harness.state, service));
+    expect(items.map(({ ipv6 }) => ipv6)).toEqual([variant]);
+  },
+);
 
 test.each([
   ["fd00::/64", ["m1"]],

@@ -106,15 +106,12 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test.each(["the leader", "w1"])(
-  "completes a backup in stop mode, even if skeind dies on %s",
-  async (victim) => {
-    const summary = await killDuring(["backup", "run"], "copying the data", victim);
-    expect(summary).toMatchObject({ State: "complete" });
-    expect(await query("w1", "pragma integrity_check")).toBe("ok");
-    await skein("backup", "verify", "--backup", summary.ID, "shop_db");
-  },
-);
+test.each(["the leader", "w1"])("completes a backup in stop mode, even if skeind dies on %s", async (victim) => {
+  const summary = await killDuring(["backup", "run"], "copying the data", victim);
+  expect(summary).toMatchObject({ State: "complete" });
+  expect(await query("w1", "pragma integrity_check")).toBe("ok");
+  await skein("backup", "verify", "--backup", summary.ID, "shop_db");
+});
 
 test.each([
   ["the leader", "waiting for the task to stop"],
