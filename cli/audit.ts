@@ -8,7 +8,7 @@ export const audit = command({
   usage: "audit [OPTIONS]",
   summary: "Show the audit log",
   about:
-    "Show the audit log, newest first, with the time, user, source address, change and result. At least the last 1000 changes are kept. " +
+    "Show the audit log, newest first. Each entry has the time, user, source address, change and result. At least the last 1000 changes are kept. " +
     "Rejected requests are included, and identical rejections are grouped. Automatic changes by the managers are not logged.",
   examples: [
     ["skein audit --since 2h", "Show changes from the last two hours"],

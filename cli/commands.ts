@@ -391,7 +391,7 @@ function secretConfigGroup(kind: "secret" | "config", summary: string): CommandG
       ls: entry(`List ${kind}s`, () => loadCommand("list"), ["list"]),
       inspect: entry(`Display detailed information on one or more ${kind}s`, () => loadCommand("inspect")),
       rm: entry(`Remove one or more ${kind}s`, () => loadCommand("remove"), ["remove"]),
-      rotate: entry(`Replace the content of a ${kind} in all services`, () => loadCommand("rotate")),
+      rotate: entry(`Replace the content of a ${kind} and update its services`, () => loadCommand("rotate")),
     },
   };
 }

@@ -121,7 +121,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const systemdSocket = activatedSocket.take();
   if (systemdSocket === undefined && settings.hosts.some(({ kind }) => kind === "fd")) {
     throw new SkeinError("BAD_REQUEST", {
-      reason: "--host fd://: systemd did not pass a socket: start skeind.socket first",
+      reason: "--host fd://: systemd did not pass a socket; start skeind.socket first",
     });
   }
   const authenticateLocal = createLocalAuthenticator(node);

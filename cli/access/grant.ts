@@ -46,7 +46,7 @@ export const grant = command({
     ],
     [
       "ssh root@m1 skein access grant alice --role view --context - | docker context import skein -",
-      "Grant access and import the Docker context in one step, from alice's computer",
+      "Run this on alice's computer to grant access and import the Docker context",
     ],
   ],
   next: "run 'skein access ls' to list grants, or 'skein access revoke NAME' to revoke access",

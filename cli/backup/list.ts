@@ -14,7 +14,7 @@ export const list = command({
   summary: "List backups",
   about:
     "List the complete backups of a service or of the cluster state, newest first. The list is read from the backup target. " +
-    "Without arguments, show the last good backup and any problems for each service that is backed up.",
+    "Without arguments, list each service that has backups enabled, with its last good backup and any problems.",
   examples: [
     ["skein backup ls", "Check that all backups are recent"],
     ["skein backup ls shop_db", "List the backups of a service"],

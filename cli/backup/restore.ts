@@ -13,7 +13,7 @@ import { runFlags, waitForRuns } from "./wait.ts";
 const restoreFlags = {
   ...backupFlags,
   "dry-run": boolFlag("Show the selected backup and its age without restoring it"),
-  yes: boolFlag("Do not prompt for confirmation on a terminal", "y"),
+  yes: boolFlag("Do not prompt for confirmation", "y"),
   ...runFlags,
 };
 

@@ -40,7 +40,7 @@ export const add = command({
   examples: [
     [
       "skein backup target add offsite s3:https://s3.example.com/backups",
-      "Add an S3 bucket, with the keys from the environment",
+      "Add an S3 bucket, using the access keys from environment variables",
     ],
     [
       "skein backup target add --ssh-key id_ed25519 --known-hosts known_hosts nas sftp:backup@nas:skein",
@@ -63,7 +63,7 @@ export const add = command({
         "an S3 target needs keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use --access-key-id and --secret-key-file",
       );
     if (url.startsWith("sftp:") && !(credentials.SshKey && credentials.KnownHosts))
-      throw new CliError('an SFTP target needs --ssh-key and --known-hosts: "ssh-keyscan HOST" prints the host key');
+      throw new CliError('an SFTP target needs --ssh-key and --known-hosts: run "ssh-keyscan HOST" to get the host key');
     const keyFile = values["key-file"];
     const key =
       keyFile === undefined

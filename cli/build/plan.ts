@@ -73,7 +73,7 @@ export function checkBuild({ name, section, locate }: ImageBuild, compose: Compo
     addError(locate("isolation"), "not supported: this requires Windows nodes; remove this key");
   for (const key of ["provenance", "sbom"] as const) {
     if ((section[key] ?? "false") === "false") continue;
-    addError(locate(key), "not supported: the cluster stores no attestations; remove this key, or use a registry");
+    addError(locate(key), "not supported: the cluster does not store attestations; remove this key, or use a registry");
   }
   for (const [key, context] of Object.entries(section.additional_contexts ?? {})) {
     if (!context.startsWith("service:")) continue;

@@ -42,7 +42,7 @@ export const update = command({
   summary: "Replace the managers of an SSH context",
   about: "Replace the list of managers in an SSH context. The docker CLI uses only the first manager.",
   examples: [
-    ["skein context update shop m1 m2 m3", "List three managers in the context"],
+    ["skein context update shop m1 m2 m3", "Set the context's managers to m1, m2 and m3"],
     ["skein context update shop m2 m3 m1", "Make the docker CLI use m2"],
   ],
   flags: {},
@@ -58,7 +58,7 @@ export const update = command({
 export const list = command({
   usage: "context ls [OPTIONS]",
   summary: "List contexts",
-  about: "List the Docker contexts and their endpoints. An asterisk marks the context selected with 'context use'.",
+  about: "List the Docker contexts and their endpoints. An asterisk marks the context that was selected with 'skein context use'.",
   examples: [
     ["skein context ls", "List contexts"],
     ["skein context ls -q", "List only the names"],

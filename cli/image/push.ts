@@ -11,7 +11,7 @@ export const push = command({
   summary: "Copy a local image into the cluster",
   about:
     "Copy an image from your local Docker Engine into the cluster, so that services can use it under the same name without a registry. " +
-    "Only the layers that the cluster lacks are sent. The command exits once the image is stored on two nodes. " +
+    "Layers that the cluster already has are not sent again. The command exits once the image is stored on two nodes. " +
     "If DOCKER_HOST or the Docker context points at a remote cluster, the image is read from the local Docker. Set SKEIN_BUILD_HOST " +
     "to the address or context name of another Docker Engine to read the image from that engine.",
   examples: [

@@ -7,7 +7,7 @@ export const remove = command({
   usage: "image rm [OPTIONS] IMAGE [IMAGE...]",
   summary: "Remove one or more images from the cluster",
   about:
-    "Remove images from the cluster's image store, by name or digest. If the history of a service still refers to an image, " +
+    "Remove images from the cluster's image store, by name or digest. If a service's revision history still refers to an image, " +
     "only its tag is removed, so that a rollback keeps working.",
   examples: [
     ["skein image rm app:v1", "Remove an image"],
@@ -15,7 +15,7 @@ export const remove = command({
   ],
   next: "skein image ls",
   flags: {
-    force: boolFlag("Remove the tag even if a service runs the image", "f"),
+    force: boolFlag("Remove the tag even if a service is running the image", "f"),
     stack: stringFlag("Stack that owns the image"),
   },
   arguments: { min: 1 },

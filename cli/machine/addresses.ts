@@ -171,7 +171,7 @@ function describeBlockedConnection(
 
 function describeMissingAddress({ host }: Machine, subnet: Subnet | undefined): string {
   return subnet === undefined
-    ? `${host.name}: found no address that other nodes can use. Select one with --subnet`
+    ? `${host.name}: found no address that other nodes can use. Select the network with --subnet`
     : `${host.name}: the host has no address in ${subnet.text}. Check --subnet`;
 }
 

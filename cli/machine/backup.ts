@@ -33,7 +33,7 @@ export async function downloadBackup(session: Session, { host }: Member, options
 export async function copyStateDirectory(session: Session, { host, name }: Member): Promise<void> {
   const file = `state-${formatTimestamp(session)}.tar.gz`;
   session.log(
-    `${name}: suspending skeind briefly to copy its state directory, because its version has no backup command`,
+    `${name}: suspending skeind briefly to copy its state directory, because this version of skeind has no backup command`,
   );
   await runJob(host, scripts.copyState, [file]);
   session.log(`Saved the cluster state to /var/backups/skein/${file} on ${name}`);

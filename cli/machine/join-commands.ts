@@ -16,7 +16,7 @@ import { createSession, dryRunFlag, printTable, runOnAll, withHint } from "./ses
 
 const joinFlags = {
   package: packageFlag,
-  subnet: stringFlag("Use the hosts' addresses in this subnet for cluster traffic (default: prefer private addresses)"),
+  subnet: stringFlag("Subnet from which to select each host's address for cluster traffic (default: prefer private addresses)"),
   encrypt: boolFlag("Encrypt traffic between nodes (default: only if they use public addresses)"),
   label: stringListFlag("Add a node label (key=value)"),
   "password-stdin": passwordStdinFlag,
@@ -36,14 +36,14 @@ export const init = command({
   next: "skein stack deploy -c compose.yml NAME",
   flags: {
     name: stringFlag('Name of the context to create (default "skein")'),
-    managers: uintFlag("Number of hosts that become managers (default 3, or 1 with fewer than three hosts)"),
+    managers: uintFlag("Number of hosts that become managers (default 3, or 1 if there are fewer than three hosts)"),
     ...joinFlags,
   },
   arguments: { min: 1 },
   run: async (context, values, targets) => {
     const { name = "skein", managers: managerCount = targets.length < 3 ? 1 : 3 } = values;
     if (managerCount < 1 || managerCount > targets.length)
-      throw new CliError(`invalid --managers: specify a number from 1 to ${targets.length}, the number of hosts`, 125);
+      throw new CliError(`invalid --managers: specify a number from 1 to ${targets.length} (the number of hosts)`, 125);
     if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default")
       throw new CliError(
         `invalid --name "${name}": use two or more letters, digits and "_.+-", but not "default"`,

@@ -25,11 +25,11 @@ export const upgrade = command({
   usage: "machine upgrade [OPTIONS] [[USER@]HOST...]",
   summary: "Upgrade Skein on all nodes, one node at a time",
   about:
-    "Back up the cluster state, and install the package on the followers, the leader and then the workers. Containers keep running. The " +
+    "Back up the cluster state, and install the package on the non-leader managers first, then the leader, then the workers. Containers keep running. The " +
     "command stops at the first node that does not become ready. It connects to the SSH address in each node's skein.ssh label, unless you " +
     "specify the node's address. If the command is interrupted, run it again.",
   examples: [
-    ["skein machine upgrade --package dist", "Upgrade all nodes with the packages in dist"],
+    ["skein machine upgrade --package dist", "Upgrade all nodes using the packages in the dist directory"],
     ["skein machine upgrade --rollback", "Roll back the last upgrade"],
   ],
   next: "skein node ls",
@@ -88,7 +88,7 @@ export const remove = command({
   usage: "machine rm [OPTIONS] NODE [NODE...]",
   summary: "Drain nodes and remove them from the cluster",
   about:
-    "Drain a node, demote it if it is a manager, make its host leave the cluster, and remove it from the node list and the current " +
+    "Drain a node, and demote it if it is a manager. The host then leaves the cluster, and the node is removed from the node list and the current " +
     "context. Skein, Docker Engine and the volumes stay on the host. The command never removes a manager that is needed for quorum.",
   examples: [
     ["skein machine rm w1", "Remove a worker"],

@@ -3,7 +3,7 @@ import { boolFlag } from "../flag.ts";
 import { getNodeName, isManager, isReachable } from "./cluster.ts";
 
 export const allowQuorumLossFlag = boolFlag(
-  "Proceed even though a cluster with one or two managers loses quorum while a manager restarts",
+  "Accept a temporary loss of quorum while a manager restarts (for clusters with one or two managers)",
 );
 
 /**

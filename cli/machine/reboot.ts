@@ -56,7 +56,7 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   session.log(`Reboot order: ${members.map(({ name }) => name).join(", ")}`);
   for (const { node, name } of members) {
     for (const service of await findImmovableServices(request.api, node))
-      session.log(`Warning: while ${name} reboots, no other node can run its tasks for service ${service}`);
+      session.log(`Warning: while ${name} reboots, the tasks of service ${service} cannot move to another node`);
   }
   if (request.isDryRun) return;
 

@@ -110,9 +110,9 @@ async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<reado
   );
   return withHostName(getNodeName(node), [
     volumes.length > 0 &&
-      `services still use its volumes ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
+      `services still use these volumes on the node: ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
     ...(await findImmovableServices(api, node)).map(
-      (service) => `no other node can run its tasks for service ${service}`,
+      (service) => `the tasks of service ${service} cannot move to another node`,
     ),
   ]);
 }

@@ -102,7 +102,7 @@ function checkIncludedInLastUpgrade({ name, facts }: Member, members: readonly M
   return withHostName(name, [
     wasSkippedByLastUpgrade &&
       facts.previousBuild !== "" &&
-      `the node already has the build that other nodes return to, so a rollback would install the older build ${shortenBuild(facts.previousBuild)}. Pass --skip ${name}`,
+      `the node already runs the build that the other nodes would roll back to, so rolling it back would install the even older build ${shortenBuild(facts.previousBuild)}. Pass --skip ${name}`,
   ]);
 }
 

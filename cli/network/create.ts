@@ -4,7 +4,7 @@ import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
 import { buildNetworkRequest } from "./request.ts";
 
 export const networkFlags = {
-  driver: stringFlag('Driver to manage the network (default "overlay", unlike docker\'s "bridge")', "d"),
+  driver: stringFlag('Driver to manage the network (default "overlay"; docker defaults to "bridge")', "d"),
   attachable: boolFlag("Allow standalone containers to attach to the network"),
   ingress: boolFlag("Create the routing mesh (ingress) network"),
   internal: boolFlag("Restrict external access to the network"),
@@ -30,7 +30,7 @@ export const create = command({
   summary: "Create a network",
   about:
     "Create a network for services. Containers on the network can communicate across nodes and discover services " +
-    "by DNS name. Unlike in docker, the default driver is overlay.",
+    "by DNS name. The default driver is overlay, whereas docker defaults to bridge.",
   examples: [
     ["skein network create backend", "Create an overlay network"],
     ["skein network create --subnet 10.9.0.0/24 backend", "Create a network with a specific subnet"],

@@ -14,7 +14,7 @@ export const inspect = command({
   next: "run 'skein network rm NAME' to remove an unused network",
   flags: {
     ...inspectFlags,
-    scope: stringFlag('Network scope ("swarm", "local"), if two networks have the same name'),
+    scope: stringFlag('Network scope ("swarm", "local"), to choose between two networks with the same name'),
     verbose: boolFlag("Include attached services and tasks", "v"),
   },
   arguments: { min: 1 },

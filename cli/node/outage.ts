@@ -19,7 +19,7 @@ export const outage = command({
   ],
   next: "run 'skein node update --availability drain NODE' to move the tasks before you shut down the node",
   flags: {
-    drain: boolFlag("Simulate draining the node instead of a failure"),
+    drain: boolFlag("Simulate a node drain instead of a node failure"),
     format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Service}} {{.Lost}} {{.Reasons}}'"),
   },
   arguments: { min: 1, max: 1 },

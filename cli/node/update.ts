@@ -22,7 +22,7 @@ export const update = command({
     "Update a node. Settings that you do not specify are unchanged. A node with the label skein.drain=now is drained immediately.",
   examples: [
     ["skein node update --availability drain w1", "Drain a node before maintenance"],
-    ["skein node update --label-add disk=ssd w1", "Add a label for the constraint node.labels.disk==ssd"],
+    ["skein node update --label-add disk=ssd w1", "Add a label that matches the constraint node.labels.disk==ssd"],
   ],
   next: "run 'skein node ps NAME' to list the tasks that remain on the node",
   flags,

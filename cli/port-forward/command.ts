@@ -16,7 +16,7 @@ export const portForward = command({
   summary: "Forward local ports to a service",
   about:
     "Listen on local TCP ports, and forward each connection to a running task of the service. The service needs no published " +
-    "port. The local port 0 selects a free port. This command requires the deploy role. Press Ctrl-C to stop forwarding.",
+    "port. Use 0 as the local port to select any free port. This command requires the deploy role. Press Ctrl-C to stop forwarding.",
   examples: [
     ["skein port-forward db 5432", "Reach the database at 127.0.0.1:5432"],
     ["skein port-forward --replica 2 web 8080:80", "Reach port 80 of the second replica at 127.0.0.1:8080"],

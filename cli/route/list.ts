@@ -10,7 +10,7 @@ export const list = command({
   usage: "route ls [OPTIONS]",
   summary: "List HTTP routes",
   about:
-    "List the URL of every route with its service, its ready and desired backends, its certificate's expiry date and its status. " +
+    "List all routes with their URL, service, number of ready and desired backends, certificate expiry date and status. " +
     "Certificate and proxy errors are printed to standard error after the table.",
   examples: [
     ["skein route ls", "List all routes"],

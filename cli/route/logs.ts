@@ -25,7 +25,7 @@ export const logs = command({
   ],
   next: "run 'skein service logs SERVICE' to view the application's logs",
   flags: {
-    follow: boolFlag("Follow new requests, across node failures and leader changes", "f"),
+    follow: boolFlag("Stream new requests, even after a node failure or leader change", "f"),
     format: stringFlag("Format output: 'json' or a Go template such as '{{.Client}} {{.Status}} {{.URL}}'"),
     since: stringFlag('Show requests since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "42m")'),
     tail: stringFlag('Number of requests to show from the end of the log, at most 5000 (default "all")', "n"),

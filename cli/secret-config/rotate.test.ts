@@ -99,7 +99,7 @@ test("does not create another version when run again with the same content", asy
 });
 
 test.each([
-  ["a file", { file: "source" }, "update the compose file's source", { file: "new" }],
+  ["a file", { file: "source" }, "update the source of this secret in the compose file", { file: "new" }],
   [
     "an external secret",
     { external: true, name: "shop_key" },

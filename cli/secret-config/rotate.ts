@@ -10,7 +10,7 @@ import { listRotationWarnings, planRotation, storeVersion, switchServices } from
 export function defineRotateCommand(kind: SecretConfigKind): Command {
   return command({
     usage: `${kind} rotate [OPTIONS] ${kind.toUpperCase()} [file|-]`,
-    summary: `Replace the content of a ${kind} in all services`,
+    summary: `Replace the content of a ${kind} and update its services`,
     about:
       `Store new content as the next version of a ${kind} (NAME.2, NAME.3 and so on), and start a rolling update of all services that use ` +
       "an older version. The file keeps its path in the containers. Older versions are kept for rollbacks.",

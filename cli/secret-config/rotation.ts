@@ -116,7 +116,7 @@ export function listRotationWarnings(plan: RotationPlan, newName: string): reado
     ...(owner === undefined
       ? []
       : [
-          `The next deploy of stack ${owner} undoes this rotation, unless you also update the compose file's source for this ${kind}.`,
+          `The next deploy of stack ${owner} undoes this rotation, unless you also update the source of this ${kind} in the compose file.`,
         ]),
     ...[...stacks]
       .filter((stack) => stack !== owner)

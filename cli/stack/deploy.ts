@@ -18,7 +18,7 @@ const flags = {
   ...waitFlags,
   ...composeFlags,
   "dry-run": boolFlag("Show what would be created, updated, restarted or removed without making changes"),
-  "no-build": boolFlag("Do not build images; use the images that were pushed earlier, or a registry"),
+  "no-build": boolFlag("Do not build images; use previously pushed images or pull them from a registry"),
   prune: boolFlag("Remove services, networks, secrets and configs that are no longer referenced"),
   "resolve-image": stringFlag(
     'Query the registry to resolve image digests ("always", "changed", "never") (default "always")',
@@ -30,11 +30,11 @@ export const deploy = command({
   usage: "stack deploy [OPTIONS] [STACK]",
   summary: "Deploy a new stack or update an existing stack",
   about:
-    "Create or update a stack from a Compose file, starting services in depends_on order. Unlike docker, the command waits until all services " +
+    "Create or update a stack from a Compose file, starting services in depends_on order. Unlike 'docker stack deploy', this command waits until all services " +
     "are running and stable, and exits with code 1 if they do not converge. Use -d to exit immediately. " +
     "By default, it reads compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
     "the current directory. STACK defaults to the file's top-level name. Environment variables come from the shell and from the .env file next to the Compose " +
-    "file. Deploying an unchanged file restarts only failed jobs. If the content of a secret or config has changed, the services that " +
+    "file. If the file is unchanged, nothing is restarted except failed jobs. If the content of a secret or config has changed, the services that " +
     "use it are updated. Services with a build section are built with your local Docker Engine, pushed into the cluster and deployed by digest.",
   examples: [
     ["skein stack deploy -c compose.yml shop", "Deploy a stack and wait for it to converge"],
@@ -62,7 +62,7 @@ export const deploy = command({
     await requireManager(context.api, stack);
     if (values["dry-run"] === true && (await isViewer(context.api)))
       throw new CliError(
-        "--dry-run requires the deploy role, because the view role cannot read all the values that it compares",
+        "--dry-run requires the deploy role, because the view role cannot read some of the values that a dry run compares",
       );
     const builds = await buildImages(context, loaded, {
       stack,

@@ -10,7 +10,7 @@ export const exportStack = command({
   summary: "Export a running stack as a Compose file",
   about:
     "Print the current state of a stack as a Compose file, including changes made since the last deploy. Secrets and configs are declared " +
-    "external, so their contents are not exported. depends_on and overlay subnets are also not exported.",
+    "external, so their contents are not exported. The output also omits depends_on and the subnets of overlay networks.",
   examples: [
     ["skein stack export shop", "Show the running configuration"],
     ["skein stack export shop > compose.yml", "Recover a lost Compose file"],

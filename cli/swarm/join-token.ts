@@ -15,7 +15,7 @@ export const joinToken = command({
     ["skein swarm join-token --rotate -q manager", "Rotate the manager token and print only the new token"],
     [
       "skein swarm join-token --label zone=b --expires 1h worker",
-      "Create a token that labels new workers and is valid for one hour",
+      "Create a token that is valid for one hour and adds a label to each worker that joins",
     ],
   ],
   next: "run the printed command on the new host",

@@ -15,7 +15,7 @@ export const join = command({
     ["skein swarm join --token SWMTKN-1-… 10.0.0.11:2377", "Join with the command printed by 'swarm init'"],
     [
       "skein swarm join --token SWMTKN-1-… --advertise-addr eth1 10.0.0.11:2377",
-      "Join and advertise the address of a specific interface",
+      "Join a swarm, advertising the address of a specific interface",
     ],
   ],
   next: "run 'skein node ls' on a manager to check that the node has joined",

@@ -7,8 +7,8 @@ export const leave = command({
   about:
     "Leave the swarm and stop this node's tasks. Demote a manager first, so that the remaining managers keep quorum. Volumes remain on this host, and tasks that need their data stay pending until the host rejoins.",
   examples: [
-    ["skein swarm leave", "Leave as a worker"],
-    ["skein swarm leave --force", "Leave as a manager, even if the swarm loses quorum"],
+    ["skein swarm leave", "Make this worker leave the swarm"],
+    ["skein swarm leave --force", "Make this manager leave the swarm, even if the swarm loses quorum"],
   ],
   next: "run 'skein node rm NAME' on a manager to remove the node from the node list",
   flags: { force: boolFlag("Force this node to leave the swarm even if it is a manager", "f") },

@@ -93,7 +93,7 @@ function formatRestoreReport(result: RestoreResult): string {
         : `The manager address has changed. Run this command on each of the other nodes (${formatNodeNames(otherNodes)}); their containers keep running:\n\n${reconnect}`),
     managers.length > 0 &&
       `The previous managers (${formatNodeNames(managers)}) are now workers. Do not run a majority of them at the same time, or they will form a separate ` +
-        'cluster. Use "skein node promote" to get back to three managers.',
+        'cluster. Use "skein node promote" to bring the cluster back to three managers.',
     replaced.length > 0 &&
       `This node has inherited the labels of the previous node with the same hostname. Remove that node once it is marked as down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     SuspendedJobs.length > 0 &&
@@ -105,7 +105,7 @@ function formatRestoreReport(result: RestoreResult): string {
     result.SuspendedFollow === true &&
       "Automatic image updates (skein.follow) are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
-    "Join tokens and access grants were restored from the backup. If you rotated a token or revoked a grant after the backup, do so again.",
+    "Join tokens and access grants were restored from the backup. If you rotated a token or revoked a grant after the backup was made, repeat that change.",
   ];
   return `${paragraphs.filter((paragraph) => paragraph !== false).join("\n\n")}\n`;
 }

@@ -43,8 +43,8 @@ export const plan = command({
   usage: `takeover plan ${hostArguments}`,
   summary: "Check whether a Docker Swarm can move to Skein",
   about:
-    "Read a running Docker Swarm over SSH, and list what would move, what Skein does not support, and the expected downtime. Nothing is changed. " +
-    "Unless you list the SSH addresses of the other nodes, the command logs in to their Swarm addresses with the same user name as on the manager. The exit code is 1 if there are problems.",
+    "Read a running Docker Swarm over SSH, and list the objects that would move, any features that Skein does not support, and the expected downtime. Nothing is changed. " +
+    "By default, the command logs in to each other node at its Swarm address, with the same user name as on the manager. To override this, list the SSH addresses of the nodes. The exit code is 1 if there are problems.",
   examples: [
     ["skein takeover plan root@203.0.113.1", "Check a Swarm through one of its managers"],
     ["skein takeover plan admin@m1 admin@w1 admin@w2", "Specify the SSH address of every node"],
@@ -105,7 +105,7 @@ export const back = command({
   usage: `takeover back ${hostArguments}`,
   summary: "Return the services to Docker Swarm",
   about:
-    "Stop all services in Skein, and start the original services in Docker Swarm on the nodes that have their data. Changes that were made in Skein are listed, " +
+    "Stop all services in Skein, and start the original services in Docker Swarm on the nodes that have their data. Any changes made in Skein are listed, " +
     "but not copied. If the command is interrupted, run it again.",
   examples: [
     ["skein takeover back root@203.0.113.1", "Return to Swarm"],
@@ -153,7 +153,7 @@ export const finish = command({
         const container = await findContainer(takeover, (side) => side === "Swarm");
         if (container !== undefined)
           throw new CliError(
-            `${container}, which would be removed. Move that service to Skein, and remove it from Swarm`,
+            `${container}. Finishing the takeover would remove that container. Move that service to Skein, and remove it from Swarm`,
           );
         await takeover.save({ phase: "finishing" });
       });
@@ -263,7 +263,7 @@ async function inspect(context: Context, takeover: Connection, values: FlagValue
     if (facts.nodeId === "")
       return checkNewNode({ ...machine, facts: { ...facts, isInDockerSwarm: false } }, neededPorts);
     if (takeover.hasState) return [];
-    return `${host.name}: the host is already a Skein node. Specify the manager with which the takeover was started, or run \`skein swarm leave\` on the host`;
+    return `${host.name}: the host is already a Skein node. Specify the manager that you started the takeover with, or run \`skein swarm leave\` on the host`;
   });
   throwIfProblems([
     ...plan.problems,

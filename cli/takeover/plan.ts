@@ -99,7 +99,7 @@ function checkNodes({ nodes, tasks, cluster }: Snapshot): readonly string[] {
   const isPortTaken = cluster.DataPathPort === ports.dataPath || cluster.DataPathPort === ports.encryption;
   return [
     ...(isPortTaken
-      ? [`Swarm's data path port is ${cluster.DataPathPort}/udp, which Skein needs. Migrate manually`]
+      ? [`Swarm uses ${cluster.DataPathPort}/udp as its data path port, but Skein needs that port. Migrate manually`]
       : []),
     ...nodes.flatMap((node) => {
       const state = describeHealthProblem(node);
@@ -142,8 +142,8 @@ function describeNodeOverlap(network: Network, { nodes }: Snapshot): string | un
 
 function checkSecret({ Spec }: SecretOrConfig): readonly string[] {
   return withName(`secret ${Spec.Name}`, [
-    Spec.Driver !== undefined && "secret drivers are not supported. Replace it with an ordinary secret",
-    Spec.Templating !== undefined && "templated secrets cannot be read from Swarm. Replace it with an ordinary secret",
+    Spec.Driver !== undefined && "secret drivers are not supported. Replace this secret with an ordinary secret",
+    Spec.Templating !== undefined && "templated secrets cannot be read from Swarm. Replace this secret with an ordinary secret",
   ]);
 }
 
@@ -170,12 +170,12 @@ function checkService(service: Service, { tasks }: Snapshot): readonly (string |
     renamedMount !== undefined &&
       `the mount source ${renamedMount.Source} contains an ID that is different in Skein. Use a fixed name or {{.Node.Hostname}}`,
     port !== undefined &&
-      `Skein needs the published port ${port.PublishedPort}/${port.Protocol}. Publish a different port`,
+      `the published port ${port.PublishedPort}/${port.Protocol} is reserved for Skein. Publish a different port`,
     hasFinishedTask(
       record,
       tasks.filter(({ ServiceID }) => ServiceID === service.ID),
     )
-      ? `a task has exited and is not restarted, but the takeover would run it again. ${spec.Mode.Global === undefined ? "Scale the service to 0" : "Remove the service"}`
+      ? `a task has exited and Swarm will not restart it, but the takeover would run it again. ${spec.Mode.Global === undefined ? "Scale the service to 0" : "Remove the service"}`
       : describePlacementProblem(record),
   ];
 }
@@ -194,7 +194,7 @@ export function describePlacementProblem(record: ServiceRecord): string | undefi
   if (getScalingSteps(record) !== undefined) return undefined;
   const [found, replicas] = [Object.keys(record.slots).length, record.spec.Mode.Replicated?.Replicas];
   return found === replicas
-    ? "volumes with {{.Task.Slot}} need consecutive slot numbers, and either one node for all replicas or a separate node for each replica"
+    ? "volumes with {{.Task.Slot}} need consecutive slot numbers, and the replicas must either all run on one node or each run on a different node"
     : `${found} of ${replicas} replicas are running, so Skein cannot determine which nodes store the data. Repair the service, or scale it to 0`;
 }
 
@@ -207,7 +207,7 @@ function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): r
       .filter(({ NetworkSettings }) => Object.keys(NetworkSettings?.Networks ?? {}).some((name) => overlays.has(name)))
       .map(
         ({ Names }) =>
-          `container ${Names[0]?.slice(1)} on ${getNodeName(node)}: it stays on Swarm's network, and cannot reach the services. Recreate it through Skein`,
+          `container ${Names[0]?.slice(1)} on ${getNodeName(node)}: it stays on Swarm's network, and cannot reach the services. Recreate the container using Skein`,
       ),
   );
   return [

@@ -188,7 +188,7 @@ function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readon
   }
   const isMissing =
     hasNodeData(spec) && Object.values(slots).some((id) => !started.some(({ NodeID }) => NodeID === id));
-  return isMissing ? "no task is running on one of the nodes that store its data" : undefined;
+  return isMissing ? "one of the nodes that store the service's data has no running task" : undefined;
 }
 
 /** Restores the original service specs. Neither orchestrator restarts a task when a constraint is removed. */

@@ -10,7 +10,7 @@ export const inspect = command({
     ["skein volume inspect shop_data", "Show all copies of a volume"],
     ["skein volume inspect -f '{{range .Copies}}{{.Hostname}} {{end}}' shop_data", "List the nodes that have a copy"],
   ],
-  next: "run 'skein volume use NAME --node NODE' to select a copy if several nodes have one",
+  next: "run 'skein volume use NAME --node NODE' to select a copy if the volume exists on several nodes",
   flags: inspectFlags,
   arguments: { min: 1 },
   run: (context, values, names) =>

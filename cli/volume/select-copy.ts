@@ -12,8 +12,8 @@ export const use = command({
   about:
     "Make tasks use the copy of a volume on the specified node. The copies on all other nodes are abandoned and no longer affect scheduling. No files are deleted.",
   examples: [
-    ["skein volume use shop_data --node w2", "Use the data on w2"],
-    ["skein volume use shop_data --node w2 --empty", "Start on w2 with an empty volume"],
+    ["skein volume use shop_data --node w2", "Use the copy of the volume on w2"],
+    ["skein volume use shop_data --node w2 --empty", "Start the task on w2 with an empty volume"],
   ],
   next: "skein service ps SERVICE",
   flags: {

@@ -54,7 +54,7 @@ function checkHost(): void {
     fail("systemd was not found on this host: configure your init system to start skeind before Docker Engine");
   }
   if (existsSync("/usr/lib/systemd/system/skeind.service")) {
-    fail("the Debian or RPM package has already installed the units: run systemctl enable --now skeind");
+    fail("the Debian or RPM package has already installed the units: run 'systemctl enable --now skeind'");
   }
   if (spawnSync("getent", ["group", "docker"]).status !== 0) {
     fail('the group "docker", which owns the API socket, does not exist: install Docker Engine first');

@@ -16,7 +16,7 @@ export const vmCache = process.env["SKEIN_VM_CACHE"] ?? `${cacheDirectory}/vm`;
 export async function fetchDebianKernel(): Promise<Kernel> {
   const { stdout } = await run(["apt-cache", "depends", "linux-image-amd64"]);
   const version = /Depends: linux-image-(\S+)/.exec(stdout)?.[1];
-  if (version === undefined) throw new Error("failed to find the package linux-image-amd64: run apt-get update");
+  if (version === undefined) throw new Error("failed to find the package linux-image-amd64: run 'apt-get update'");
   const root = `${vmCache}/linux-image-${version}`;
   if (!existsSync(root)) await download({ version, root });
   return { version, root };

@@ -83,7 +83,7 @@ function checkService(key: string, stack: Stack): void {
   const problem = getNameError(`${stack.name}_${key}`);
   if (problem !== undefined) reportError([], problem);
   if (getImageName(stack.name, key, service) === "")
-    reportError(["image"], "an image is required: specify an image, or a build section for skein stack deploy");
+    reportError(["image"], "an image is required: specify an image, or add a build section and run 'skein stack deploy'");
   checkVolumes(service, stack, reportError);
   checkNetworks(service, stack, reportError);
   for (const kind of ["secrets", "configs"] as const) checkFileReferences(kind, service, stack, reportError);
@@ -200,7 +200,7 @@ function checkMode({ deploy }: Service, reportError: ReportError): void {
   if (mode.endsWith("-job") && deploy?.update_config !== undefined) {
     reportError(
       ["deploy", "update_config"],
-      "not supported for jobs, because an update reruns a job instead of rolling out new tasks: remove this key",
+      "not supported for jobs, because updating a job runs it again instead of starting a rolling update: remove this key",
     );
   }
 }

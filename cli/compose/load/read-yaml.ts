@@ -81,7 +81,7 @@ function parseYamlDocument(
     if (problem?.code === "MULTIPLE_DOCS") {
       return reject(
         problem.pos[0],
-        "the file has several YAML documents: remove this --- line, or pass each document with its own -c",
+        "the file has several YAML documents: remove this --- line, or put each document in its own file and pass each file with -c",
       );
     }
     return problem === undefined ? document : reject(problem.pos[0], `not valid YAML: ${problem.message}`);

@@ -105,7 +105,7 @@ const buildLongSyntax = record({
 
 export const build: Parser<Build | undefined> = (value, location) => {
   if (location.source.isPasted === true) {
-    warn(location, "ignored: the dashboard cannot build images; to build, run skein stack deploy");
+    warn(location, "ignored: the dashboard cannot build images; to build them, run 'skein stack deploy'");
     return undefined;
   }
   if (value === null) return undefined;

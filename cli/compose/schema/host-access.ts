@@ -85,7 +85,7 @@ function parseGpuCount(
     const number = input === "-1" ? "all" : input;
     return /^(?:all|[1-9]\d?)$/.test(number)
       ? number
-      : fail(childLocation(at, "count"), `must be all or a number of GPUs, not ${input}`);
+      : fail(childLocation(at, "count"), `must be "all" or a number of GPUs, not ${input}`);
   })(value, location);
   if (counts.length > 1) fail(location, "only one device reservation is supported: use count to request several GPUs");
   return counts[0];

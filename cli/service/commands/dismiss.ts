@@ -6,7 +6,7 @@ export const dismiss = command({
   summary: "Dismiss the warning about an automatic rollback",
   about:
     "After a failed update is rolled back automatically, the dashboard and the alert webhooks report a problem until the " +
-    "next update. This command resolves that problem without an update. The failed revision stays marked in the history.",
+    "next update. This command resolves that problem without an update. The revision remains marked as failed in the history.",
   examples: [
     ["skein service dismiss web", "Dismiss the warning for one service"],
     ["skein service dismiss shop_web shop_api", "Dismiss the warnings for two services"],

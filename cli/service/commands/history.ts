@@ -11,7 +11,7 @@ export const history = command({
   about:
     "List a service's revisions, newest first, with the time, author and changed fields. An asterisk marks the current " +
     "revision. If the update to a revision failed, the ERROR column shows the cause. " +
-    "Up to ten other revisions are kept. Restarting, stopping or starting a service does not create a revision.",
+    "Up to ten revisions are kept in addition to the current revision. Restarting, stopping or starting a service does not create a revision.",
   examples: [
     ["skein service history web", "List all stored revisions"],
     ["skein service history --format '{{.Revision}} {{.Image}}' web", "Show the image of each revision"],

@@ -19,7 +19,7 @@ export const list = command({
     ["skein service ls", "List all services"],
     [
       "skein service ls --filter name=shop --format '{{.Name}} {{.Replicas}}'",
-      "Show the replicas of services whose name starts with shop",
+      "Show the replica counts of services whose names start with 'shop'",
     ],
   ],
   next: "run 'skein service ps NAME' to list a service's tasks",

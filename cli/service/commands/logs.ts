@@ -13,7 +13,7 @@ import { createFrameReader, type Frame, type LogLine, parseLogLine } from "../lo
 
 const flags = {
   details: boolFlag("Show extra details provided to logs"),
-  follow: boolFlag("Follow log output, across node failures and leader changes", "f"),
+  follow: boolFlag("Follow log output, even after a node failure or leader change", "f"),
   "no-resolve": boolFlag("Do not map IDs to names"),
   "no-task-ids": boolFlag("Do not include task IDs in output"),
   "no-trunc": boolFlag("Do not truncate task IDs"),

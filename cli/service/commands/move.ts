@@ -17,8 +17,8 @@ export const move = command({
   summary: "Move a service and its volumes to another node",
   about:
     "Copy the service's local volumes to another node while the task runs, stop the task, copy the remaining changes, and " +
-    "start the task on that node. If anything fails before the switch, the task runs on its old node again. The old copy " +
-    "is kept for seven days, and no task mounts it. Without --to, the command follows the current move, or shows the result of the last move.",
+    "start the task on that node. If the move fails before the task switches nodes, the task keeps running or restarts on its original node. The old copy " +
+    "is kept for seven days, and no task mounts it. Without --to, the command shows the progress of the current move, or shows the result of the last move.",
   examples: [
     ["skein service move db --to w2", "Move a database and its data to w2"],
     ["skein service move db", "Show the progress of a move that was started by draining a node"],
@@ -81,7 +81,7 @@ async function followMove(
     }
   } catch (error) {
     if (signal.aborted)
-      terminal.warn("\nInterrupted. The move continues in the background. To cancel it, add --cancel.\n");
+      terminal.warn("\nInterrupted. The move continues in the background. To cancel it, run the command with --cancel.\n");
     throw error;
   }
 }

@@ -16,7 +16,7 @@ export const rebalance = command({
   usage,
   summary: "Rebalance tasks across nodes",
   about:
-    "Move the fewest tasks needed to distribute services as if they were newly scheduled, based on task counts, " +
+    "Redistribute the tasks of services as if they were newly scheduled, moving as few tasks as possible. Placement is based on task counts, " +
     "reservations, constraints and spread preferences. Each new task starts before the old task stops, and the service's update " +
     "settings limit how many tasks move at once. Set the label skein.rebalance=auto to rebalance whenever a node joins or recovers.",
   examples: [

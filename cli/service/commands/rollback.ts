@@ -10,7 +10,7 @@ export const rollback = command({
   usage: "service rollback [OPTIONS] SERVICE",
   summary: "Roll back a service to an earlier revision",
   about:
-    "Roll back a service to its previous spec with a rolling update. Use --to to roll back to any of " +
+    "Roll back a service to its previous spec with a rolling update. With --to, you can roll back to any of " +
     "the last ten revisions. Tasks that already run the target spec are not restarted.",
   examples: [
     ["skein service rollback web", "Roll back the last update"],

@@ -7,7 +7,7 @@ export const runs = command({
   usage: "service runs [OPTIONS] SERVICE",
   summary: "List the runs of a scheduled job",
   about:
-    "List the last ten runs of a job that has the skein.schedule label, with the scheduled time, actual times and outcome.",
+    "List the last ten runs of a job that has the skein.schedule label, with the scheduled time, start and end times, and outcome of each run.",
   examples: [
     ["skein service runs backup", "List the last ten runs, oldest first"],
     ["skein service runs --format '{{.Due}} {{.Outcome}}' backup", "Show the scheduled time and outcome of each run"],

@@ -9,7 +9,7 @@ export const stop = command({
   usage: "service stop [OPTIONS] SERVICE [SERVICE...]",
   summary: "Stop one or more services without removing them",
   about:
-    "Stop all tasks of one or more services and wait for them to exit. The spec and replica count are kept: 'service ls' " +
+    "Stop all tasks of one or more services and wait for them to exit. The spec and replica count are kept. For example, 'service ls' " +
     "shows 0/3, and the service gets the label skein.stopped=true. Logs remain available until the service is started again.",
   examples: [
     ["skein service stop web", "Stop a service and wait for its tasks to exit"],

@@ -99,14 +99,14 @@ test("finishes a reboot that was interrupted, and does not reboot the host twice
   const output = await expectSuccess("reboot m1 m3");
   expect(output).not.toContain("m1: rebooting");
   expect(output).toMatch(
-    /while m3 reboots, no other node can run its tasks for service counter_redis[\s\S]*m3: rebooting/,
+    /while m3 reboots, the tasks of service counter_redis cannot move to another node[\s\S]*m3: rebooting/,
   );
   expect(await listNodes()).toBe("m1 Ready Active\nm2 Ready Active\nm3 Ready Active\nw1 Ready Active");
   expect(await lab.sh("client", "curl -s http://10.99.0.13:8080/")).toMatch(/count: \d+/);
 });
 
 test("removes nodes, but refuses to remove a node that has volume data", async () => {
-  expect((await machine("rm m3")).stderr).toContain("services still use its volumes counter_data");
+  expect((await machine("rm m3")).stderr).toContain("services still use these volumes on the node: counter_data");
   await expectSuccess("rm m1 w1");
   expect(await listNodes()).toBe("m2 Ready Active\nm3 Ready Active");
   expect(await lab.sh("client", "skein context ls")).not.toContain("m1");

@@ -213,4 +213,4 @@ a service without an image or a build section:
   compose: |
     services:
       app: { hostname: app }
-  problem: "services.app.image: an image is required: specify an image, or a build section for skein stack deploy"
+  problem: "services.app.image: an image is required: specify an image, or add a build section and run 'skein stack deploy'"

@@ -126,7 +126,7 @@ export async function addDroppedFiles(draft: Draft, dropped: readonly File[]): P
     [draft, ...texts].some(({ text }) => text.replace(/#.*/g, "").includes(name));
   const [main, second] = texts.filter(({ file, text }) => /^(?:services|include):/m.test(text) && !isReferenced(file));
   if (second !== undefined)
-    throw new Error("Only one compose file is supported. Merge the files first with skein stack config.");
+    throw new Error("Only one compose file is supported. Merge the files first with 'skein stack config'.");
   const files = new Map(draft.files);
   for (const file of dropped) if (file !== main?.file) files.set(file.name, new Uint8Array(await file.arrayBuffer()));
   const variables = texts.find(({ file }) => file.name === ".env")?.text ?? draft.variables;

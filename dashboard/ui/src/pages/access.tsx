@@ -15,9 +15,9 @@ import { useFetch } from "../data/use-fetch.ts";
 const columns = { Name: "2fr", Permissions: "3fr", Credential: "8rem", Expires: "15rem" };
 
 const roleDescriptions = {
-  view: "Reads services, nodes, logs and metrics, but not secrets, configs or environment values.",
-  deploy: "Also creates, updates and removes workloads, optionally only in certain stacks.",
-  admin: "Also manages nodes, access and cluster settings.",
+  view: "Can read services, nodes, logs and metrics, but not secrets, configs or environment values.",
+  deploy: "Can also create, update and remove workloads. Access can be limited to specific stacks.",
+  admin: "Can also manage nodes, access and cluster settings.",
 };
 
 /** Shows the user's own permissions. Admins also see all grants. */

@@ -21,7 +21,7 @@ export function AlertsPage(): ReactNode {
       {isLoaded && hasNoProblems && (
         <Card>
           <EmptyState icon={CircleCheck} title="No alerts are firing">
-            Problems such as a down node, a failing service or a failed backup appear here.
+            Problems such as an unreachable node, a failing service or a failed backup appear here.
           </EmptyState>
         </Card>
       )}

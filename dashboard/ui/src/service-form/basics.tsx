@@ -52,7 +52,7 @@ export function Basics({ base, editor, imageOptions, setImageOptions }: BasicsPr
         {isLocked ? (
           <TextField
             label="Replicas"
-            hint="The autoscaler sets this number. Change its range under Resources."
+            hint="The autoscaler sets this number. Change the autoscaling range under Resources."
             disabled
             value={String(base.Mode.Replicated?.Replicas)}
             set={() => undefined}

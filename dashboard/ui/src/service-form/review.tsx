@@ -139,7 +139,7 @@ export function ConcurrentNotice({ changes, conflicts }: ConcurrentChange): Reac
     <Notice isWarning title="The service changed while you were editing it.">
       Changed: {shortenDigests(changes.join(", "))}.{" "}
       {conflicts.length === 0
-        ? "Those changes are kept, and your changes have not been applied yet."
+        ? "The other changes are kept. Your changes have not been applied yet."
         : `Applying your changes overwrites the new value of: ${conflicts.join(", ")}.`}
     </Notice>
   );
@@ -150,7 +150,7 @@ function UnfinishedUpdateNotice({ service }: { readonly service: Service | undef
   if (state === undefined || state.endsWith("completed")) return undefined;
   return (
     <Notice isWarning title={`An earlier ${state.startsWith("rollback") ? "rollback" : "update"} has not finished.`}>
-      This update includes its settings, so it can also replace the tasks that still use an older version.
+      Your update includes those unfinished changes, so it may also replace tasks that still run an older version.
     </Notice>
   );
 }

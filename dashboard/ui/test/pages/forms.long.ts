@@ -173,7 +173,7 @@ test("keeps a concurrent change, and asks before overwriting a conflicting chang
   await open("/services/shop_web/edit");
   await field("Replicas").fill("5");
   await updateWeb("--env-add", "THEIRS=1");
-  expect(await review()).toContain("Changed: env THEIRS. Those changes are kept");
+  expect(await review()).toContain("Changed: env THEIRS. The other changes are kept");
   await updateWeb("--replicas", "7");
   await user.press("Apply changes");
   await user.waitForText("overwrites the new value of: Replicas");

@@ -47,7 +47,7 @@ test("warns that scaling or a rotation resumes a paused update", async () => {
   await dialog()
     .getByRole("listitem")
     .filter({ hasText: "shop_db" })
-    .getByText("continues its paused update")
+    .getByText("resumes the service's paused update")
     .waitFor();
   await user.visit("/services/shop_db");
   await user.confirmAction("Scale", "Any change to the service continues that update", { Replicas: "2" });
@@ -97,11 +97,11 @@ test("warns when a rotation starts from the content of an older version", async 
   await planned.skein("config", "rotate", "--detach", "shop_site", "compose.yml");
   await open("/configs/shop_site");
   await user.press("Rotate");
-  await dialog().getByText("The text is the content of shop_site, not of the newest version, shop_site.2.").waitFor();
+  await dialog().getByText("This text comes from shop_site, but the newest version is shop_site.2.").waitFor();
   await user.visit("/configs/shop_site.2");
   await user.press("Rotate");
   await dialog().getByText("Affected services").waitFor();
-  expect(await dialog().textContent()).not.toContain("not of the newest version");
+  expect(await dialog().textContent()).not.toContain("but the newest version is");
 });
 
 test("keeps the line breaks of a dump command that the user edits", async () => {

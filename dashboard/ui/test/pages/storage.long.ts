@@ -270,7 +270,7 @@ describe("images", () => {
     storage.deploy("shop", `image=app:2@${digest}`);
     await open("/images");
     await openMenuAction("app:2", "Remove");
-    await field("Remove the tags although a service runs the image").check();
+    await field("Remove the tags even if a service is running the image").check();
     await submit(`skein image rm --force --stack=shop ${digest.slice(7, 19)}`);
     expect([listTags(), storage.rows.image(digest)?.id]).toEqual([[], digest]);
   });

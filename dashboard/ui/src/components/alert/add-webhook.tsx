@@ -36,7 +36,7 @@ export function AddWebhookDialog({ existing, onAdded, onClose }: AddWebhookProps
   return (
     <ActionDialog
       label="Add webhook"
-      description="The webhook receives a test message within a few seconds, and all alerts after that."
+      description="The webhook receives a test message within a few seconds. From then on, it receives all alerts."
       // Show a placeholder instead of the URL, because the URL usually contains a credential.
       command={`skein alert add ${format === "" ? "" : `--format ${format} `}URL`}
       {...{ run, onClose }}

@@ -92,7 +92,7 @@ function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemov
       </div>
       <HiddenText noun="URL" before={before} secret={url.slice(before.length)} />
       {failure !== undefined && <p className="error">The last delivery failed and will be retried: {failure}</p>}
-      {Open.length > 0 && <p className="soft">Sent and not yet resolved: {Open.join("; ")}</p>}
+      {Open.length > 0 && <p className="soft">Unresolved alerts sent to this webhook: {Open.join("; ")}</p>}
       <p role="status" className="webhook-result">
         {isTestDelivered && "The test message was delivered."}
       </p>

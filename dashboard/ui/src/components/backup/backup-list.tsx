@@ -41,8 +41,8 @@ export function BackupSetupCard({
         action={<SettingsButton service={service} label="Set up backups" />}
       >
         {isExcluded
-          ? `${service.name} backs up only its other volumes. Add this volume to the list under “More settings”.`
-          : "Its data is lost if the node's disk fails. Choose a backup target and a schedule."}
+          ? `The backups of ${service.name} include only its other volumes. Add this volume to the list under “More settings”.`
+          : "If the node's disk fails, the data in this volume will be lost. Choose a backup target and a schedule."}
       </EmptyState>
     </Card>
   );

@@ -99,7 +99,7 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
     return (
       <>
         {target}
-        <p className="soft">No more backups are made. The existing backups stay in the target.</p>
+        <p className="soft">No new backups will be made. Existing backups are kept in the target.</p>
       </>
     );
   return (
@@ -170,7 +170,7 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
           <TextField
             label="Maximum age"
             {...bind("maxAge")}
-            hint="An alert fires if the last good backup is older, such as 36h."
+            hint="A duration such as 36h. An alert fires if the last good backup is older than this."
           />
           <TextField label="Timeout" placeholder="12h" {...bind("timeout")} />
         </div>

@@ -27,7 +27,7 @@ export const targetKinds: Readonly<
   directory: {
     label: "Directory",
     example: "/mnt/backups",
-    hint: "An absolute path that exists on every node. Mount shared storage there, or a lost node takes its backups with it.",
+    hint: "An absolute path that exists on every node. Mount shared storage at this path. Otherwise, a node's backups are lost if the node fails.",
   },
 };
 
@@ -128,7 +128,7 @@ export function TargetDialog({
       description={
         isNew
           ? "A target stores encrypted backups outside the cluster. A manager checks that it can read the target."
-          : "Empty credentials stay unchanged. Existing backups are not copied to a new URL."
+          : "Leave the credentials empty to keep them unchanged. Existing backups are not copied to a new URL."
       }
       command={
         isNew
@@ -167,7 +167,7 @@ export function TargetDialog({
       <div className="columns">
         <TextField
           label="Cluster state schedule (optional)"
-          hint="A schedule such as @daily also backs up services, secrets and configs."
+          hint="Enter a schedule such as @daily to also back up services, secrets and configs."
           value={schedule}
           set={setSchedule}
         />

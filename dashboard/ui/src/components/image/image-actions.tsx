@@ -52,7 +52,7 @@ export function RemoveImage({
       {isRunning && (
         <CheckboxField
           required
-          label="Remove the tags although a service runs the image"
+          label="Remove the tags even if a service is running the image"
           hint="The service keeps running."
           value={isForced}
           set={setForced}
@@ -91,7 +91,7 @@ export function PruneImages({ images }: { readonly images: readonly ImageSummary
       title="Prune unused images"
       submitLabel={`Remove ${pluralize(imagesToRemove.length, "image")}`}
       icon={Trash2}
-      description="Deletes the images that no service refers to in its spec, its history or its tasks. This includes images that were pushed but not deployed yet."
+      description="Deletes all images that are not referenced by any service spec, revision history or task. This includes images that were pushed but not deployed yet."
       command={commands.join(" && ") || "skein image rm IMAGE"}
       isSubmitDisabled={imagesToRemove.length === 0}
       onOpen={() => setShownKeys(unused.map(getImageKey))}

@@ -27,7 +27,7 @@ export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffe
   if (nodes.filter(({ Spec }) => Spec.Role === "manager").length <= 1)
     return { level: "blocked", text: "This node is the last manager. Promote another node first." };
   if (!listVoters(nodes).some(({ ID }) => ID === id))
-    return { level: "info", text: "The node has not joined the managers yet, so the quorum does not change." };
+    return { level: "info", text: "The node has not become an active manager yet, so the quorum does not change." };
   const remainingVoters = listVoters(nodes).filter(({ ID }) => ID !== id);
   const reachable = remainingVoters.filter(isReachable).length;
   if (countTolerableFailures(remainingVoters.length, reachable) >= 0)
@@ -37,7 +37,7 @@ export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffe
     .map(({ ID, Description }) => Description.Hostname ?? ID);
   const cause =
     names.length === 0
-      ? "no other node has joined the managers yet. Wait until the promoted nodes are reachable"
+      ? "no other node has become an active manager yet. Wait until the promoted nodes are reachable"
       : `these managers are unreachable: ${names.join(", ")}. Recover or demote them first`;
   return { level: "blocked", text: `The cluster would lose quorum, because ${cause}.` };
 }
@@ -49,7 +49,7 @@ function describeQuorum(managers: number, reachable: number): QuorumEffect {
     reachable < managers && `Only ${reachable} of them will be reachable.`,
     tolerated > 0
       ? `It will tolerate the failure of ${pluralize(tolerated, "manager")}.`
-      : "If one reachable manager fails, running tasks continue, but the cluster cannot be changed.",
+      : "If any of the reachable managers fails, running tasks continue, but the cluster cannot be changed.",
     managers % 2 === 0 && `${managers} managers tolerate no more failures than ${managers - 1}, so use an odd number.`,
   ];
   return { level: tolerated > 0 && managers % 2 === 1 ? "info" : "warning", text: sentences.filter(Boolean).join(" ") };

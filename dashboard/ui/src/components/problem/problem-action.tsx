@@ -64,7 +64,7 @@ function Dismiss({ service: { id, name, stack } }: { readonly service: LiveServi
   return (
     <Action
       label="Dismiss"
-      description={`Resolves this problem for all users and webhooks. ${name} keeps running its previous version, and the failed revision stays marked in its history.`}
+      description={`Resolves this problem for all users and webhooks. ${name} keeps running its previous version, and the revision remains marked as failed in its history.`}
       command={`skein service dismiss ${name}`}
       stack={stack}
       run={(signal) => callApi(`/skein/v1/services/${id}/dismiss`, { method: "POST", signal })}

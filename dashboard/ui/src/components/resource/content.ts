@@ -32,7 +32,7 @@ export function getContentError(kind: FileKind, content: Content): string {
   const size = source === "file" ? (file?.size ?? 0) : getBytes(content).length;
   if (size === 0) return source === "file" ? "The file is empty." : "Enter the content.";
   if (size > getMaxBytes(kind))
-    return `The content has ${formatBytes(size)}. A ${kind} must be smaller than ${formatBytes(getMaxBytes(kind) + 1)}.`;
+    return `The content size is ${formatBytes(size)}. A ${kind} must be smaller than ${formatBytes(getMaxBytes(kind) + 1)}.`;
   return source === "file" && file?.bytes === undefined ? "The file could not be read. Select it again." : "";
 }
 

@@ -29,7 +29,7 @@ export function CreateFileDialog({
 }): ReactNode {
   const [, navigate] = useLocation();
   const rejection = useRejection("name", /already exists|names must begin/);
-  const stackHint = `Lets the stack's users use the ${kind}. Declare it as external in the compose file.`;
+  const stackHint = `Makes the ${kind} available to users who have access to the stack. Declare it as external in the compose file.`;
   const { name, stack, fields } = useIdentity(kind, stackHint, rejection);
   const [content, setContent] = useState(createContent);
   const [rows, setRows] = useState<readonly LabelRow[]>([]);

@@ -22,7 +22,7 @@ export function LabelFields({ hint, rows, set, reserved = {} }: LabelFieldsProps
   const getKeyError = ({ key, value }: LabelRow, index: number): string => {
     if (key === "") return value === "" ? "" : "Enter a key.";
     if (key.includes("=")) return 'A key cannot contain "=".';
-    if (Object.hasOwn(reserved, key)) return `The ${reserved[key]} field sets this label.`;
+    if (Object.hasOwn(reserved, key)) return `Use the ${reserved[key]} field to set this label.`;
     return rows.findIndex((row) => row.key === key) < index ? "Another label has this key." : "";
   };
   return (

@@ -60,7 +60,7 @@ export function RotateDialog(
       <ContentFields kind={kind} content={content} set={setContent} />
       {text !== "" && content.source === "text" && newestName !== row.name && (
         <Callout level="warning">
-          The text is the content of {row.name}, not of the newest version, {newestName}. The rotation discards the
+          This text comes from {row.name}, but the newest version is {newestName}. The rotation discards the
           changes in later versions.
         </Callout>
       )}
@@ -107,7 +107,7 @@ function Preview({
   const describeEffect = ({ service, mountsFile }: RotationUser): string => {
     const row = tables.service.get(service.ID);
     const { isStopped, isScheduled, mode = "" } = row ?? {};
-    if (row !== undefined && isUpdatePaused(row)) return "also continues its paused update";
+    if (row !== undefined && isUpdatePaused(row)) return "also resumes the service's paused update";
     if (!mountsFile) return "no restart";
     if (isStopped === true) return "applies at the next start";
     if (isScheduled === true) return "applies to the next run";

@@ -141,7 +141,7 @@ function SettingFields({
       />
       <TextField
         label="ACME directory"
-        hint="Leave it empty for Let's Encrypt, or enter “staging” for its test environment. Changing it reissues all certificates and accepts the new authority's terms of service."
+        hint="Leave this field empty for Let's Encrypt, or enter “staging” for its test environment. Changing the value reissues all certificates and accepts the new authority's terms of service."
         {...bind("AcmeDirectory")}
       />
       <SelectField
@@ -154,7 +154,7 @@ function SettingFields({
       {values.DnsProvider !== "" && (
         <div className="columns">
           <SelectField required label="Secret with the DNS credential" options={secrets} {...bind("DnsSecret")} />
-          <SelectField label="Challenge for other hosts" options={challengeTypes} {...bind("AcmeChallenge")} />
+          <SelectField label="Challenge for non-wildcard hosts" options={challengeTypes} {...bind("AcmeChallenge")} />
         </div>
       )}
       {values.DnsProvider === "rfc2136" && (
@@ -170,7 +170,7 @@ function SettingFields({
           <TextField label="External account key ID" {...bind("AcmeEabKeyId")} />
           <SelectField label="Secret with the external account key" options={secrets} {...bind("AcmeEabSecret")} />
           <TextAreaField rows={2} label="CA certificates of a private ACME server" {...bind("AcmeCa")} />
-          <TextField label="DNS resolver for checks" placeholder="The leader's resolver" {...bind("DnsResolver")} />
+          <TextField label="DNS resolver for challenge checks" placeholder="The leader's resolver" {...bind("DnsResolver")} />
         </div>
       </details>
     </>

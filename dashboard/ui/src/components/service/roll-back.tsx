@@ -16,7 +16,7 @@ export function RollBack({ service: { id, name, stack } }: { readonly service: L
   return (
     <Action
       label="Roll back"
-      description={`Rolls ${name} back to its spec before this update.`}
+      description={`Rolls ${name} back to the spec that it had before this update.`}
       command={`skein service rollback ${name}`}
       stack={stack}
       run={run}

@@ -91,7 +91,7 @@ function CopyActions({
           variant="danger"
           label="Use this copy"
           icon={Check}
-          description={`New tasks mount the ${isEmpty ? "empty " : ""}copy of ${Name} on ${Hostname}.${abandonedDataNote} The service loses all changes that this copy lacks. No files are deleted.`}
+          description={`New tasks mount the ${isEmpty ? "empty " : ""}copy of ${Name} on ${Hostname}.${abandonedDataNote} The service loses any changes that are not in this copy. No files are deleted.`}
           command={formatCommand("volume use", Name, "--node", node, isEmpty && "--empty")}
           run={(signal) => sendChange(`${path}/use?node=${NodeID}&empty=${isEmpty}`, { signal })}
         />

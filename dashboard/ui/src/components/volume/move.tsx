@@ -70,7 +70,7 @@ export function MoveAction({
         <NumberField required min={1} label="Replica" hint={locations.join(" ")} value={slot} set={setSlot} />
       )}
       {target === undefined ? (
-        <p className="error warning">No other node is ready and active. Add a node, or activate one.</p>
+        <p className="error warning">No other node is ready and active. Add a node, or activate an existing node.</p>
       ) : (
         <SelectField
           label="Target node"
@@ -138,8 +138,8 @@ function describeProgress({ State, To, Progress }: ServiceMove): string {
   if (State === "switching") return "Stopping the task and copying the last changes.";
   if (Progress === undefined) return "Checking the volumes and the target node.";
   const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
-  if (Pass === 0) return `Preparing ${To} for ${formatBytes(Size)} and pulling the image.`;
+  if (Pass === 0) return `Preparing ${To} to receive ${formatBytes(Size)} and pulling the image.`;
   const estimate =
-    ExpectedCopyMs === undefined ? "" : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus a restart.`;
+    ExpectedCopyMs === undefined ? "" : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus the time to restart the task.`;
   return `Pass ${Pass}: ${formatBytes(Math.min(PassDone, PassSize))} of ${formatBytes(PassSize)} copied.${estimate}`;
 }

@@ -91,7 +91,7 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
 
 const causes = {
   unreachable: ["is unreachable", "Bring the node back online to continue without losing data."],
-  removed: ["was removed from the cluster", "Join the host again to continue without losing data."],
+  removed: ["was removed from the cluster", "Rejoin the host to the cluster to continue without losing data."],
   missing: ["now uses a different disk", "Mount the original disk and restart Docker to continue without losing data."],
 } as const;
 
@@ -109,7 +109,7 @@ export function UnavailableBanner({
   const hasOtherCopy = copies.some(({ Availability, Content }) => Availability === "available" && Content === "data");
   const options = [
     recover && "recover the service from a backup",
-    hasOtherCopy && "use the copy of another node",
+    hasOtherCopy && "use the copy on another node",
     "abandon the copy and start with an empty volume",
   ].filter((option) => typeof option === "string");
   return (

@@ -90,7 +90,7 @@ export function predictEffect(before: ServiceSpec, after: ServiceSpec): Effect |
     return { replacesTasks: true, title: "All tasks are replaced.", detail: describeRollout(before, after) };
   if (!isSame(before.TaskTemplate.Placement, after.TaskTemplate.Placement))
     return createNoRestartEffect(
-      "Tasks keep running where the placement still allows it.",
+      "Tasks keep running on nodes that still match the placement settings.",
       "The other tasks move to a matching node.",
     );
   const isScaled = !isSame(before.Mode, after.Mode);

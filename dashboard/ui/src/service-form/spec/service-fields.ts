@@ -291,7 +291,7 @@ export const restartFields: readonly Field[] = [
     name: "restart-window",
     label: "Restart window",
     placeholder: "None",
-    hint: "The period in which attempts are counted",
+    hint: "The time window in which restart attempts are counted",
     flag: "restart-window",
     resetValue: "0s",
     ...at("TaskTemplate.RestartPolicy.Window", duration),
@@ -321,7 +321,7 @@ function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
       name: "parallelism",
       label: "parallelism",
       control: "number",
-      hint: "Tasks at a time. 0 means all.",
+      hint: "Number of tasks to replace at once. 0 means all tasks.",
       resetValue: "1",
       ...at(`${key}.Parallelism`, count, 1),
     },
@@ -330,7 +330,7 @@ function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
       name: "monitor",
       label: "monitoring period",
       placeholder: "5s",
-      hint: "How long a new task must run",
+      hint: "How long each new task is monitored for failure",
       resetValue: "5s",
       ...at(`${key}.Monitor`, duration),
     },
@@ -383,7 +383,7 @@ export const canaryFields: readonly Field[] = [
   canaryField("Promote after", canaryLabels.promoteAfter, { placeholder: "Manually", hint: "Such as 10m" }),
   canaryField("Maximum canary restarts", canaryLabels.maxRestarts, { placeholder: "0", control: "number" }),
   canaryField("Maximum error rate", canaryLabels.maxErrorRate, { hint: "Such as 5%. Requires an HTTP route." }),
-  canaryField("Preview route", canaryLabels.previewRoute, { hint: "The name of a route to the canary tasks only" }),
+  canaryField("Preview route", canaryLabels.previewRoute, { hint: "The name of a route that sends requests only to the canary tasks" }),
 ];
 
 /** The order matters, because the mode must be written before the replica count. */
