@@ -106,7 +106,7 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
   }));
   const page =
     maintenance?.configName === undefined ? undefined : read(getProxyFileId("config", maintenance.configName));
-  const forward: ProxyRoute = {
+  const forwardingRoute: ProxyRoute = {
     id,
     hosts,
     path,
@@ -124,9 +124,9 @@ function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }
     ...(maintenance !== undefined && { maintenancePage: page ?? "" }),
   };
   const [redirectTo] = hosts;
-  if (redirectFrom.length === 0 || redirectTo === undefined) return [forward];
+  if (redirectFrom.length === 0 || redirectTo === undefined) return [forwardingRoute];
   return [
-    forward,
+    forwardingRoute,
     { id: `${id}/redirect`, hosts: redirectFrom, path, isHttps, endpoints: [], replicas: 0, redirectTo },
   ];
 }

@@ -99,7 +99,7 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
 
 /** Determines the client's address and scheme, and replaces the headers that a client could forge. */
 function renderClientRules(trustedProxies: readonly string[]): readonly string[] {
-  const hasProxies = trustedProxies.length > 0;
+  const hasTrustedProxies = trustedProxies.length > 0;
   const trustedProxyRules = [
     ...trustedProxies.flatMap((block) => [
       `acl from_proxy src ${block}`,
@@ -114,7 +114,7 @@ function renderClientRules(trustedProxies: readonly string[]): readonly string[]
   return [
     "http-request set-var(txn.client) src",
     "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
-    ...(hasProxies ? trustedProxyRules : []),
+    ...(hasTrustedProxies ? trustedProxyRules : []),
     // Also delete these headers if they are spelled with underscores, because CGI and WSGI applications treat "_" and
     // "-" in header names as equal.
     "http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg",

@@ -52,7 +52,7 @@ export interface LayoutChange {
 const placeholderEndpoint = "127.0.0.1:1";
 const freeSlot: Slot = { endpoint: placeholderEndpoint, isEnabled: false };
 const minSlots = 4;
-const spareSlots = 8;
+const spareSlotCount = 8;
 const minSpareBackends = 16;
 
 export function createLayout(routes: readonly ProxyRoute[]): Layout {
@@ -70,7 +70,7 @@ export function createLayout(routes: readonly ProxyRoute[]): Layout {
   const spareBackends = Array.from({ length: Math.max(minSpareBackends, routes.length >> 4) }, (_, index) => ({
     name: `b${routes.length + index}`,
     rules: { lines: [] },
-    slots: Array.from({ length: spareSlots }, () => freeSlot),
+    slots: Array.from({ length: spareSlotCount }, () => freeSlot),
   }));
   return [...routeBackends, ...spareBackends];
 }
@@ -86,22 +86,22 @@ export function updateLayout(
   busySlots: ReadonlySet<string>,
 ): LayoutChange | undefined {
   const unassignedRoutes = new Map(routes.map((route) => [route.id, route]));
-  const routeOfBackend = new Map<Backend, ProxyRoute>();
+  const routesByBackend = new Map<Backend, ProxyRoute>();
   for (const backend of layout) {
     const route = backend.isRetired === true ? undefined : unassignedRoutes.get(backend.routeId ?? "");
     if (route === undefined) continue;
-    routeOfBackend.set(backend, route);
+    routesByBackend.set(backend, route);
     unassignedRoutes.delete(route.id);
   }
   const spareBackends = layout.filter(({ routeId }) => routeId === undefined);
   for (const route of unassignedRoutes.values()) {
     const spareBackend = spareBackends.shift();
     if (spareBackend === undefined) return undefined;
-    routeOfBackend.set(spareBackend, route);
+    routesByBackend.set(spareBackend, route);
   }
   const change = { layout: [] as Backend[], enable: [] as string[], disable: [] as string[] };
   for (const backend of layout) {
-    const route = routeOfBackend.get(backend);
+    const route = routesByBackend.get(backend);
     if (route !== undefined && JSON.stringify(getBackendRules(route)) !== JSON.stringify(backend.rules))
       return undefined;
     const slots = assignSlots(backend, route === undefined ? [] : getEndpoints(route), busySlots);

@@ -30,7 +30,7 @@ export function validateState(state: ProxyState): {
   readonly rejections: readonly Rejection[];
 } {
   const rejections: Rejection[] = [];
-  const accept = (kind: Rejection["kind"], id: string, reason: string | undefined): boolean => {
+  const acceptOrRecordRejection = (kind: Rejection["kind"], id: string, reason: string | undefined): boolean => {
     if (reason !== undefined) rejections.push({ kind, id, reason });
     return reason === undefined;
   };
@@ -39,11 +39,13 @@ export function validateState(state: ProxyState): {
     rejections,
     state: {
       routes: state.routes.flatMap((route) =>
-        accept("route", route.id, findRouteError(route)) ? [route] : toUnavailableRoute(route),
+        acceptOrRecordRejection("route", route.id, findRouteError(route)) ? [route] : toUnavailableRoute(route),
       ),
       certificates: state.certificates
         .map(({ host, pem }) => ({ host, pem: normalizePem(pem) }))
-        .filter((certificate) => accept("certificate", certificate.host, findCertificateError(certificate))),
+        .filter((certificate) =>
+          acceptOrRecordRejection("certificate", certificate.host, findCertificateError(certificate)),
+        ),
       trustedProxies: state.trustedProxies.filter(isCidrBlock),
       ...(/^[\w-]{43}$/.test(acmeThumbprint) && { acmeThumbprint }),
     },

@@ -98,8 +98,8 @@ function getOverlayNetworking(
   attachedNetworks: readonly AttachedNetwork[],
   self: SelfItem,
 ): ContainerNetworking {
-  const mesh = stripPrefixLength(task.gatewayAddress);
-  const gateway = { network: getTaskGatewayNetwork(task, self), address: mesh };
+  const meshAddress = stripPrefixLength(task.gatewayAddress);
+  const gateway = { network: getTaskGatewayNetwork(task, self), address: meshAddress };
   // A standalone container always needs a route to Skein's DNS server, because it may have been created with that
   // server in its DNS settings.
   if (attachedNetworks.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
@@ -107,10 +107,13 @@ function getOverlayNetworking(
   const nonInternalEntries = attachedNetworks.filter(({ network }) => !network.internal);
   // Prefer a dual-stack network for the default route, because the engine takes the IPv4 and the IPv6 gateway from the
   // same network.
-  const egress = nonInternalEntries.find(({ network }) => network.ipv6 !== undefined) ?? nonInternalEntries[0];
+  const egressEntry = nonInternalEntries.find(({ network }) => network.ipv6 !== undefined) ?? nonInternalEntries[0];
   const overlays = attachedNetworks.map((entry, index): EngineAttachment => {
     const prefix = index === 0 ? interfacePrefix.first : interfacePrefix.other;
-    const skeinOptions = { [endpointOption.prefix]: prefix, ...(entry === egress && { [endpointOption.mesh]: mesh }) };
+    const skeinOptions = {
+      [endpointOption.prefix]: prefix,
+      ...(entry === egressEntry && { [endpointOption.mesh]: meshAddress }),
+    };
     const ipv6Address = createIpv6Mapper(entry.network)(entry.attachment.address);
     return {
       network: toOverlayNetwork(entry.network),
@@ -123,7 +126,7 @@ function getOverlayNetworking(
     [endpointOption.prefix]: attachedNetworks.length === 0 ? interfacePrefix.first : interfacePrefix.other,
   };
   return {
-    attachments: egress === undefined ? [...overlays, { ...gateway, driverOptions }] : overlays,
+    attachments: egressEntry === undefined ? [...overlays, { ...gateway, driverOptions }] : overlays,
     dns: [getNodeGateway(self.meshPool, self.slice)],
     dnsOptions,
   };

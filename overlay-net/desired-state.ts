@@ -17,7 +17,7 @@ import type {
 import { mtuOption } from "./container-networking.ts";
 import { getSelfRecord, type SelfRecord } from "./dns/self-record.ts";
 import { createIpv6Mapper, raiseMtuForIpv6 } from "./ipam/dual-stack.ts";
-import { filterValidItems, type ReportInvalid } from "./valid-items.ts";
+import { filterValidItems, type InvalidItemReporter } from "./valid-items.ts";
 import { getOverlayMtu, getTunnelAddress, type VxlanSender } from "./wireguard/tunnel.ts";
 
 /** The desired state of this node's kernel and resolver, computed only from the assignments. */
@@ -85,7 +85,7 @@ const vxlanOverhead = { 4: 50, 6: 70 } as const;
 export function computeDesiredState(
   assignments: Assignments,
   underlayMtu: number,
-  reportInvalid: ReportInvalid = () => {},
+  reportInvalid: InvalidItemReporter = () => {},
 ): DesiredDataPlane | undefined {
   const items = filterValidItems(assignments, reportInvalid);
   const self = items.find((item) => item.kind === "self");

@@ -10,7 +10,7 @@ import { encodeChange } from "./netlink/change.ts";
 import { buildHostRules } from "./nft/host-rules.ts";
 import { buildVxlanSenderAllowRules } from "./nft/tunnel-rules.ts";
 import { buildVipRules, getVirtualServices } from "./nft/vip-rules.ts";
-import type { ReportInvalid } from "./valid-items.ts";
+import type { InvalidItemReporter } from "./valid-items.ts";
 
 const networkId = asId<"network">("n-app");
 const serviceId = asId<"service">("s-web");
@@ -158,7 +158,7 @@ function toAssignments(list: readonly AssignmentItem[]): Assignments {
  * Returns all nftables rules that a fresh host would get for these assignments. Also checks that the link changes can
  * be encoded.
  */
-function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: ReportInvalid): string {
+function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: InvalidItemReporter): string {
   const desired = computeDesiredState(toAssignments(list), 1_500, reportInvalid);
   if (desired === undefined) return "";
   const emptyMesh = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };

@@ -9,7 +9,7 @@ import { validateNodeIndex } from "./ipam/node-index.ts";
 import { familyKeywords, token } from "./nft/script.ts";
 
 /** Called when part of the assignments is skipped. The message names that part and gives the reason. */
-export type ReportInvalid = (message: string) => void;
+export type InvalidItemReporter = (message: string) => void;
 
 /**
  * Removes the invalid parts of the assignments, so that one bad value does not block the other assignments. For
@@ -17,7 +17,10 @@ export type ReportInvalid = (message: string) => void;
  * without a warning. They are normal for a node whose data path address is not known yet, and for a task on the host
  * network.
  */
-export function filterValidItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
+export function filterValidItems(
+  assignments: Assignments,
+  reportInvalid: InvalidItemReporter,
+): readonly AssignmentItem[] {
   const self = assignments.get("self");
   const family = getFamily(self?.kind === "self" ? self.dataPathAddress : "");
   return [...assignments.values()].flatMap((item) => {
@@ -35,7 +38,7 @@ export function filterValidItems(assignments: Assignments, reportInvalid: Report
       }
     };
     return hasAddress(item) && isValid("", () => [checkItem(item), checkFamily(item, family)])
-      ? withValidParts(item, isValid)
+      ? withoutInvalidParts(item, isValid)
       : [];
   });
 }
@@ -97,7 +100,7 @@ function checkItem(item: AssignmentItem): void {
   }
 }
 
-function withValidParts(item: AssignmentItem, isValid: PartValidator): AssignmentItem {
+function withoutInvalidParts(item: AssignmentItem, isValid: PartValidator): AssignmentItem {
   switch (item.kind) {
     case "network": {
       const { [mtuOption]: mtu = "0", ...options } = item.options;

@@ -3,13 +3,13 @@ import type { Random } from "../base/clock.ts";
 import { never } from "../base/clock.ts";
 
 /** A manager to connect to, and how long to wait for its welcome message. */
-export interface Dial {
+export interface DialRequest {
   readonly address: string;
   readonly timeoutMs: number;
 }
 
 export interface DialStep {
-  readonly dial?: Dial;
+  readonly dial?: DialRequest;
   /** The time at which to call next() again. Call it earlier if an event occurs. */
   readonly wakeAt: number;
 }
@@ -89,10 +89,10 @@ export class LeaderSearch {
   next(now: number): DialStep {
     const availableManagers = this.#candidates().filter(([, { busy }]) => !busy);
     const readyAt = Math.min(never, ...availableManagers.map(([, state]) => state.readyAt));
-    const wakeAt = Math.max(readyAt, this.#nextDialAt());
+    const wakeAt = Math.max(readyAt, this.#getNextDialTime());
     if (wakeAt > now) return { wakeAt };
     const ready = availableManagers.filter(([, state]) => state.readyAt <= now);
-    const [address, state] = ready.reduce((left, right) => (this.#isBefore(right, left) ? right : left));
+    const [address, state] = ready.reduce((left, right) => (this.#shouldDialBefore(right, left) ? right : left));
     const delayMs = address === this.#confirmedLeader ? staggerMs.certain : this.#staggerMs;
     Object.assign(state, { busy: true, exclusiveUntil: now + delayMs });
     if (address === this.#hint) this.#hint = undefined;
@@ -164,7 +164,7 @@ export class LeaderSearch {
    * Returns the earliest time for the next connection attempt. The delay gives the most recently dialed manager time to
    * respond.
    */
-  #nextDialAt(): number {
+  #getNextDialTime(): number {
     const deadlines = this.#candidates().flatMap(([, { busy, exclusiveUntil }]) => (busy ? [exclusiveUntil] : []));
     return Math.max(Number.NEGATIVE_INFINITY, ...deadlines);
   }
@@ -174,7 +174,7 @@ export class LeaderSearch {
    * the end time of their last connection attempt or session, oldest first. If the session with a leader was just lost,
    * that manager therefore comes last.
    */
-  #isBefore(left: readonly [string, DialState], right: readonly [string, DialState]): boolean {
+  #shouldDialBefore(left: readonly [string, DialState], right: readonly [string, DialState]): boolean {
     if (left[0] === this.#hint) return true;
     if (right[0] === this.#hint) return false;
     return left[1].endedAt === right[1].endedAt

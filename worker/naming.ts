@@ -38,7 +38,7 @@ export function getAttachmentTaskId(labels: Labels): string | undefined {
   return labels[label.managed] === taskMarker ? undefined : labels[label.attachment];
 }
 
-export function containerName(task: TaskItem, nodeId: NodeId): string {
+export function getContainerName(task: TaskItem, nodeId: NodeId): string {
   return formatTaskName(task.serviceName, task.slot, nodeId, task.id);
 }
 
@@ -46,7 +46,7 @@ export function containerName(task: TaskItem, nodeId: NodeId): string {
  * Merges the service's container labels with Skein's labels. Skein's labels take precedence, because the worker uses
  * them to find the container.
  */
-export function containerLabels(task: TaskItem, nodeId: NodeId): Labels {
+export function buildContainerLabels(task: TaskItem, nodeId: NodeId): Labels {
   const secretEnvNames = listSecretEnvNames(task.spec.ContainerSpec);
   return {
     ...task.spec.ContainerSpec.Labels,
@@ -54,7 +54,7 @@ export function containerLabels(task: TaskItem, nodeId: NodeId): Labels {
     [label.managed]: taskMarker,
     [label.task]: "",
     [label.taskId]: task.id,
-    [label.taskName]: containerName(task, nodeId),
+    [label.taskName]: getContainerName(task, nodeId),
     [label.nodeId]: nodeId,
     [label.serviceId]: task.serviceId,
     [label.serviceName]: task.serviceName,

@@ -1,7 +1,7 @@
 import type { TaskId } from "../base/id.ts";
 import type { TaskReport } from "../model/task/assignment.ts";
 
-interface Entry {
+interface OutboxEntry {
   readonly report: TaskReport;
   /** The sequence number of the message that carried the report. Undefined if it has not been sent yet. */
   readonly sequence?: number;
@@ -12,7 +12,7 @@ interface Entry {
  * state only moves forward.
  */
 export class Outbox {
-  readonly #entries = new Map<TaskId, Entry>();
+  readonly #entries = new Map<TaskId, OutboxEntry>();
   readonly #unsentTaskIds = new Set<TaskId>();
   #sequence = 0;
 

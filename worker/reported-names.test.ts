@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
-import { type NewReport, nextStep } from "./step.ts";
+import { getNextStep, type NewReport } from "./step.ts";
 import { sampleContainer, sampleTask } from "./test/sample.ts";
 
 const task = sampleTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
@@ -54,7 +54,7 @@ function collectReports(
   const first: NewReport = { taskId: item.id, state: "running", message: "", containerId: "c1", ...last };
   const reports: NewReport[] = [];
   while (reports.length < 5) {
-    const next = nextStep({ ...context, reportedAt: 0, report: { ...(reports.at(-1) ?? first), timestamp: 0 } }, 0);
+    const next = getNextStep({ ...context, reportedAt: 0, report: { ...(reports.at(-1) ?? first), timestamp: 0 } }, 0);
     if (next.do !== "report") break;
     reports.push(next.report);
   }

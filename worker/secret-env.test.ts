@@ -4,7 +4,7 @@ import { asId } from "../base/id.ts";
 import { listSecretEnvNames } from "../model/service/secret-env.ts";
 import type { SecretOrConfigItem, TaskItem } from "../model/task/assignment.ts";
 import { renderContent } from "./file-content.ts";
-import { containerLabels } from "./naming.ts";
+import { buildContainerLabels } from "./naming.ts";
 import { expandTaskSpec } from "./secret-env.ts";
 import { taskWith } from "./test/sample.ts";
 
@@ -79,6 +79,6 @@ test("rejects a config that reads a secret environment variable", () => {
 test("lists only the environment variables whose template calls the `secret` function", () => {
   const Env = ['A={{secret "key"}}', "B={{.Node.ID}}-secret", 'C={{index .Service.Labels "secret"}}', "D={{secret"];
   expect(listSecretEnvNames({ Env })).toEqual(["A"]);
-  expect(containerLabels(taskOf(...Env), node.id)).toMatchObject({ "skein.secret-env": '["A"]' });
-  expect(containerLabels(taskOf("A=1"), node.id)).not.toHaveProperty(["skein.secret-env"]);
+  expect(buildContainerLabels(taskOf(...Env), node.id)).toMatchObject({ "skein.secret-env": '["A"]' });
+  expect(buildContainerLabels(taskOf("A=1"), node.id)).not.toHaveProperty(["skein.secret-env"]);
 });

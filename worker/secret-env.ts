@@ -7,7 +7,7 @@ import { expandTemplates } from "../model/template/expand.ts";
 import { renderContent } from "./file-content.ts";
 
 /** Linux limits each `NAME=value` string to 128 KiB, including its terminating NUL byte. */
-const envBytesMax = 128 * 1024 - 1;
+const maxEnvBytes = 128 * 1024 - 1;
 
 /**
  * Expands the templates in a task's spec, including references to secrets in its environment variables. The result may
@@ -38,7 +38,7 @@ export function expandTaskSpec(task: TaskItem, node: TemplateNode, assignments: 
 
 function findEnvEntryError(entry: string): string | undefined {
   if (entry.includes("\0")) return "contains a NUL byte";
-  return new TextEncoder().encode(entry).length > envBytesMax ? "is larger than 128 KiB" : undefined;
+  return new TextEncoder().encode(entry).length > maxEnvBytes ? "is larger than 128 KiB" : undefined;
 }
 
 function decodeText(bytes: Uint8Array): string | undefined {

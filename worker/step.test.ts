@@ -6,11 +6,11 @@ import type { TaskReport } from "../model/task/assignment.ts";
 import type { DesiredState, TaskState } from "../model/task/task.ts";
 import type { ContainerStatus } from "./container.ts";
 import {
+  buildFailureReport,
   dataPlaneTimeoutMs,
   drainWaitMs,
-  failureReport,
+  getNextStep,
   getStopProgressAfterFailedSignal,
-  nextStep,
   type Step,
   type StopProgress,
   type TaskContext,
@@ -101,12 +101,12 @@ describe("standalone container", () => {
     ],
   ];
   test.each(cases)("%s", (_, { desired = "running", ...given }, expected) => {
-    expect(formatStep(nextStep({ ...context(given), item: item(desired) }, now))).toBe(expected);
+    expect(formatStep(getNextStep({ ...context(given), item: item(desired) }, now))).toBe(expected);
   });
 
   test("releases the network attachment when the container is never created", () => {
     const late = { ...context({ state: "running", reportedAt: now - 30_000 }), item: item("running") };
-    expect(formatStep(nextStep(late, now))).toBe("complete: detached");
+    expect(formatStep(getNextStep(late, now))).toBe("complete: detached");
   });
 });
 
@@ -194,7 +194,7 @@ describe("from assignment to running", () => {
     ["does nothing while the container is running", { state: "running", container: running }, "rest"],
   ];
   test.each(cases)("%s", (_, given, expected) => {
-    expect(formatStep(nextStep(context(given), now))).toBe(expected);
+    expect(formatStep(getNextStep(context(given), now))).toBe(expected);
   });
 });
 
@@ -294,12 +294,12 @@ describe("termination", () => {
     ["forgets an unassigned task without a container", { state: "failed", isUnassigned: true }, "forget"],
   ];
   test.each(cases)("%s", (_, given, expected) => {
-    expect(formatStep(nextStep(context(given), now))).toBe(expected);
+    expect(formatStep(getNextStep(context(given), now))).toBe(expected);
   });
 });
 
 /**
- * Calls nextStep() repeatedly, like the executor, and returns each action with its time in milliseconds. The `ends`
+ * Calls getNextStep() repeatedly, like the executor, and returns each action with its time in milliseconds. The `ends`
  * callback returns true for the signals that stop the container.
  */
 function timeline(start: TaskContext, ends: (signal: string) => boolean): string[] {
@@ -307,7 +307,7 @@ function timeline(start: TaskContext, ends: (signal: string) => boolean): string
   let current = start;
   let at = now;
   for (let steps = 0; steps < 20; steps += 1) {
-    const next = nextStep(current, at);
+    const next = getNextStep(current, at);
     if (next.do === "wait") {
       if (next.until === never) return lines;
       at = next.until;
@@ -367,10 +367,10 @@ describe("stopping", () => {
     const stop = { because: "wanted", since: now, signalAt: now } as const;
     const afterRejection = { ...stopping, stop: getStopProgressAfterFailedSignal(stopping, stop, now) };
     const dueAt = now + times.stopGraceMs + times.unkillableMs;
-    expect(formatStep(nextStep(afterRejection, dueAt - 1))).toBe("signal SIGTERM");
-    expect(formatStep(nextStep(afterRejection, dueAt))).toBe(`running: started (${unkillableError})`);
+    expect(formatStep(getNextStep(afterRejection, dueAt - 1))).toBe("signal SIGTERM");
+    expect(formatStep(getNextStep(afterRejection, dueAt))).toBe(`running: started (${unkillableError})`);
     // Once the signal is finally sent, the container gets its full grace period.
-    const next = nextStep(afterRejection, now + 1);
+    const next = getNextStep(afterRejection, now + 1);
     expect(next).toMatchObject({ do: "signal", stop: { signaledAt: now + 1 } });
     expect(next).not.toHaveProperty("stop.overdueSince");
   });
@@ -414,8 +414,8 @@ describe("stopping", () => {
 
 test("rejects tasks when the data plane stays broken", () => {
   const broken = context({ state: "preparing", path: { ready: false, since: now, error: "no such device" } });
-  expect(formatStep(nextStep(broken, now))).toBe(`wait ${dataPlaneTimeoutMs}`);
-  expect(formatStep(nextStep(broken, now + dataPlaneTimeoutMs))).toBe(
+  expect(formatStep(getNextStep(broken, now))).toBe(`wait ${dataPlaneTimeoutMs}`);
+  expect(formatStep(getNextStep(broken, now + dataPlaneTimeoutMs))).toBe(
     "rejected: preparing (the data plane on this node is not ready: no such device)",
   );
 });
@@ -423,7 +423,7 @@ test("rejects tasks when the data plane stays broken", () => {
 test("includes the container's details and host ports in reports", () => {
   const port = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" } as const;
   const item = sampleTask("t1", { ports: [port, { ...port, PublishMode: "ingress" }] });
-  expect(nextStep(context({ item, state: "starting", container: running, listens: true }), now)).toEqual({
+  expect(getNextStep(context({ item, state: "starting", container: running, listens: true }), now)).toEqual({
     do: "report",
     report: {
       taskId: "t1",
@@ -434,11 +434,13 @@ test("includes the container's details and host ports in reports", () => {
       hostPorts: [port],
     },
   });
-  expect(nextStep(context({ state: "running", container: exited(3) }), now)).toMatchObject({ report: { exitCode: 3 } });
+  expect(getNextStep(context({ state: "running", container: exited(3) }), now)).toMatchObject({
+    report: { exitCode: 3 },
+  });
 });
 
 test("marks a task as rejected or failed depending on when the error occurs", () => {
-  const failureState = (state: TaskState): string => failureReport(context({ state }), "no").state;
+  const failureState = (state: TaskState): string => buildFailureReport(context({ state }), "no").state;
   expect([failureState("accepted"), failureState("preparing"), failureState("ready")]).toEqual([
     "rejected",
     "rejected",

@@ -98,7 +98,7 @@ const idle: Step = { do: "wait", until: never };
  * Decides the next action for a task. This is a pure function of the task's state, so a restarted worker resumes where
  * it left off.
  */
-export function nextStep(context: TaskContext, now: MonotonicTime): Step {
+export function getNextStep(context: TaskContext, now: MonotonicTime): Step {
   if (context.item?.spec.Runtime === "attachment") return stepStandalone(context, context.item, now);
   if (context.isUnassigned || context.item === undefined) return stepRemove(context, now);
   const { desiredState } = context.item;
@@ -146,7 +146,7 @@ function stepStandalone(context: TaskContext, { desiredState }: TaskItem, now: M
 }
 
 /** Returns the report for a task that cannot continue: "rejected" if it never started, and otherwise "failed". */
-export function failureReport(context: TaskContext, error: string): NewReport {
+export function buildFailureReport(context: TaskContext, error: string): NewReport {
   const state = taskStates[getReportedState(context)] < taskStates.starting ? "rejected" : "failed";
   return buildReport(context, { state, message: context.report?.message ?? "", error });
 }
@@ -225,7 +225,7 @@ function stepRemove(context: TaskContext, now: MonotonicTime): Step {
 function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgress["because"]): Step {
   const { stop, container } = context;
   if (stop === undefined) return { do: "note", stop: { because, since: now } };
-  if (stop.signalAt === undefined) return drain(context, stop, now);
+  if (stop.signalAt === undefined) return stepDrain(context, stop, now);
   if (now < stop.signalAt) return { do: "wait", until: stop.signalAt };
   if (isUnkillable(context, stop, now))
     return reportStatus(context, { state: "running", message: "started", error: unkillableError });
@@ -242,7 +242,7 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
  * Waits until no load balancer uses the container. Then schedules the stop signal with a delay, so that requests in
  * flight can finish.
  */
-function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
+function stepDrain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
   const isServingTraffic = stop.because === "wanted" && getReportedState(context) === "running";
   const isStillInLoadBalancer = isServingTraffic && !context.isUnassigned && context.item?.isDraining === true;
   const leaderWaitMs = context.item?.isProxyDraining === true ? proxyDrainWaitMs : drainWaitMs;
@@ -276,7 +276,7 @@ function waitForDataPlane(context: TaskContext, now: MonotonicTime): Step {
   const { error, since } = context.path;
   if (error === undefined) return idle;
   if (now < since + dataPlaneTimeoutMs) return { do: "wait", until: since + dataPlaneTimeoutMs };
-  return { do: "report", report: failureReport(context, `the data plane on this node is not ready: ${error}`) };
+  return { do: "report", report: buildFailureReport(context, `the data plane on this node is not ready: ${error}`) };
 }
 
 function reportExit(context: TaskContext, container: ContainerStatus): Step {
@@ -300,7 +300,7 @@ function getExitCause(context: TaskContext, container: ContainerStatus): string 
 
 function reportMissingContainer(context: TaskContext): Step {
   const error = `No such container: ${context.report?.containerId ?? "it was removed outside of Skein"}`;
-  return { do: "report", report: failureReport(context, error) };
+  return { do: "report", report: buildFailureReport(context, error) };
 }
 
 /**

@@ -87,7 +87,7 @@ export class HaproxyProcess {
       const failure = await this.#run(["-W", "-D", "-p", this.#pidFile, "-S", `${this.#masterSocket},mode,600`]);
       if (failure !== undefined) throw new Error(`failed to start HAProxy: ${failure}`);
     } else {
-      signal(master, "SIGUSR2");
+      sendSignal(master, "SIGUSR2");
     }
     return await waitUntil("load its configuration", async () => {
       const worker = await this.findWorker();
@@ -113,7 +113,7 @@ export class HaproxyProcess {
     if (master === undefined) return;
     await waitUntil("stop", async () => {
       if ((await this.findMaster()) === undefined) return true;
-      signal(master, "SIGTERM"); // Resend the signal on every poll, because the master ignores signals during a reload.
+      sendSignal(master, "SIGTERM"); // Resend the signal on every poll, because the master ignores signals during a reload.
       return false;
     });
   }
@@ -151,7 +151,7 @@ export class HaproxyProcess {
 }
 
 /** Sends a signal, unless the process has exited since it was found. */
-function signal(pid: number, name: NodeJS.Signals): void {
+function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {

@@ -5,7 +5,7 @@ import { lookUpAddresses, lookUpPointer, type Zone } from "./zone.ts";
 
 /** The result of a DNS query: records, or an error code. */
 export interface DnsAnswer {
-  readonly code: keyof typeof codes;
+  readonly code: keyof typeof responseCodes;
   readonly addresses?: readonly string[];
   /** The name for a reverse lookup. */
   readonly pointer?: string;
@@ -17,12 +17,12 @@ export interface ResponseOptions {
   readonly rotation: number;
 }
 
-const codes = { ok: 0, formatError: 1, serverFailure: 2, unknownName: 3, refused: 5 } as const;
+const responseCodes = { ok: 0, formatError: 1, serverFailure: 2, unknownName: 3, refused: 5 } as const;
 /** The TTL is short, so that clients quickly stop using a task that is no longer ready. */
 const ttlSeconds = 5;
 const flag = { response: 0x8000, authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0080 } as const;
 /** The header bits that a response copies from the query: opcode and "recursion desired". */
-const copiedFlags = 0x7900;
+const copiedQueryFlagsMask = 0x7900;
 const maxMessageBytes = 65_535;
 /** The size of a record header: name pointer, type, class, TTL and data length. */
 const recordHeaderBytes = 12;
@@ -83,7 +83,7 @@ export function encodeResponse(
   );
   const isTruncated = protocol === "udp" && addresses.length > capacity;
   const count = Math.min(addresses.length, capacity);
-  const first = count < addresses.length ? scatterIndex(rotation, addresses.length) : rotation;
+  const first = count < addresses.length ? getScatteredIndex(rotation, addresses.length) : rotation;
   const chosenAddresses = Array.from(
     { length: count },
     (_, index) => addresses[(first + index) % addresses.length] ?? "",
@@ -112,7 +112,7 @@ export function encodeResponse(
  * Maps consecutive counter values to positions that are far apart (Fibonacci hashing). Each truncated response
  * therefore contains mostly different addresses than the previous response.
  */
-function scatterIndex(rotation: number, length: number): number {
+function getScatteredIndex(rotation: number, length: number): number {
   return Math.floor(((Math.imul(rotation, 0x9e3779b1) >>> 0) / 2 ** 32) * length);
 }
 
@@ -135,7 +135,7 @@ interface Header {
 function setHeader({ buffer }: Uint8Array, { code, extraFlags, questions, answers }: Header): void {
   const view = new DataView(buffer);
   const responseFlags = flag.response | flag.recursionAvailable | (code === "ok" ? flag.authoritative : 0);
-  view.setUint16(2, (view.getUint16(2) & copiedFlags) | responseFlags | extraFlags | codes[code]);
+  view.setUint16(2, (view.getUint16(2) & copiedQueryFlagsMask) | responseFlags | extraFlags | responseCodes[code]);
   for (const [index, count] of [questions, answers, 0, 0].entries()) view.setUint16(4 + 2 * index, count);
 }
 

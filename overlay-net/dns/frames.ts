@@ -5,7 +5,7 @@
 export class FrameReader {
   #isReadingLength = true;
   /** The length prefix or message currently being received, and the number of bytes received so far. */
-  #part = new Uint8Array(2);
+  #partBuffer = new Uint8Array(2);
   #filledBytes = 0;
 
   /**
@@ -13,14 +13,16 @@ export class FrameReader {
    * lazily.
    */
   *push(chunk: Uint8Array): Generator<Uint8Array, void> {
-    for (let at = 0; at < chunk.length || this.#filledBytes === this.#part.length; ) {
-      const piece = chunk.subarray(at, at + this.#part.length - this.#filledBytes);
-      this.#part.set(piece, this.#filledBytes);
+    for (let at = 0; at < chunk.length || this.#filledBytes === this.#partBuffer.length; ) {
+      const piece = chunk.subarray(at, at + this.#partBuffer.length - this.#filledBytes);
+      this.#partBuffer.set(piece, this.#filledBytes);
       this.#filledBytes += piece.length;
       at += piece.length;
-      if (this.#filledBytes < this.#part.length) return;
-      const completedPart = this.#part;
-      this.#part = new Uint8Array(this.#isReadingLength ? ((completedPart[0] ?? 0) << 8) | (completedPart[1] ?? 0) : 2);
+      if (this.#filledBytes < this.#partBuffer.length) return;
+      const completedPart = this.#partBuffer;
+      this.#partBuffer = new Uint8Array(
+        this.#isReadingLength ? ((completedPart[0] ?? 0) << 8) | (completedPart[1] ?? 0) : 2,
+      );
       this.#filledBytes = 0;
       this.#isReadingLength = !this.#isReadingLength;
       if (this.#isReadingLength) yield completedPart;

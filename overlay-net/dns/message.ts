@@ -29,12 +29,12 @@ const maxQueryBytes = 16_384;
 const maxNameBytes = 255;
 const maxLabelBytes = 63;
 const dot = 0x2e;
-const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
+const utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /**
  * UDP payload size bounds. Every client accepts the minimum. The maximum avoids fragmentation and limits traffic
  * amplification.
  */
-const datagramBytes = { least: 512, most: 4_096 } as const;
+const datagramSizeLimits = { least: 512, most: 4_096 } as const;
 
 /**
  * Parses a query. Returns undefined for a response, and for a message that is malformed, is too large or has several
@@ -53,8 +53,8 @@ export function parseQuery(message: Uint8Array): DnsQuery | undefined {
     type: view.getUint16(end),
     head: message.subarray(0, end + typeAndClassBytes),
     datagramMax: Math.min(
-      Math.max(datagramBytes.least, readEdnsSize(message, end + typeAndClassBytes)),
-      datagramBytes.most,
+      Math.max(datagramSizeLimits.least, readEdnsSize(message, end + typeAndClassBytes)),
+      datagramSizeLimits.most,
     ),
   };
 }
@@ -100,7 +100,7 @@ function decodeName(labels: Uint8Array): string {
   // cannot match any DNS name in the cluster.
   const text = Uint8Array.from(labels, (byte) => (byte === dot ? 0xff : byte));
   for (let at = 0; at < labels.length; at += (labels[at] ?? 0) + 1) text[at] = dot;
-  return utf8.decode(text.subarray(1));
+  return utf8Decoder.decode(text.subarray(1));
 }
 
 /** Returns the client's EDNS UDP payload size, or 0 if there is no OPT record. */

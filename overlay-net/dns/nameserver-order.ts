@@ -119,7 +119,7 @@ export class QueryScheduler {
     const awaitedAttempts = this.#attempts.filter(
       (candidate) => isPending(candidate) && this.#mayOverrideNxdomain(candidate, now),
     );
-    return { ask, wakeInMs: this.#wakeInMs(now), isOver: awaitedAttempts.length === 0 };
+    return { ask, wakeInMs: this.#getWakeDelayMs(now), isOver: awaitedAttempts.length === 0 };
   }
 
   recordOutcome(server: string, outcome: DnsOutcome, now: number): void {
@@ -170,7 +170,7 @@ export class QueryScheduler {
     );
   }
 
-  #wakeInMs(now: number): number | undefined {
+  #getWakeDelayMs(now: number): number | undefined {
     if (this.#denial !== undefined) {
       const remaining = this.#denial.at + nxdomainGraceMs - now;
       return remaining > 0 ? remaining : undefined;

@@ -19,7 +19,7 @@ const maxNameservers = 3;
  */
 const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
 const optionLimits = { attempts: 5, timeoutS: 30 } as const;
-const systemdStub = "127.0.0.53";
+const systemdStubAddress = "127.0.0.53";
 
 /** The nameservers that Docker gives to containers if the host has no nameservers. */
 export const dockerDefaultNameservers = ["8.8.8.8", "8.8.4.4"] as const;
@@ -39,12 +39,13 @@ export function parseResolvConf(text: string): ResolvConf {
     const value = options.findLast((option) => option.startsWith(`${name}:`))?.slice(name.length + 1) ?? "";
     return /^\d+$/.test(value) ? Math.max(1, Number(value)) : undefined;
   };
-  const timeoutS = getNumericOption("timeout");
+  const timeoutSeconds = getNumericOption("timeout");
   return {
     nameservers: getValues("nameserver").flatMap(([address = ""]) => normalizeAddress(address) ?? []),
     rotate: options.includes("rotate"),
     attempts: Math.min(getNumericOption("attempts") ?? defaults.attempts, optionLimits.attempts),
-    timeoutMs: timeoutS === undefined ? defaults.timeoutMs : Math.min(timeoutS, optionLimits.timeoutS) * 1_000,
+    timeoutMs:
+      timeoutSeconds === undefined ? defaults.timeoutMs : Math.min(timeoutSeconds, optionLimits.timeoutS) * 1_000,
   };
 }
 
@@ -53,10 +54,10 @@ export function parseResolvConf(text: string): ResolvConf {
  * upstream servers.
  */
 export function isSystemdStub({ nameservers }: ResolvConf): boolean {
-  return nameservers.length === 1 && nameservers[0] === systemdStub;
+  return nameservers.length === 1 && nameservers[0] === systemdStubAddress;
 }
 
-export interface NameserverChoice {
+export interface NameserverSelectionOptions {
   readonly host: ResolvConf;
   /**
    * The parsed contents of the file that lists systemd-resolved's upstream servers. Set if `host` lists only the stub
@@ -70,7 +71,12 @@ export interface NameserverChoice {
 }
 
 /** Returns the nameservers to query, in order. */
-export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: NameserverChoice): readonly string[] {
+export function selectNameservers({
+  host,
+  systemd,
+  isSkeinResolver,
+  fallback,
+}: NameserverSelectionOptions): readonly string[] {
   const getUsableNameservers = ({ nameservers }: ResolvConf): readonly string[] =>
     [...new Set(nameservers)]
       .filter((address) => !(isIpv4(address) && isSkeinResolver(address)))

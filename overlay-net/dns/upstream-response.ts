@@ -2,7 +2,7 @@ import { type DnsQuery, headerBytes, skipRecord, toDataView } from "./message.ts
 import type { DnsOutcome } from "./nameserver-order.ts";
 
 const flag = { authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0080 } as const;
-const nxdomain = 3;
+const nxdomainCode = 3;
 
 /**
  * Classifies an upstream nameserver's response by the same rules as the C library and Docker. NXDOMAIN gets its own
@@ -12,7 +12,7 @@ export function classifyResponse(reply: Uint8Array, protocol: "udp" | "tcp"): Dn
   const view = toDataView(reply);
   const [flags, answers] = [view.getUint16(2), view.getUint16(6)];
   const code = flags & 0x0f;
-  if (code !== 0) return code === nxdomain ? "denial" : "failure";
+  if (code !== 0) return code === nxdomainCode ? "denial" : "failure";
   // Over UDP, the client receives the truncated response and retries over TCP. Over TCP, the response must be complete.
   if ((flags & flag.truncated) !== 0) return protocol === "udp" ? "answer" : "failure";
   // Treat an empty response as a failure, unless the server is recursive or authoritative.

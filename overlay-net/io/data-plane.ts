@@ -111,7 +111,7 @@ class KernelDataPlane implements DataPlane {
   readonly #options: DataPlaneOptions;
   readonly #store: AttachmentStore;
   readonly #host = new NetworkStack();
-  readonly #source = new VxlanSource(this.#host);
+  readonly #vxlanSource = new VxlanSource(this.#host);
   readonly underlay: Underlay;
   readonly meshReach: MeshReachabilityMonitor;
   readonly #endpointMtus: EndpointMtus;
@@ -128,7 +128,7 @@ class KernelDataPlane implements DataPlane {
   readonly #forwarding = new Forwarding(createHostForwarding((message, error) => this.#options.log(message, error)));
   readonly #reconciler = new CoalescedJob(() => this.#reconcile());
   readonly #shutdown = new AbortController();
-  readonly #drift: DriftMonitor;
+  readonly #driftMonitor: DriftMonitor;
   #monitoring: Promise<void> = Promise.resolve();
   /** Watches the host for network changes while the drift monitor runs. */
   #watch: ChangeWatch | undefined;
@@ -150,7 +150,7 @@ class KernelDataPlane implements DataPlane {
   constructor(options: DataPlaneOptions) {
     this.#options = options;
     this.#store = new AttachmentStore(options.stateDir);
-    this.#drift = new DriftMonitor(
+    this.#driftMonitor = new DriftMonitor(
       {
         assignments: () => this.#assignments,
         reconcile: () => this.#reconciler.request(),
@@ -171,7 +171,7 @@ class KernelDataPlane implements DataPlane {
     this.#overlays = new Overlays(`${options.stateDir}/netns`, {
       wireguard,
       host: this.#host,
-      source: this.#source,
+      source: this.#vxlanSource,
       listen: (namespace, getMeshAddress) => this.#resolver.listenIn(namespace, getMeshAddress),
     });
     this.#mesh = new Mesh({ host: this.#host, wireguard, attached: () => this.#getAttachedVnis() });
@@ -212,7 +212,7 @@ class KernelDataPlane implements DataPlane {
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
       fallback: dockerDefaultNameservers,
       health: new NameserverHealth(),
-      isSkeinResolver: (address) => this.#isMesh(address),
+      isSkeinResolver: (address) => this.#isInMeshSubnet(address),
       zone: () => this.#zone,
       ready: (client) => this.#waitForRules(client),
       hasOtherEgress: (client) => this.#store.hasOtherEgress(client),
@@ -224,7 +224,7 @@ class KernelDataPlane implements DataPlane {
     const methods = {
       "/Plugin.Activate": () => ({ Implements: ["NetworkDriver", "IpamDriver"] }),
       ...createNetworkDriver(this.#store, this.#endpoints),
-      ...createIpamDriver((address) => this.#isMesh(address)),
+      ...createIpamDriver((address) => this.#isInMeshSubnet(address)),
     };
     await this.#sandboxes.start();
     this.#plugin = await listenAsPlugin({ directory: pluginDir, name: driverName, methods, log });
@@ -237,7 +237,7 @@ class KernelDataPlane implements DataPlane {
     return this.#reconciler.request().catch((error: unknown) => {
       // The caller relies on the drift monitor to retry after a failure. Request that retry even if the failure
       // happened before the kernel was changed.
-      this.#drift.markApplying();
+      this.#driftMonitor.markApplying();
       throw error;
     });
   }
@@ -247,11 +247,11 @@ class KernelDataPlane implements DataPlane {
   }
 
   onApplied(listener: () => void): void {
-    this.#drift.onApplied(listener);
+    this.#driftMonitor.onApplied(listener);
   }
 
   onConnectivityChange(listener: (reason: string | undefined) => void): void {
-    this.#drift.onConnectivityChange(listener);
+    this.#driftMonitor.onConnectivityChange(listener);
   }
 
   onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
@@ -265,7 +265,7 @@ class KernelDataPlane implements DataPlane {
     this.#doctor ??= new Doctor({
       ...parts,
       desired: () => this.#desired,
-      isSkeinResolver: (address) => this.#isMesh(address),
+      isSkeinResolver: (address) => this.#isInMeshSubnet(address),
     });
     return await this.#doctor.runStep(step);
   }
@@ -323,22 +323,22 @@ class KernelDataPlane implements DataPlane {
   }
 
   async #reconcile(): Promise<void> {
-    this.#drift.markActive();
+    this.#driftMonitor.markActive();
     const assignments = this.#assignments;
     const mtu = this.underlay.updatePeers(assignments);
-    const assigned = this.#computeDesired(mtu);
-    if (assigned === undefined) return;
-    this.#drift.markApplying();
-    const reachable = this.#prober.filterUnresponsive(markTasksWithOtherRoutes(assigned, this.#store));
-    const { self } = reachable;
+    const assignedState = this.#computeDesired(mtu);
+    if (assignedState === undefined) return;
+    this.#driftMonitor.markApplying();
+    const reachableState = this.#prober.filterUnresponsive(markTasksWithOtherRoutes(assignedState, this.#store));
+    const { self } = reachableState;
     // Update DNS first. It needs no kernel changes, and after a restart the tasks are already sending queries.
-    this.#zone = Promise.resolve(buildZone(reachable));
+    this.#zone = Promise.resolve(buildZone(reachableState));
     this.#firstZone.resolve(this.#zone);
     await this.#store.setSelf(self);
     if (!this.#hasRemovedStaleEndpoints) await removeStaleEndpoints(this.#store, this.#overlays, this.#host);
     this.#hasRemovedStaleEndpoints = true;
-    const isBehindNat = await this.#source.isBehindNat(self.dataPathAddress);
-    const desired = { ...reachable, self: { ...self, isBehindNat } };
+    const isBehindNat = await this.#vxlanSource.isBehindNat(self.dataPathAddress);
+    const desired = { ...reachableState, self: { ...self, isBehindNat } };
     this.#desired = desired;
     await this.#removeUnusedOverlays(); // Unused overlays are removed first, because their VXLAN identifiers may have been reassigned to other networks.
     await this.#mesh.guard(desired);
@@ -361,7 +361,7 @@ class KernelDataPlane implements DataPlane {
       this.#forwarding.ensure(),
     ]);
     await this.encryption.removeIfUnused();
-    this.#drift.markApplied(assignments);
+    this.#driftMonitor.markApplied(assignments);
   }
 
   /** Computes the desired state, and logs each invalid item once. */
@@ -390,15 +390,15 @@ class KernelDataPlane implements DataPlane {
   async #removeUnusedOverlays(): Promise<void> {
     const desired = this.#desired;
     if (desired === undefined) return; // Unused overlays cannot be identified until the first assignments have arrived.
-    const attached = new Set(
+    const attachedNetworkIds = new Set(
       [...this.#store.endpoints.values()].map(({ network }) => this.#store.getOverlayId(network)),
     );
-    await this.#overlays.removeUnless((id) => desired.networks.has(id) || attached.has(id));
+    await this.#overlays.removeUnless((id) => desired.networks.has(id) || attachedNetworkIds.has(id));
   }
 
   async #monitorDrift(): Promise<void> {
     this.#watch = new ChangeWatch(this.#host);
-    await this.#drift.run(this.#shutdown.signal);
+    await this.#driftMonitor.run(this.#shutdown.signal);
     this.#watch.close();
   }
 
@@ -421,15 +421,15 @@ class KernelDataPlane implements DataPlane {
     const isIntact = await this.#mesh.isIntact();
     if (!isIntact) this.#mesh.invalidate();
     if (network) await this.#overlays.invalidate();
-    if ((await this.#source.hasAddressAppeared()) || network || !isIntact) await this.#reconciler.request();
+    if ((await this.#vxlanSource.hasAddressAppeared()) || network || !isIntact) await this.#reconciler.request();
     await this.#ipv6.check(rules);
   }
 
   #repairSysctls(): void {
     const namespaces = this.#overlays.existing.map((id) => this.#overlays.get(id).path).filter(isNamespace);
-    const changed = [...new Set(repairHostSysctls(namespaces))];
-    if (changed.length > 0)
-      this.#options.log(`restored sysctls that another process changed: ${changed.slice(0, 10).join(", ")}`);
+    const repairedSysctls = [...new Set(repairHostSysctls(namespaces))];
+    if (repairedSysctls.length > 0)
+      this.#options.log(`restored sysctls that another process changed: ${repairedSysctls.slice(0, 10).join(", ")}`);
   }
 
   /** Runs only once per process, because endpoint records can be lost only while skeind is not running. */
@@ -471,7 +471,7 @@ class KernelDataPlane implements DataPlane {
     if (this.#desired !== undefined) await this.#subnetRoutes.apply(this.#desired, sandbox);
   }
 
-  #isMesh(address: string): boolean {
+  #isInMeshSubnet(address: string): boolean {
     const { self } = this.#store;
     return self !== undefined && isMeshAddress(address, { self, peers: this.#desired?.peers ?? [] });
   }

@@ -8,9 +8,9 @@ import type { HostChanges } from "./kernel/change-watch.ts";
  * The interval at which to poll for changes that other processes have made. The same value is the retry delay after a
  * failure.
  */
-const pollMs = 1_000;
+const pollIntervalMs = 1_000;
 /** Idle nodes poll less often, because wakeups account for most of their CPU time. */
-const idle = { afterMs: 30_000, pollMs: 2_000 } as const;
+const idlePollingSettings = { afterMs: 30_000, pollMs: 2_000 } as const;
 /** The interval between full checks while no changes are detected. */
 const fullCheckIntervalMs = 60_000;
 /** How long repairs may keep failing before the node reports loss of connectivity. */
@@ -41,7 +41,7 @@ export class DriftMonitor {
   readonly #log: (message: string, error?: unknown) => void;
   #needsReconcile = false;
   /** The last assignments that were applied successfully. */
-  #lastApplied: Assignments | undefined;
+  #lastAppliedAssignments: Assignments | undefined;
   #lastReconcileAt = 0;
   /** The time of the last successful full check. Undefined if a full check is needed. */
   #lastFullCheckAt: number | undefined;
@@ -85,7 +85,7 @@ export class DriftMonitor {
 
   markApplied(assignments: Assignments): void {
     this.#needsReconcile = false;
-    this.#lastApplied = assignments;
+    this.#lastAppliedAssignments = assignments;
     if (this.#failingSince !== undefined) this.#onConnectivityChange(undefined);
     this.#failingSince = undefined;
     this.#onApplied();
@@ -94,9 +94,9 @@ export class DriftMonitor {
   /** Runs until the signal aborts. Failures are logged and retried. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const isIdle = performance.now() - this.#lastReconcileAt >= idle.afterMs;
+      const isIdle = performance.now() - this.#lastReconcileAt >= idlePollingSettings.afterMs;
       // Ignore a rejection. The wait rejects only if the signal aborts, and the loop then ends.
-      await (isIdle ? waitCoalesced(idle.pollMs, signal) : wait(pollMs, signal)).catch(() => {});
+      await (isIdle ? waitCoalesced(idlePollingSettings.pollMs, signal) : wait(pollIntervalMs, signal)).catch(() => {});
       if (signal.aborted) break;
       await (this.#needsReconcile ? this.#target.reconcile() : this.#checkForDrift()).catch((error: unknown) =>
         this.#recordFailure(error),
@@ -123,7 +123,7 @@ export class DriftMonitor {
     this.#log("failed to reconcile the data plane; retrying", error);
     // A failure to apply new assignments is not treated as loss of connectivity. It is reported to the caller of
     // apply() instead.
-    if (this.#target.assignments() !== this.#lastApplied) return;
+    if (this.#target.assignments() !== this.#lastAppliedAssignments) return;
     this.#failingSince ??= performance.now();
     if (performance.now() - this.#failingSince >= connectivityLossTimeoutMs)
       this.#onConnectivityChange(getErrorMessage(error));

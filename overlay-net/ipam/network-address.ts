@@ -12,10 +12,10 @@ export function allocateNextAddress(
 ): AllocatedAddress | undefined {
   const configs = getIpamConfigs(network.spec, 4);
   const reservedAddresses = new Set(getReservedAddresses(network));
-  const taken = (address: string): boolean => reservedAddresses.has(address) || isTaken(address);
+  const isReservedOrTaken = (address: string): boolean => reservedAddresses.has(address) || isTaken(address);
   for (const [index, pool] of getIpv4Pools(network).entries()) {
     const range = configs[index]?.IPRange || pool.subnet;
-    const found = allocateAddress({ ...pool, range, taken, nextHost: network.nextHost });
+    const found = allocateAddress({ ...pool, range, taken: isReservedOrTaken, nextHost: network.nextHost });
     if (found !== undefined) return found;
   }
   return undefined;
@@ -39,8 +39,10 @@ export function findPool(network: Network, address: string): Pool {
 
 /** Returns the `ipv6Address` field for a task or service with this IPv4 address. */
 export function getIpv6AddressField(network: Network, address: string): { readonly ipv6Address?: string } {
-  const counterpart = createIpv6Mapper(network)(address);
-  return counterpart === undefined ? {} : { ipv6Address: `${counterpart}/${network.ipv6?.subnet.split("/")[1]}` };
+  const mappedIpv6Address = createIpv6Mapper(network)(address);
+  return mappedIpv6Address === undefined
+    ? {}
+    : { ipv6Address: `${mappedIpv6Address}/${network.ipv6?.subnet.split("/")[1]}` };
 }
 
 /**

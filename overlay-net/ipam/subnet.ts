@@ -38,9 +38,9 @@ export function allocateSubnet({ pools, size, taken, avoided = [], requested }: 
   // Search up to three times, with fewer exclusions each time. The first search excludes the whole /16 around each host
   // subnet, because the subnet may be part of a larger network. The second excludes only the host subnets, and the
   // third excludes nothing.
-  for (const excluded of [avoided.map(getEnclosingSlash16), avoided.map(parseSubnet), []]) {
+  for (const excludedSubnets of [avoided.map(getEnclosingSlash16), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
-      const freeSubnet = findFirstFreeSubnet(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
+      const freeSubnet = findFirstFreeSubnet(pool, Math.max(size, pool.prefix), [...existing, ...excludedSubnets]);
       if (freeSubnet !== undefined) return formatSubnet(freeSubnet);
     }
   }
@@ -63,7 +63,7 @@ export function chooseGateway(subnet: string, requested?: string): string {
  * names the address in the message.
  */
 export function requireHostAddress(subnet: string, address: string, label: string): string {
-  const isAddress = isHost(parseSubnet(subnet), parseAddress(address));
+  const isAddress = isHostInSubnet(parseSubnet(subnet), parseAddress(address));
   if (!isAddress) throw invalid(`${label} ${address} is not a host address in subnet ${subnet}`);
   return address;
 }
@@ -124,9 +124,9 @@ function validateRequestedSubnet(text: string, existing: readonly Subnet[]): str
   if (subnet.prefix < 8) throw invalid(`subnet ${text} is too large: use /8 or smaller`);
   if (reservedSubnets.some((range) => overlaps(range, subnet)))
     throw invalid(`subnet ${text} is in a reserved address range`);
-  const other = existing.find((range) => overlaps(range, subnet));
-  if (other !== undefined) {
-    throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet(other)}`);
+  const overlappingSubnet = existing.find((range) => overlaps(range, subnet));
+  if (overlappingSubnet !== undefined) {
+    throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet(overlappingSubnet)}`);
   }
   return text;
 }
@@ -137,15 +137,15 @@ function findFirstFreeSubnet(pool: Subnet, prefix: number, existing: readonly Su
   let { base } = pool;
   // Make a single pass over the existing subnets in address order. Comparing every candidate with thousands of networks
   // would block the leader for seconds.
-  for (const other of existing.toSorted((left, right) => left.base - right.base)) {
-    if (other.base >= base + step) break;
+  for (const existingSubnet of existing.toSorted((left, right) => left.base - right.base)) {
+    if (existingSubnet.base >= base + step) break;
     // Skips the entire overlapping subnet, which may be much larger than the requested size.
-    base = Math.max(base, alignUp(other.base + subnetSize(other), step));
+    base = Math.max(base, alignUp(existingSubnet.base + subnetSize(existingSubnet), step));
   }
   return base < end ? { base, prefix } : undefined;
 }
 
-function isHost(range: Subnet, address: number): boolean {
+function isHostInSubnet(range: Subnet, address: number): boolean {
   return contains(range, address) && address !== range.base && address !== range.base + subnetSize(range) - 1;
 }
 

@@ -39,7 +39,7 @@ export function planContainerRoutes(
   const ownGateway = gateways.find((gateway) => contains(parseInterface(gateway), parseAddress(address)));
   if (ownGateway === undefined) return [];
   const via = stripPrefixLength(ownGateway);
-  const halves = gateways.map(parseInterface).flatMap(({ base, prefix }) => {
+  const subnetHalves = gateways.map(parseInterface).flatMap(({ base, prefix }) => {
     const half = { base, prefix: prefix + 1 };
     return prefix >= 30 ? [] : [half, { ...half, base: base + subnetSize(half) }];
   });
@@ -47,7 +47,7 @@ export function planContainerRoutes(
     // Keep a direct route to the gateway, because the Docker Engine sets a default route only if the gateway is
     // directly reachable.
     { do: "replaceRoute", to: `${via}/32`, link },
-    ...halves.map((half) => ({ do: "replaceRoute", to: formatSubnet(half), via, link }) as const),
+    ...subnetHalves.map((half) => ({ do: "replaceRoute", to: formatSubnet(half), via, link }) as const),
   ];
 }
 

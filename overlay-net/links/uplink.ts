@@ -137,11 +137,11 @@ export function buildNatRules(all: readonly AddressMapping[], family: IpFamily =
     // Drop packets that would be routed straight back to the host. Such packets occur when their destination task has
     // just exited.
     script`chain returned { type filter hook forward priority 0; iifname ${uplinkInterface} oifname ${uplinkInterface} drop; }`,
-    ...(family === 4 ? suppressDnsUnreachable : []),
+    ...(family === 4 ? dnsUnreachableSuppressionRules : []),
   ]);
 }
 
-const suppressDnsUnreachable = [
+const dnsUnreachableSuppressionRules = [
   // Drop ICMP "port unreachable" errors for DNS queries, because clients retry a lost query but not a refused query.
   // These errors occur while this process exits, because its sockets close before the DNS redirect is removed. The rule
   // identifies DNS by the destination port of the original packet, which is embedded in the ICMP error.

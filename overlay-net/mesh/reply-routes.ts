@@ -18,19 +18,24 @@ import { getNodeMark, replyMarkBits } from "./reply-mark.ts";
  * has left the cluster, so that they do not take the default route.
  */
 
-const priorities = { skip: 5_078, reversePath: 5_079, peer: 5_080, end: 5_081 } as const;
+const rulePriorities = { skip: 5_078, reversePath: 5_079, peer: 5_080, end: 5_081 } as const;
 const [mainTable, firstTable] = [254, 50_770_000];
 
 const { tag, tagMask, nodeMask } = replyMarkBits;
-const finalBlackholeRule: MarkRule = { priority: priorities.end, mark: tag, mask: tagMask, isBlackhole: true };
+const finalBlackholeRule: MarkRule = { priority: rulePriorities.end, mark: tag, mask: tagMask, isBlackhole: true };
 const reversePathRule: MarkRule = {
-  priority: priorities.reversePath,
+  priority: rulePriorities.reversePath,
   mark: tag,
   mask: tagMask,
   from: linkNames.mesh,
   table: mainTable,
 };
-const skipRule: MarkRule = { priority: priorities.skip, mark: tag, mask: tagMask, unmarkedGoto: priorities.end };
+const skipRule: MarkRule = {
+  priority: rulePriorities.skip,
+  mark: tag,
+  mask: tagMask,
+  unmarkedGoto: rulePriorities.end,
+};
 
 /** The routing rules and mesh0 routes of one IP family. Routes in the main table are excluded. */
 export interface ObservedReplyRouting {
@@ -87,12 +92,12 @@ export function hasRule(rules: readonly RuleEntry[], expected: MarkRule): boolea
 }
 
 function buildPeerRule(table: number): MarkRule {
-  return { priority: priorities.peer, mark: getNodeMark(table - firstTable), mask: nodeMask, table };
+  return { priority: rulePriorities.peer, mark: getNodeMark(table - firstTable), mask: nodeMask, table };
 }
 
 function findPeerTables(rules: readonly RuleEntry[]): readonly number[] {
   const peerRules = rules.filter(
-    (rule) => rule.priority === priorities.peer && rule.mask === nodeMask && isPeerTable(rule),
+    (rule) => rule.priority === rulePriorities.peer && rule.mask === nodeMask && isPeerTable(rule),
   );
   return peerRules.map(({ table }) => table);
 }

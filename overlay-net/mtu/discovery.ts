@@ -63,7 +63,7 @@ export function* searchPathMtu(
   );
   if (largestAcknowledgedSize === expected) return largestAcknowledgedSize;
   for (let [confirmed, emptyBursts] = [0, 0]; largestAcknowledgedSize < maxMtu && confirmed < requiredConfirmations; ) {
-    const acknowledgedSizes = yield buildBurst(
+    const acknowledgedSizes = yield listProbeSizes(
       largestAcknowledgedSize === 0 ? Math.min(minPathMtu, maxMtu) : largestAcknowledgedSize,
       maxMtu,
     );
@@ -76,7 +76,7 @@ export function* searchPathMtu(
   return largestAcknowledgedSize;
 }
 
-function buildBurst(size: number, maxMtu: number): readonly number[] {
+function listProbeSizes(size: number, maxMtu: number): readonly number[] {
   return [
     maxMtu,
     ...[4_096, 1_024, 256, 64, 16, 4, 1, 0].map((step) => size + step).filter((candidate) => candidate < maxMtu),

@@ -3,7 +3,7 @@ import { meshVni } from "../ipam/vni.ts";
 import { getMeshMac } from "../links/names.ts";
 import { getProbeAddress } from "../mesh/liveness.ts";
 import { encodeAddress, encodeMac } from "../netlink/address.ts";
-import { bigEndian16, concatBytes, toDataView } from "../netlink/wire.ts";
+import { concatBytes, encodeUint16BigEndian, toDataView } from "../netlink/wire.ts";
 
 /*
  * A path MTU probe is a mesh VXLAN packet that is built in user space, so no interface MTU limits its size. The packet
@@ -34,14 +34,14 @@ export function encodeProbe(
     [self.slice, slice].map((index) => encodeAddress(getProbeAddress(self.meshPool, index))),
   );
   const ip = Uint8Array.of(0x45, 0, 0, 2 * headerLength, 0, 0, 0, 0, 64, tcp, 0, 0, ...addresses);
-  toDataView(ip).setUint16(10, checksum(ip));
+  toDataView(ip).setUint16(10, computeChecksum(ip));
   const segment = new Uint8Array(headerLength);
-  segment.set([...bigEndian16(size), ...bigEndian16(slice)]);
+  segment.set([...encodeUint16BigEndian(size), ...encodeUint16BigEndian(slice)]);
   toDataView(segment).setUint32(4, nonce);
   segment.set([0x50, syn], 12);
-  toDataView(segment).setUint16(16, checksum(Uint8Array.of(...addresses, 0, tcp, 0, headerLength, ...segment)));
-  const vxlan = Uint8Array.of(8, 0, 0, 0, 0, ...bigEndian16(meshVni), 0);
-  const ethernet = [encodeMac(getMeshMac(slice)), encodeMac(getMeshMac(self.slice)), bigEndian16(0x0800)];
+  toDataView(segment).setUint16(16, computeChecksum(Uint8Array.of(...addresses, 0, tcp, 0, headerLength, ...segment)));
+  const vxlan = Uint8Array.of(8, 0, 0, 0, 0, ...encodeUint16BigEndian(meshVni), 0);
+  const ethernet = [encodeMac(getMeshMac(slice)), encodeMac(getMeshMac(self.slice)), encodeUint16BigEndian(0x0800)];
   return concatBytes([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
 }
 
@@ -52,7 +52,7 @@ export function parseProbeResponse(packet: Uint8Array): Probe | undefined {
   return { slice: segment.getUint16(0), size: segment.getUint16(2), nonce: segment.getUint32(8) - 1 };
 }
 
-function checksum(bytes: Uint8Array): number {
+function computeChecksum(bytes: Uint8Array): number {
   const sum = bytes.reduce((total, byte, at) => total + (at % 2 === 0 ? byte * 256 : byte), 0);
   return (0xffff - (sum % 0xffff)) % 0xffff;
 }

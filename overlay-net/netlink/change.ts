@@ -3,11 +3,11 @@ import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import { encodeAddress, encodeMac, getPrefixLength, kernelFamily } from "./address.ts";
 import {
   type Attribute,
-  bigEndian16,
   byte,
   concatBytes,
   encodeMessage,
   encodeString,
+  encodeUint16BigEndian,
   encodeUint32,
   type Header,
   toDataView,
@@ -119,7 +119,7 @@ const [selfFlag, masterFlag] = [2, 4];
 
 /** Encodes the change as a netlink message. */
 export function encodeChange(change: KernelChange, sequence: number, handles: KernelHandles): Uint8Array {
-  const { type, flags, start, attributes } = buildParts(change, handles);
+  const { type, flags, start, attributes } = buildMessageParts(change, handles);
   const header: Header = { type, flags: flags | request | ackFlag, sequence };
   return encodeMessage(header, start, attributes);
 }
@@ -150,7 +150,7 @@ interface MessageParts {
   readonly attributes: readonly Attribute[];
 }
 
-const types = {
+const messageTypes = {
   newLink: 16,
   deleteLink: 17,
   setLink: 19,
@@ -164,13 +164,13 @@ const types = {
   deleteRule: 33,
 } as const;
 
-function buildParts(change: KernelChange, handles: KernelHandles): MessageParts {
+function buildMessageParts(change: KernelChange, handles: KernelHandles): MessageParts {
   switch (change.do) {
     case "addBridge":
     case "addVeth":
     case "addVxlan":
       return {
-        type: types.newLink,
+        type: messageTypes.newLink,
         flags: createFlag | exclusiveFlag,
         start: encodeLinkHeader(),
         attributes: buildNewLink(change, handles),
@@ -179,7 +179,7 @@ function buildParts(change: KernelChange, handles: KernelHandles): MessageParts 
       const { link, master } = change;
       const attributes: Attribute[] = [[linkAttribute.name, encodeString(link)]];
       if (master !== undefined) attributes.push([linkAttribute.master, encodeUint32(handles.indexOf(master))]);
-      return { type: types.newLink, flags: 0, start: encodeLinkHeader({ up: true }), attributes };
+      return { type: messageTypes.newLink, flags: 0, start: encodeLinkHeader({ up: true }), attributes };
     }
     case "suppressPort": {
       const start = encodeLinkHeader({ family: addressFamily.bridge, index: handles.indexOf(change.link) });
@@ -187,18 +187,23 @@ function buildParts(change: KernelChange, handles: KernelHandles): MessageParts 
         [portAttribute.learning, byte(0)],
         [portAttribute.suppressNeighbours, byte(1)],
       ];
-      return { type: types.setLink, flags: 0, start, attributes: [[linkAttribute.protocolInfo, port]] };
+      return { type: messageTypes.setLink, flags: 0, start, attributes: [[linkAttribute.protocolInfo, port]] };
     }
     case "deleteLink":
       return {
-        type: types.deleteLink,
+        type: messageTypes.deleteLink,
         flags: 0,
         start: encodeLinkHeader(),
         attributes: [[linkAttribute.name, encodeString(change.link)]],
       };
     case "setMtu": {
       const start = encodeLinkHeader({ index: handles.indexOf(change.link) });
-      return { type: types.setLink, flags: 0, start, attributes: [[linkAttribute.mtu, encodeUint32(change.mtu)]] };
+      return {
+        type: messageTypes.setLink,
+        flags: 0,
+        start,
+        attributes: [[linkAttribute.mtu, encodeUint32(change.mtu)]],
+      };
     }
     case "addAddress":
     case "deleteAddress":
@@ -271,7 +276,7 @@ function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribu
     [vxlanAttribute.id, encodeUint32(change.vni)],
     [getFamily(change.local) === 6 ? vxlanAttribute.local6 : vxlanAttribute.local, encodeAddress(change.local)],
     [vxlanAttribute.learning, byte(0)],
-    [vxlanAttribute.port, bigEndian16(change.port)],
+    [vxlanAttribute.port, encodeUint16BigEndian(change.port)],
   ];
   return [...linkAttributes, [linkAttribute.info, kind("vxlan", data)]];
 }
@@ -316,7 +321,7 @@ function buildAddressParts(
   const value = encodeAddress(stripPrefixLength(change.address));
   const head = Uint8Array.of(kernelFamily[family], getPrefixLength(change.address), family === 6 ? noDadFlag : 0, 0);
   return {
-    type: change.do === "addAddress" ? types.newAddress : types.deleteAddress,
+    type: change.do === "addAddress" ? messageTypes.newAddress : messageTypes.deleteAddress,
     flags: change.do === "addAddress" ? createFlag | replaceFlag : 0,
     start: concatBytes([head, encodeUint32(handles.indexOf(change.link))]),
     attributes: [
@@ -360,7 +365,7 @@ function buildRouteParts(change: RouteChange, handles: KernelHandles): MessagePa
   ]);
   if (via !== undefined) toDataView(bytes).setUint32(8, onLinkFlag, true);
   return {
-    type: isDelete ? types.deleteRoute : types.newRoute,
+    type: isDelete ? messageTypes.deleteRoute : messageTypes.newRoute,
     flags: isDelete ? 0 : createFlag | replaceFlag,
     start: bytes,
     attributes: [
@@ -392,7 +397,7 @@ function buildRuleParts(change: MarkRule & { readonly do: string }): MessagePart
   bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, ruleType]);
   if (unmarkedGoto !== undefined) toDataView(bytes).setUint32(8, invertMatchFlag, true);
   return {
-    type: action === "addRule" ? types.newRule : types.deleteRule,
+    type: action === "addRule" ? messageTypes.newRule : messageTypes.deleteRule,
     flags: action === "addRule" ? createFlag | exclusiveFlag : 0,
     start: bytes,
     attributes: [
@@ -424,7 +429,7 @@ function buildNeighbourParts(change: NeighbourChange, handles: KernelHandles): M
   bytes[10] = isFdbEntry ? (change.do.endsWith("Tunnel") ? selfFlag : masterFlag) : 0;
   const address = "to" in change ? change.to : "address" in change ? change.address : undefined;
   return {
-    type: isDelete ? types.deleteNeighbour : types.newNeighbour,
+    type: isDelete ? messageTypes.deleteNeighbour : messageTypes.newNeighbour,
     flags: isDelete ? 0 : createFlag | replaceFlag,
     start: bytes,
     attributes: [

@@ -12,7 +12,7 @@ const [list, remove, statistics] = [0x101, 0x102, 0x105];
 const nestedFlag = 0x8000;
 const udp = 17;
 const encodeHeader = (family: IpFamily): Uint8Array => Uint8Array.of(kernelFamily[family], 0, 0, 0);
-const inet = encodeHeader(4);
+const ipv4Header = encodeHeader(4);
 const attribute = { original: 1, reply: 2 } as const;
 
 /** Builds the request that dumps all conntrack entries of one family. */
@@ -26,11 +26,11 @@ export function buildFlowsRequest(family: IpFamily, sequence: number): Uint8Arra
  * the response as multipart.
  */
 export function buildFlowCountRequest(sequence: number): Uint8Array {
-  return encodeMessage({ type: statistics, flags: 0x5, sequence }, inet, []);
+  return encodeMessage({ type: statistics, flags: 0x5, sequence }, ipv4Header, []);
 }
 
 export function parseFlowCount(body: Uint8Array): number {
-  const count = parseAttributes(body, inet.length).get(1);
+  const count = parseAttributes(body, ipv4Header.length).get(1);
   return count?.length === 4 ? toDataView(count).getUint32(0) : 0;
 }
 
@@ -43,7 +43,7 @@ export function buildDeleteFlowRequest({ identity, address }: TrackedFlow, seque
 
 /** Returns undefined for a non-UDP entry. */
 export function parseFlow(body: Uint8Array): TrackedFlow | undefined {
-  const attributes = parseAttributes(body, inet.length);
+  const attributes = parseAttributes(body, ipv4Header.length);
   const identity = attributes.get(attribute.original);
   const reply = attributes.get(attribute.reply);
   if (identity === undefined || reply === undefined) return undefined;

@@ -32,7 +32,7 @@ export function encodeMessage(header: Header, start: Uint8Array, attributes: rea
 function encodeAttribute([type, value]: Attribute): Uint8Array {
   const isNested = !(value instanceof Uint8Array);
   const content = isNested ? concatBytes(value.map(encodeAttribute)) : value;
-  const bytes = new Uint8Array(align4(attributeLength + content.length));
+  const bytes = new Uint8Array(alignTo4Bytes(attributeLength + content.length));
   const view = new DataView(bytes.buffer);
   view.setUint16(0, attributeLength + content.length, true);
   view.setUint16(2, isNested ? type | nestedFlag : type, true);
@@ -63,7 +63,7 @@ export function parseMessages(packet: Uint8Array): readonly Message[] {
       port: view.getUint32(at + 12, true),
       body: packet.subarray(at + headerLength, at + length),
     });
-    at += align4(length);
+    at += alignTo4Bytes(length);
   }
   return messages;
 }
@@ -76,7 +76,7 @@ export function parseAttributes(bytes: Uint8Array, start = 0): ReadonlyMap<numbe
     const length = view.getUint16(at, true);
     if (length < attributeLength || at + length > bytes.length) break;
     found.set(view.getUint16(at + 2, true) & 0x3fff, bytes.subarray(at + attributeLength, at + length));
-    at += align4(length);
+    at += alignTo4Bytes(length);
   }
   return found;
 }
@@ -86,7 +86,7 @@ export function parseError({ flags, body }: Message): { readonly number: number;
   const number = toDataView(body).getInt32(0, true);
   if ((flags & extendedAckFlag) === 0) return { number, text: "" };
   const request = toDataView(body).getUint32(4, true);
-  const start = 4 + ((flags & cappedFlag) === 0 ? align4(request) : headerLength);
+  const start = 4 + ((flags & cappedFlag) === 0 ? alignTo4Bytes(request) : headerLength);
   return { number, text: decodeString(parseAttributes(body, start).get(1)) };
 }
 
@@ -101,7 +101,7 @@ export function byte(value: number): Uint8Array {
 }
 
 /** Encodes a 16-bit value, such as a port, in network byte order. */
-export function bigEndian16(value: number): Uint8Array {
+export function encodeUint16BigEndian(value: number): Uint8Array {
   return Uint8Array.of(value >>> 8, value & 255);
 }
 
@@ -134,6 +134,6 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-function align4(length: number): number {
+function alignTo4Bytes(length: number): number {
   return (length + 3) & ~3;
 }

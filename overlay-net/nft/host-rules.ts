@@ -8,10 +8,10 @@ import { gatewayInterfaceGroup, getMeshMac, linkNames } from "../links/names.ts"
 import { getLegacyHop } from "../mesh/legacy-reply-path.ts";
 import { formatReplyMark, replyMarkMask, replyMarkTag, unusedMarkBitsMask } from "../mesh/reply-mark.ts";
 import { buildDnat, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
-import { mssClamp } from "./mss-clamp.ts";
+import { mssClampRules } from "./mss-clamp.ts";
 import { buildResolverRules } from "./resolver-rules.ts";
 import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
-import { buildTunnelRules, buildTunnelTable6, isOverIpv6, type Tunnels } from "./tunnel-rules.ts";
+import { buildTunnelRules, buildTunnelTable6, type Tunnels, usesIpv6Underlay } from "./tunnel-rules.ts";
 
 const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
 const group = token.number(gatewayInterfaceGroup);
@@ -47,7 +47,7 @@ function buildHostTables(
     ...buildFilterChains(desired),
     ...(isMeshEncrypted(desired.self) ? buildMeshLeakPreventionRules(desired) : []),
     ...buildResolverRules(desired),
-    ...mssClamp,
+    ...mssClampRules,
     ...ports.flatMap((port) => buildPortChains(port, 4)),
     ...buildNatChains(desired),
   ];
@@ -135,8 +135,8 @@ function hasBackends(port: PortItem): boolean {
 
 /** Returns the subnets that contain the mesh addresses of all nodes' tasks. */
 export function getMeshSubnets({ self, peers }: Pick<DesiredDataPlane, "self" | "peers">): readonly string[] {
-  const used = new Set([self, ...peers].map(({ slice }) => getMeshBlock(slice)));
-  return getBlocksInUse(self.meshPool, (block) => used.has(block));
+  const usedMeshBlocks = new Set([self, ...peers].map(({ slice }) => getMeshBlock(slice)));
+  return getBlocksInUse(self.meshPool, (block) => usedMeshBlocks.has(block));
 }
 
 /**
@@ -151,11 +151,11 @@ export function isMeshAddress(address: string, nodes: Pick<DesiredDataPlane, "se
 export const hostTables = ["ip skein"] as const;
 
 /** The nft script that removes the tables. */
-export const deleteHostTables = joinScripts(Object.values(tables).flatMap(deleteTable), "\n");
+export const hostTablesDeletionScript = joinScripts(Object.values(tables).flatMap(deleteTable), "\n");
 
 function buildSets(desired: DesiredDataPlane): readonly Script[] {
   const { self, peers } = desired;
-  const nodes: readonly Omit<PeerItem, "kind">[] = isOverIpv6(desired) ? [] : [self, ...peers];
+  const nodes: readonly Omit<PeerItem, "kind">[] = usesIpv6Underlay(desired) ? [] : [self, ...peers];
   const nodeSubnets = nodes.flatMap(({ slice, dataPathAddress, sourceAddresses = [] }) => {
     const subnet = token.subnet(getNodeSubnet(self.meshPool, slice));
     const addresses = new Set([dataPathAddress, ...sourceAddresses.filter(isIpv4)]);

@@ -13,7 +13,7 @@ import {
   buildPortChains,
   buildPublishedElement,
 } from "./host-rules.ts";
-import { mssClamp } from "./mss-clamp.ts";
+import { mssClampRules } from "./mss-clamp.ts";
 import { joinScripts, type Script, script, token } from "./script.ts";
 
 export const hostTable6 = script`ip6 skein-mesh`;
@@ -66,7 +66,7 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     script`}`,
     ...(guard === undefined ? [] : buildGuardChain(guard)),
     ...(isMeshEncrypted(self) ? buildMeshLeakPreventionChain([script`ip6 daddr ${token.subnet6(meshSubnet6)}`]) : []),
-    ...mssClamp,
+    ...mssClampRules,
     ...ports.flatMap((port) => buildPortChains(port, 6)),
     script`chain translate_in { type nat hook prerouting priority -100; ${publishedPortRule}; }`,
     script`chain translate_out { type nat hook output priority -100; ${publishedPortRule}; }`,

@@ -12,13 +12,13 @@ export function assignBuckets(backends: readonly number[]): readonly number[] {
 
 /** Returns the backend index for one bucket. */
 export function pickBackend(bucket: number, backends: readonly number[]): number {
-  const salt = mix(bucket + 1);
-  const weights = backends.map((backend) => mix(backend ^ salt));
+  const salt = mixBits(bucket + 1);
+  const weights = backends.map((backend) => mixBits(backend ^ salt));
   return weights.indexOf(Math.max(...weights));
 }
 
 /** Spreads similar numbers over all 32 bits, like the MurmurHash3 finalizer. */
-function mix(value: number): number {
+function mixBits(value: number): number {
   const firstRound = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   const secondRound = Math.imul(firstRound ^ (firstRound >>> 13), 0xc2b2ae35);
   return (secondRound ^ (secondRound >>> 16)) >>> 0;

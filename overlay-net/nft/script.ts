@@ -33,21 +33,21 @@ export const token = {
     requireValid(text, /^\/[\p{L}\p{M}\p{N}_./+:@=,~%-]+$/u.test(text), "a path without whitespace"),
   protocol: (text: string): Script =>
     requireValid(text, /^(?:tcp|udp|sctp)$/.test(text), "a protocol with ports (tcp, udp or sctp)"),
-  port: (value: number): Script => requireValid(`${value}`, isWithin(value, 1, 65_535), "a port"),
-  vni: (value: number): Script => requireValid(`${value}`, isWithin(value, 1, 2 ** 24 - 1), "a VXLAN identifier"),
+  port: (value: number): Script => requireValid(`${value}`, isInRange(value, 1, 65_535), "a port"),
+  vni: (value: number): Script => requireValid(`${value}`, isInRange(value, 1, 2 ** 24 - 1), "a VXLAN identifier"),
   mtu: (value: number): Script => requireValid(`${value}`, isMtu(value), "an MTU from 68 to 65535"),
   /** A table number, group number or list index. */
-  number: (value: number): Script => requireValid(`${value}`, isWithin(value, 0, 2 ** 32 - 1), "a whole number"),
+  number: (value: number): Script => requireValid(`${value}`, isInRange(value, 0, 2 ** 32 - 1), "a whole number"),
   mark: (value: number): Script =>
-    requireValid(`0x${value.toString(16).padStart(8, "0")}`, isWithin(value, 0, 2 ** 32 - 1), "a packet's mark"),
+    requireValid(`0x${value.toString(16).padStart(8, "0")}`, isInRange(value, 0, 2 ** 32 - 1), "a packet's mark"),
 } as const;
 
 /** Whether the kernel accepts this MTU for Skein's interfaces. */
 export function isMtu(value: number): boolean {
-  return isWithin(value, 68, 65_535);
+  return isInRange(value, 68, 65_535);
 }
 
-function isWithin(value: number, first: number, last: number): boolean {
+function isInRange(value: number, first: number, last: number): boolean {
   return Number.isInteger(value) && value >= first && value <= last;
 }
 

@@ -17,7 +17,7 @@ export interface Tunnels extends Pick<DesiredDataPlane, "self" | "peers" | "netw
 
 /** The part of the host's IPv4 table that drops VXLAN packets from unknown senders. */
 export function buildTunnelRules(tunnels: Tunnels): readonly Script[] {
-  return isOverIpv6(tunnels) ? [] : buildSenderFilter(tunnels);
+  return usesIpv6Underlay(tunnels) ? [] : buildSenderFilter(tunnels);
 }
 
 /**
@@ -25,7 +25,7 @@ export function buildTunnelRules(tunnels: Tunnels): readonly Script[] {
  * because a VXLAN listens only on the IP family of its local address.
  */
 export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
-  if (!isOverIpv6(tunnels)) return [];
+  if (!usesIpv6Underlay(tunnels)) return [];
   // As in the IPv4 table, VXLAN packets are excluded from connection tracking. The `ct state` match is included only
   // for its side effect: it makes the kernel reassemble IPv6 fragments before they reach the filter.
   const notrackRule = script`udp dport ${token.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
@@ -38,7 +38,7 @@ export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
   ];
 }
 
-export function isOverIpv6({ self }: Pick<Tunnels, "self">): boolean {
+export function usesIpv6Underlay({ self }: Pick<Tunnels, "self">): boolean {
   return getFamily(self.dataPathAddress) === 6;
 }
 
@@ -47,7 +47,7 @@ function buildSenderFilter(tunnels: Tunnels): readonly Script[] {
 }
 
 function getNftFamily(tunnels: Pick<Tunnels, "self">): Script {
-  return isOverIpv6(tunnels) ? script`ip6` : script`ip`;
+  return usesIpv6Underlay(tunnels) ? script`ip6` : script`ip`;
 }
 
 /**
@@ -74,7 +74,7 @@ function buildNodeSet({ self, peers }: Tunnels): Script {
     ...sourceAddresses.filter((address) => getFamily(address) === getFamily(dataPathAddress)),
   ]);
   const addresses = [...new Set(sources)].map(token.machine);
-  const type = isOverIpv6({ self }) ? script`ipv6_addr` : script`ipv4_addr`;
+  const type = usesIpv6Underlay({ self }) ? script`ipv6_addr` : script`ipv4_addr`;
   return script`set nodes { type ${type}; ${formatElements(addresses)} }`;
 }
 

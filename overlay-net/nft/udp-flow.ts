@@ -27,7 +27,7 @@ export function createStaleHostFlowFilter(
   hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
   const mesh = getMeshSubnets(desired).map(parseSubnet);
-  return createStalePredicate(desired.ports, hostAddresses, (backend) =>
+  return createStaleFlowPredicate(desired.ports, hostAddresses, (backend) =>
     mesh.some((subnet) => contains(subnet, parseAddress(backend))),
   );
 }
@@ -37,10 +37,10 @@ export function createStaleHostFlowFilter6(
   ports: DesiredDataPlane["ports"],
   hostAddresses: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
-  return createStalePredicate(ports, hostAddresses, isIpv6MeshAddress);
+  return createStaleFlowPredicate(ports, hostAddresses, isIpv6MeshAddress);
 }
 
-function createStalePredicate(
+function createStaleFlowPredicate(
   ports: DesiredDataPlane["ports"],
   hostAddresses: ReadonlySet<string>,
   isMesh: (address: string) => boolean,

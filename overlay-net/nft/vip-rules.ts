@@ -29,7 +29,7 @@ export function getFamilies(services: readonly VirtualService[]): readonly IpFam
 }
 
 export const vipTable6 = script`ip6 skein`;
-export const deleteVipTable6 = joinScripts(deleteTable(vipTable6), "\n");
+export const vipTable6DeletionScript = joinScripts(deleteTable(vipTable6), "\n");
 
 function buildTable(family: IpFamily, services: readonly VirtualService[], isNew: boolean): Script {
   const { ip, type } = familyKeywords[family];

@@ -47,12 +47,12 @@ function buildEntry(service: VirtualService, previous: VipEntry | undefined): Vi
   if (previous?.backends === backends && previous.isSticky === isSticky) return previous;
   if (isSticky) return { backends, isSticky, slots: getStickyBuckets(service.backends).map(({ address }) => address) };
   const unplacedAddresses = new Set(addresses);
-  const kept = addresses.map((_, slot) => {
+  const keptSlots = addresses.map((_, slot) => {
     const address = previous?.slots[slot];
     return address !== undefined && unplacedAddresses.delete(address) ? address : undefined;
   });
   const remainingAddresses = [...unplacedAddresses].reverse();
-  return { backends, isSticky, slots: kept.flatMap((address) => address ?? remainingAddresses.pop() ?? []) };
+  return { backends, isSticky, slots: keptSlots.flatMap((address) => address ?? remainingAddresses.pop() ?? []) };
 }
 
 /** Builds the nft script that writes the whole table. See buildVipRules for `isNew`. */
@@ -93,7 +93,7 @@ function diffFamily(family: IpFamily, before: VipTable, after: VipTable): readon
   const changedAddresses = [...new Set([...before.keys(), ...after.keys()])].filter(
     (address) => before.get(address) !== after.get(address) && getFamily(address) === family,
   );
-  const elementLines = (verb: Script, from: VipTable, other: VipTable): readonly Script[] => {
+  const buildElementLines = (verb: Script, from: VipTable, other: VipTable): readonly Script[] => {
     const elements = changedAddresses.flatMap((address) =>
       findMissingElements(address, from.get(address), other.get(address)),
     );
@@ -108,15 +108,15 @@ function diffFamily(family: IpFamily, before: VipTable, after: VipTable): readon
     .map(([, entry]) => buildSelectionChain(family, entry));
   return [
     ...(added.length > 0 ? defineTable(table, added) : []),
-    ...elementLines(script`delete`, before, after),
-    ...elementLines(script`add`, after, before),
+    ...buildElementLines(script`delete`, before, after),
+    ...buildElementLines(script`add`, after, before),
     ...[...previousPickers.keys()]
       .filter((name) => !nextPickers.has(name))
       .map((name) => script`delete chain ${table} ${name}`),
   ];
 }
 
-interface Element {
+interface NftElement {
   readonly set: Script;
   readonly key: Script;
   readonly value?: Script;
@@ -127,7 +127,7 @@ function findMissingElements(
   address: string,
   entry: VipEntry | undefined,
   other: VipEntry | undefined,
-): readonly Element[] {
+): readonly NftElement[] {
   if (entry === undefined) return [];
   const key = toAddressToken(address);
   if (entry.slots.length === 0) return other?.slots.length === 0 ? [] : [{ set: script`empty`, key }];

@@ -35,8 +35,8 @@ interface LocalPeerSettings {
 export function buildWireguardPeers(nodes: readonly PeerItem[], local: LocalPeerSettings): readonly WireguardPeer[] {
   // If several nodes report the same public key, they share one WireGuard peer. Otherwise a malicious node could report
   // another node's key, and so remove that node's tunnel address from the device.
-  const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
-  return [...byKey].flatMap(([publicKey, nodesWithKey]) => {
+  const nodesByPublicKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
+  return [...nodesByPublicKey].flatMap(([publicKey, nodesWithKey]) => {
     const [node] = nodesWithKey;
     if (publicKey === undefined || node === undefined) return [];
     const presharedKey = local.getPresharedKey(publicKey);

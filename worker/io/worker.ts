@@ -18,7 +18,7 @@ import type { Engine } from "../engine/engine.ts";
 import { BackupRunner } from "./backup/runner.ts";
 import { ContainerActions } from "./executor/actions.ts";
 import { Executor } from "./executor/executor.ts";
-import type { ListOpenPorts } from "./executor/listening.ts";
+import type { OpenPortLister } from "./executor/listening.ts";
 import { removeContainers } from "./executor/remove-containers.ts";
 import { hasSecretsAndConfigs, type TaskFileDirectories } from "./executor/task-files.ts";
 import type { TaskRecord } from "./executor/task-record.ts";
@@ -34,14 +34,14 @@ import {
   isTaskForContainer,
 } from "./network/connected-containers.ts";
 import { DataPlaneSync } from "./network/data-plane-sync.ts";
-import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
+import { EndpointMonitor, type SandboxReader } from "./network/endpoint-monitor.ts";
 import { type ContainerConnector, createPortForwardHandlers } from "./network/port-forward.ts";
 import { ProxyController, type ProxyLoader } from "./proxy/controller.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
 import { callImageCache } from "./session/cache-call.ts";
 import { Channels, type ChannelsOptions } from "./session/channels.ts";
 import { NodeHealth } from "./session/node-health.ts";
-import { doctorTopics } from "./session/reply.ts";
+import { createDoctorTopics } from "./session/reply.ts";
 import { Session } from "./session/session.ts";
 import { TunnelRequestHandler } from "./session/tunnel-handler.ts";
 import { type SavedState, StateStore } from "./state/store.ts";
@@ -78,10 +78,10 @@ export interface WorkerOptions {
   readonly directories: TaskFileDirectories;
   /** The procfs mount point. Defaults to "/proc". */
   readonly processes?: string;
-  readonly openPorts?: ListOpenPorts;
+  readonly openPorts?: OpenPortLister;
   /** Without this function, the node does not support port forwarding. */
   readonly connectInContainer?: ContainerConnector | undefined;
-  readonly readSandbox?: ReadSandbox;
+  readonly readSandbox?: SandboxReader;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -146,10 +146,10 @@ export interface Worker {
 /** Starts a node's worker. The worker resumes its saved tasks immediately, even if no manager is reachable. */
 export async function createWorker(options: WorkerOptions): Promise<Worker> {
   const store = new StateStore(options.stateDir, options.nodeId, options.proxyFileDirectory);
-  const saved = await store.load();
-  const running = new WorkerImpl(options, store, saved);
+  const savedState = await store.load();
+  const running = new WorkerImpl(options, store, savedState);
   await running.backups.recover();
-  running.restore(saved.assignments, saved.reports);
+  running.restore(savedState.assignments, savedState.reports);
   running.start();
   return running;
 }
@@ -184,7 +184,7 @@ class WorkerImpl implements Worker {
    */
   #hasCompleteAssignments = false;
   /** True if the leader has announced secrets or configs that have not arrived yet. */
-  #payloadsFollow = false;
+  #hasPendingSecretsOrConfigs = false;
   #description: Promise<NodeDescription> | undefined;
   #saveTimer: NodeJS.Timeout | undefined;
   /**
@@ -197,7 +197,7 @@ class WorkerImpl implements Worker {
   #stopped: Promise<void> | undefined;
   #ended: Promise<unknown> = Promise.resolve();
 
-  constructor(options: WorkerOptions, store: StateStore, saved: SavedState) {
+  constructor(options: WorkerOptions, store: StateStore, savedState: SavedState) {
     this.#options = options;
     this.#store = store;
     const { engine, dataplane, clock, random, log, nodeId } = options;
@@ -245,7 +245,7 @@ class WorkerImpl implements Worker {
       awaitSecretsAndConfigs: (task, until) => this.#awaitSecretsAndConfigs(task, until),
       assignments: () => this.#assignments,
     });
-    for (const [image, at] of saved.images) this.#actions.images.pulled.set(image, at);
+    for (const [image, at] of savedState.images) this.#actions.images.pulled.set(image, at);
     this.#volumeMoves = new VolumeMoveHandler({
       engine,
       channels: this.#channels,
@@ -315,7 +315,7 @@ class WorkerImpl implements Worker {
     this.#session = new Session({
       ...{
         ...sharedOptions,
-        managers: union(saved.managers, options.managers()),
+        managers: union(savedState.managers, options.managers()),
         leader: options.leader,
         dataPathAddress: options.dataPathAddress,
       },
@@ -326,8 +326,8 @@ class WorkerImpl implements Worker {
       // Do not send saved reports until the containers have been checked. A task may have exited while this process was
       // down. If the worker reported that task as running, the leader would stop the replacement task on another node.
       currentReports: () => (this.#executor.isOpen ? this.#reports() : []),
-      onAssignments: (assignments, complete, payloadsFollow) => {
-        this.#payloadsFollow = payloadsFollow;
+      onAssignments: (assignments, complete, hasPendingSecretsOrConfigs) => {
+        this.#hasPendingSecretsOrConfigs = hasPendingSecretsOrConfigs;
         this.#onAssignments(assignments, complete);
       },
       onManagers: () => this.#save(),
@@ -341,7 +341,7 @@ class WorkerImpl implements Worker {
         ...this.#imageStore.topics,
         ...this.#dataPlaneSync.topics,
         ...this.#proxy?.topics,
-        ...doctorTopics(options),
+        ...createDoctorTopics(options),
         ...new VolumeReporter(sharedOptions).topics,
       },
       tunnels: new TunnelRequestHandler(options.engineSocket, signal),
@@ -513,7 +513,10 @@ class WorkerImpl implements Worker {
   }
 
   #awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void> {
-    return this.#waitUntil(() => !this.#payloadsFollow || hasSecretsAndConfigs(task, this.#assignments), signal);
+    return this.#waitUntil(
+      () => !this.#hasPendingSecretsOrConfigs || hasSecretsAndConfigs(task, this.#assignments),
+      signal,
+    );
   }
 
   async #waitUntil(condition: () => boolean, signal: AbortSignal): Promise<void> {
@@ -581,9 +584,9 @@ class WorkerImpl implements Worker {
       ensureRecord: (id) => this.#ensureRecord(id),
       inspect: (record) => this.#executor.inspectAndAdvance(record),
       onSynced: () => {
-        const isFirst = !this.#executor.isOpen;
+        const isFirstSync = !this.#executor.isOpen;
         this.#executor.open();
-        if (isFirst) for (const report of this.#reports()) this.#session.report(report);
+        if (isFirstSync) for (const report of this.#reports()) this.#session.report(report);
         this.#health.markAvailable("engine"); // Resume the session only after the containers have been checked, because earlier reports may be stale.
         this.#runInBackground(this.#cleanUp());
         this.backups.cleanUp();
@@ -610,8 +613,10 @@ class WorkerImpl implements Worker {
     await this.#actions.taskFiles.removeAllExcept(
       new Set([...this.#executor.records.keys(), ...this.backups.scratchTaskIds]),
     );
-    const needed = (): ReadonlySet<string> | undefined => this.#actions.neededNetworks(this.#activeAssignments());
-    if (needed() !== undefined) await this.#actions.networks.removeUnused((name) => needed()?.has(name) ?? true);
+    const getNeededNetworks = (): ReadonlySet<string> | undefined =>
+      this.#actions.neededNetworks(this.#activeAssignments());
+    if (getNeededNetworks() !== undefined)
+      await this.#actions.networks.removeUnused((name) => getNeededNetworks()?.has(name) ?? true);
   }
 
   #getImageDiskLimit(): number {

@@ -44,11 +44,11 @@ export interface Listener {
  */
 export class Resolver {
   readonly #options: ResolverOptions;
-  readonly #queries = new FairLimiter({
+  readonly #queryLimiter = new FairLimiter({
     perClientMax: limits.dnsQueriesPerTaskMax,
     totalMax: limits.dnsQueriesMax,
   });
-  readonly #connections = new FairLimiter({
+  readonly #connectionLimiter = new FairLimiter({
     perClientMax: limits.dnsConnectionsPerTaskMax,
     totalMax: limits.dnsConnectionsMax,
   });
@@ -99,8 +99,8 @@ export class Resolver {
 
   async close(): Promise<void> {
     this.#host = undefined;
-    this.#connections.clear();
-    this.#queries.clear();
+    this.#connectionLimiter.clear();
+    this.#queryLimiter.clear();
     await Promise.all([...this.#listeners].map((listener) => listener.close()));
   }
 
@@ -146,11 +146,11 @@ export class Resolver {
     if (query === undefined) return encodeFormatError(message);
     this.#rotation += 1;
     const options = { protocol, rotation: this.#rotation };
-    const eviction = new AbortController();
-    const release = this.#queries.acquire(client, () => eviction.abort());
+    const evictionController = new AbortController();
+    const release = this.#queryLimiter.acquire(client, () => evictionController.abort());
     if (release === undefined) return encodeResponse(query, { code: "refused" }, options);
     try {
-      const answer = await this.#resolve({ query, message, protocol }, client, eviction.signal);
+      const answer = await this.#resolve({ query, message, protocol }, client, evictionController.signal);
       return answer instanceof Uint8Array ? answer : encodeResponse(query, answer, options);
     } catch {
       // The query was evicted in favor of another client's query, or the resolver is closing.
@@ -199,7 +199,7 @@ export class Resolver {
 
   #serve(stream: Stream, getClient: (sender: string) => string): void {
     const client = getClient(stream.remoteAddress ?? ""); // remoteAddress is undefined if the client has disconnected.
-    const release = this.#connections.acquire(client, () => stream.destroy());
+    const release = this.#connectionLimiter.acquire(client, () => stream.destroy());
     if (release === undefined) {
       stream.destroy();
       return;

@@ -8,7 +8,7 @@ import { type DnsAnswer, encodeFormatError, encodeResponse } from "../../dns/ans
 import { FrameReader, frameMessage } from "../../dns/frames.ts";
 import { type DnsQuery, parseQuery, toDataView } from "../../dns/message.ts";
 import { joinScripts, type Script, script, token } from "../../nft/script.ts";
-import { buildVipRules, deleteVipTable6 } from "../../nft/vip-rules.ts";
+import { buildVipRules, vipTable6DeletionScript } from "../../nft/vip-rules.ts";
 import { openBoundSocket, runInNamespace } from "../kernel/ffi.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { createProcessTable } from "../nft/process-table.ts";
@@ -21,7 +21,7 @@ const [engineAddress, resolverAddress] = ["127.0.0.11", "127.0.0.12"];
 const queryTimeoutMs = 13_000;
 
 /** Looks up a name in the cluster's DNS records. Resolves to undefined for an external name. */
-type Lookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
+type DnsLookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
 
 /**
  * Resolves the cluster's DNS names inside a single container. A container's DNS servers cannot be changed after
@@ -30,19 +30,19 @@ type Lookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
  */
 export class SandboxResolver {
   readonly #sandbox: string;
-  readonly #lookup: Lookup;
+  readonly #lookup: DnsLookup;
   readonly #stack: NetworkStack;
   readonly #closed = new AbortController();
   readonly #streams = new Set<Socket>();
   #pendingQueries = 0;
 
-  private constructor(sandbox: string, lookup: Lookup) {
+  private constructor(sandbox: string, lookup: DnsLookup) {
     this.#sandbox = sandbox;
     this.#lookup = lookup;
     this.#stack = new NetworkStack(sandbox);
   }
 
-  static async start(sandbox: string, lookup: Lookup): Promise<SandboxResolver> {
+  static async start(sandbox: string, lookup: DnsLookup): Promise<SandboxResolver> {
     const resolver = new SandboxResolver(sandbox, lookup);
     try {
       const ports = { udp: await resolver.#serveDatagrams(), tcp: await resolver.#serveStreams() };
@@ -63,7 +63,7 @@ export class SandboxResolver {
     try {
       await this.#stack.nft(script`delete table ${table}`);
       await this.#deleteDnsFlows();
-      if (hasLeft) await this.#stack.nft(joinScripts([buildVipRules([]), deleteVipTable6], "\n"));
+      if (hasLeft) await this.#stack.nft(joinScripts([buildVipRules([]), vipTable6DeletionScript], "\n"));
     } finally {
       await this.#release();
     }

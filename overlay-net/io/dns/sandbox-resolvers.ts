@@ -7,7 +7,7 @@ import type { AttachmentStore, EndpointRecord } from "../driver/attachment-store
 import { isNamespace } from "../host/namespace.ts";
 import type { SandboxResolver } from "./sandbox-resolver.ts";
 
-interface Options {
+interface SandboxResolversOptions {
   readonly store: AttachmentStore;
   readonly zone: () => Promise<Zone>;
   readonly log: (message: string, error?: unknown) => void;
@@ -15,12 +15,12 @@ interface Options {
 
 /** Runs a resolver in each running container that was attached to an overlay with `docker network connect`. */
 export class SandboxResolvers {
-  readonly #options: Options;
+  readonly #options: SandboxResolversOptions;
   readonly #resolversBySandbox = new Map<string, SandboxResolver>();
   readonly #job = new CoalescedJob(() => this.#reconcile());
   #isClosed = false;
 
-  constructor(options: Options) {
+  constructor(options: SandboxResolversOptions) {
     this.#options = options;
   }
 

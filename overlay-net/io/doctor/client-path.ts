@@ -34,13 +34,13 @@ export async function publishTestEndpoints(
   cleanup: AsyncDisposableStack,
 ): Promise<void> {
   if (peers.length === 0) return;
-  const endpointToken = (index: number) => token.address(getTestEndpoint(meshPool, index).host);
-  const [client, mesh] = [endpointToken(nodeIndex), script`"${linkNames.mesh}"`];
+  const getEndpointToken = (index: number) => token.address(getTestEndpoint(meshPool, index).host);
+  const [client, mesh] = [getEndpointToken(nodeIndex), script`"${linkNames.mesh}"`];
   const targets = peers.map(
-    (peer) => script`${token.address(getProbeAddress(meshPool, peer.slice))} : ${endpointToken(peer.slice)}`,
+    (peer) => script`${token.address(getProbeAddress(meshPool, peer.slice))} : ${getEndpointToken(peer.slice)}`,
   );
   const endpoints = joinScripts(
-    peers.map((peer) => endpointToken(peer.slice)),
+    peers.map((peer) => getEndpointToken(peer.slice)),
     ", ",
   );
   // Use the source address that a real IPv4 request would have. Normally that is the data path address. If the data

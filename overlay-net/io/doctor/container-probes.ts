@@ -5,19 +5,19 @@ import type { AttachmentStore } from "../driver/attachment-store.ts";
 import { checkReachable, countAddresses, runProbe } from "./probes.ts";
 
 const maxProbedContainers = 20;
-const engineResolver = "127.0.0.11";
+const engineResolverAddress = "127.0.0.11";
 
 /** Tests DNS resolution and virtual IP connectivity from a random sample of the node's ready tasks. */
 export async function probeContainers(
   store: AttachmentStore,
   desired: () => DesiredDataPlane | undefined,
 ): Promise<readonly ProbeResult[]> {
-  const probes = sample(findProbeClients(store, desired()), maxProbedContainers).flatMap(
+  const probes = sampleItems(findProbeClients(store, desired()), maxProbedContainers).flatMap(
     ({ task, sandbox, services }) =>
-      sample(services, 1).map(async ({ name, virtualIp }) => {
+      sampleItems(services, 1).map(async ({ name, virtualIp }) => {
         const results = await Promise.all([
           runProbe({ kind: "serviceName", subject: `the name ${name} (queried from task ${task})` }, async () => {
-            if ((await countAddresses(name, engineResolver, sandbox)) === 0) throw new Error("no address");
+            if ((await countAddresses(name, engineResolverAddress, sandbox)) === 0) throw new Error("no address");
           }),
           // Try several connections, because a single connection may reach a task that is shutting down.
           runProbe(
@@ -59,7 +59,7 @@ function findProbeClients(store: AttachmentStore, desired: DesiredDataPlane | un
   });
 }
 
-function sample<Item>(items: readonly Item[], count: number): readonly Item[] {
+function sampleItems<Item>(items: readonly Item[], count: number): readonly Item[] {
   const remaining = [...items];
   return items.slice(0, count).flatMap(() => remaining.splice(randomInt(remaining.length), 1));
 }

@@ -47,7 +47,7 @@ interface Run {
 /** Runs this node's side of `skein doctor`. */
 export class Doctor {
   readonly #options: DoctorOptions;
-  readonly #steps = new SerialQueue();
+  readonly #stepQueue = new SerialQueue();
   #cleanup = new AsyncDisposableStack();
   #run: Run | undefined;
 
@@ -56,7 +56,7 @@ export class Doctor {
   }
 
   runStep(step: DoctorStep): Promise<readonly ProbeResult[]> {
-    return this.#steps.run(async () => {
+    return this.#stepQueue.run(async () => {
       try {
         return await this.#runStep(step);
       } catch (error) {
@@ -67,7 +67,7 @@ export class Doctor {
   }
 
   close(): Promise<void> {
-    return this.#steps.run(() => this.#cleanUpRun());
+    return this.#stepQueue.run(() => this.#cleanUpRun());
   }
 
   async #runStep(step: DoctorStep): Promise<readonly ProbeResult[]> {

@@ -14,13 +14,13 @@ import { createProcessTable } from "../nft/process-table.ts";
  */
 
 /** The first four bytes of a probe datagram. Both VXLAN and WireGuard discard datagrams that start with these bytes. */
-const marker = 0x73646f63;
+const probeMarker = 0x73646f63;
 const table = script`inet skein-doctor`;
 const [copies, delayMs] = [5, 100];
 
 export async function sendProbeDatagrams(from: string, { host, port }: Destination): Promise<void> {
   const message = Buffer.alloc(32);
-  message.writeUInt32BE(marker);
+  message.writeUInt32BE(probeMarker);
   const socket = createSocket(isIpv4(from) ? "udp4" : "udp6");
   try {
     await once(socket.bind(0, from), "listening");
@@ -44,17 +44,17 @@ export async function watchProbeArrivals(
 ): Promise<ProbeArrivalCheck> {
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const [family, type] = isIpv4(localAddress) ? [script`ip`, script`ipv4_addr`] : [script`ip6`, script`ipv6_addr`];
-  const recordSenders = (set: Script, hook: Script): readonly Script[] => [
+  const buildSenderRecordingRules = (set: Script, hook: Script): readonly Script[] => [
     script`set ${set} { type ${type} . inet_service; flags dynamic; size 4096; }`,
     script`chain ${set} {`,
     script`  type filter hook ${hook};`,
-    script`  meta l4proto udp @th,64,32 ${token.number(marker)} add @${set} { ${family} saddr . udp dport }`,
+    script`  meta l4proto udp @th,64,32 ${token.number(probeMarker)} add @${set} { ${family} saddr . udp dport }`,
     script`}`,
   ];
   const [arrived, admitted] = [script`arrived`, script`admitted`];
   const body = [
-    ...recordSenders(arrived, script`prerouting priority -100000`),
-    ...recordSenders(admitted, script`input priority 100000`),
+    ...buildSenderRecordingRules(arrived, script`prerouting priority -100000`),
+    ...buildSenderRecordingRules(admitted, script`input priority 100000`),
   ];
   cleanup.adopt(await createProcessTable(stack, table, body), (created) => created.release());
   return async (sources, port) => {

@@ -41,8 +41,10 @@ export class EndpointRepair {
     }
     if (now - this.#overlaysCheckedAt < overlayCheckIntervalMs) return;
     this.#overlaysCheckedAt = now;
-    const byOverlay = Map.groupBy(this.#getJoinedEndpoints(), ([, { network }]) => this.#store.getOverlayId(network));
-    for (const [overlay, endpoints] of byOverlay) {
+    const endpointsByOverlay = Map.groupBy(this.#getJoinedEndpoints(), ([, { network }]) =>
+      this.#store.getOverlayId(network),
+    );
+    for (const [overlay, endpoints] of endpointsByOverlay) {
       if (overlay !== undefined) await repairPorts(this.#overlays.get(overlay).path, endpoints);
     }
   }

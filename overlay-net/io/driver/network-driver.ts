@@ -70,9 +70,9 @@ export function createNetworkDriver(
     // the next reconcile.
     Leave: ({ EndpointID }) => store.leaveSandbox(EndpointID),
     DeleteEndpoint: async ({ EndpointID }) => {
-      const known = store.getEndpointWithNetwork(EndpointID);
+      const knownEndpoint = store.getEndpointWithNetwork(EndpointID);
       store.dropEndpoint(EndpointID);
-      await handler.remove(EndpointID, known?.network);
+      await handler.remove(EndpointID, knownEndpoint?.network);
     },
   };
   // The cast is safe because requests follow Docker's plugin protocol and only the engine can reach the socket.
@@ -176,14 +176,14 @@ export function parseEndpointOptions(options: Readonly<Record<string, unknown>>)
 
 async function join(store: AttachmentStore, handler: EndpointHandler, call: PluginRequest): Promise<unknown> {
   const { EndpointID, SandboxKey } = call;
-  const known = store.getEndpointWithNetwork(EndpointID);
-  if (known === undefined) throw new SkeinError("NOT_FOUND", { kind: "endpoint", name: EndpointID });
-  const endpoint = { ...known.endpoint, sandbox: SandboxKey };
-  await handler.add(EndpointID, endpoint, known.network);
+  const knownEndpoint = store.getEndpointWithNetwork(EndpointID);
+  if (knownEndpoint === undefined) throw new SkeinError("NOT_FOUND", { kind: "endpoint", name: EndpointID });
+  const endpoint = { ...knownEndpoint.endpoint, sandbox: SandboxKey };
+  await handler.add(EndpointID, endpoint, knownEndpoint.network);
   store.setEndpoint(EndpointID, endpoint);
-  await handler.added(SandboxKey, known.network);
+  await handler.added(SandboxKey, knownEndpoint.network);
   const names = { SrcName: linkNames.container(EndpointID), DstPrefix: endpoint.prefix ?? "eth" };
-  return { InterfaceName: names, ...buildRoutes(endpoint, known.network, handler) };
+  return { InterfaceName: names, ...buildRoutes(endpoint, knownEndpoint.network, handler) };
 }
 
 /** Route types as defined by libnetwork. */
@@ -192,7 +192,7 @@ const [overNextHop, connected] = [0, 1];
 /** Without this flag, the engine would attach its own gateway bridge to the container for outbound traffic. */
 const disableGatewayServiceFields = { DisableGatewayService: true };
 
-function routesVia(NextHop: string, ...subnets: readonly string[]): readonly object[] {
+function buildRoutesVia(NextHop: string, ...subnets: readonly string[]): readonly object[] {
   return subnets.map((Destination) => ({ Destination, RouteType: overNextHop, NextHop }));
 }
 
@@ -211,7 +211,7 @@ function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, ha
   if (endpoint.isAside)
     return {
       ...disableGatewayServiceFields,
-      StaticRoutes: [...subnetRoutes, ...routesVia(Gateway, `${handler.resolver()}/32`)],
+      StaticRoutes: [...subnetRoutes, ...buildRoutesVia(Gateway, `${handler.resolver()}/32`)],
     };
   return {
     Gateway,
@@ -230,7 +230,7 @@ function buildRoutes(endpoint: EndpointRecord, network: NetworkRecord, handler: 
   // Add two /1 routes, which take precedence over the container's existing default route.
   return {
     ...disableGatewayServiceFields,
-    StaticRoutes: [routeToGateway, ...routesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")],
+    StaticRoutes: [routeToGateway, ...buildRoutesVia(gateway, "0.0.0.0/1", "128.0.0.0/1")],
   };
 }
 

@@ -15,11 +15,17 @@ export async function recoverEndpoints(
   engineSocket: string,
   links: readonly string[],
 ): Promise<boolean> {
-  const kinds = [linkNames.gateway, linkNames.port];
-  const knownLinks = new Set([...store.endpoints.keys()].flatMap((id) => kinds.map((toLinkName) => toLinkName(id))));
-  if (!links.some((link) => kinds.some((toLinkName) => link.startsWith(toLinkName(""))) && !knownLinks.has(link)))
+  const linkNameBuilders = [linkNames.gateway, linkNames.port];
+  const knownLinks = new Set(
+    [...store.endpoints.keys()].flatMap((id) => linkNameBuilders.map((toLinkName) => toLinkName(id))),
+  );
+  if (
+    !links.some(
+      (link) => linkNameBuilders.some((toLinkName) => link.startsWith(toLinkName(""))) && !knownLinks.has(link),
+    )
+  )
     return false;
-  let found = false;
+  let hasRecoveredEndpoint = false;
   for await (const { Id, Options = {}, IPAM, Containers = {} } of listEngineNetworks(engineSocket)) {
     const pools = (IPAM?.Config ?? []).map(({ Subnet: subnet = "", Gateway: gateway = "" }) => ({ subnet, gateway }));
     for (const [containerId, { EndpointID, IPv4Address, IPv6Address }] of Object.entries(Containers)) {
@@ -36,8 +42,8 @@ export async function recoverEndpoints(
         ...endpointOptions,
         sandbox: container.sandbox,
       });
-      found = true;
+      hasRecoveredEndpoint = true;
     }
   }
-  return found;
+  return hasRecoveredEndpoint;
 }

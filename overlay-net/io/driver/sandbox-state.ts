@@ -11,10 +11,10 @@ export async function readSandbox(namespace: string): Promise<SandboxState | und
   const stack = new NetworkStack(namespace);
   try {
     const [links, routes] = [await stack.links(), await stack.routes()];
-    const local = routes.filter(({ table }) => table === localTable);
+    const localRoutes = routes.filter(({ table }) => table === localTable);
     return {
       interfaces: links.map(({ name, kind, index, isUp, hasCarrier = false }) => {
-        const addresses = local.filter(({ link }) => link === index).map(({ to }) => stripPrefixLength(to));
+        const addresses = localRoutes.filter(({ link }) => link === index).map(({ to }) => stripPrefixLength(to));
         return { name, kind, isUp, hasCarrier, addresses };
       }),
       hasDefaultRoute: routes.some(({ to }) => to === "default"),

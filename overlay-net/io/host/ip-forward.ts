@@ -8,7 +8,7 @@ const sysctlDirectory = "/proc/sys/net/ipv4";
  * policy to DROP, and the host would forward any traffic.
  */
 export function enableForwarding(): void {
-  if (isOn(`${sysctlDirectory}/ip_forward`)) return;
+  if (isSettingEnabled(`${sysctlDirectory}/ip_forward`)) return;
   const interfaces = readdirSync(`${sysctlDirectory}/conf`).filter((name) => name !== "all" && name !== "default");
   // Change the "default" setting first, so that an interface that is created during this loop inherits it.
   for (const name of ["default", ...interfaces]) enableSetting(`${sysctlDirectory}/conf/${name}/forwarding`);
@@ -16,12 +16,12 @@ export function enableForwarding(): void {
 
 function enableSetting(path: string): void {
   try {
-    if (!isOn(path)) writeFileSync(path, "1");
+    if (!isSettingEnabled(path)) writeFileSync(path, "1");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error; // The interface was removed.
   }
 }
 
-function isOn(path: string): boolean {
+function isSettingEnabled(path: string): boolean {
   return readFileSync(path, "utf8").trim() === "1";
 }

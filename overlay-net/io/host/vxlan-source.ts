@@ -10,15 +10,16 @@ const localTable = 255;
  */
 export class VxlanSource {
   readonly #host: Pick<NetworkStack, "routes">;
-  #cached: { readonly address: string; readonly isBehindNat: boolean } | undefined;
+  #cachedNatStatus: { readonly address: string; readonly isBehindNat: boolean } | undefined;
 
   constructor(host: Pick<NetworkStack, "routes">) {
     this.#host = host;
   }
 
   async isBehindNat(address: string): Promise<boolean> {
-    if (this.#cached?.address !== address) this.#cached = { address, isBehindNat: !(await this.#hasAddress(address)) };
-    return this.#cached.isBehindNat;
+    if (this.#cachedNatStatus?.address !== address)
+      this.#cachedNatStatus = { address, isBehindNat: !(await this.#hasAddress(address)) };
+    return this.#cachedNatStatus.isBehindNat;
   }
 
   /**
@@ -27,9 +28,9 @@ export class VxlanSource {
    * would be recreated twice: when the address disappears and when it returns.
    */
   async hasAddressAppeared(): Promise<boolean> {
-    const cached = this.#cached;
-    if (cached?.isBehindNat !== true || !(await this.#hasAddress(cached.address))) return false;
-    this.#cached = { ...cached, isBehindNat: false };
+    const cachedNatStatus = this.#cachedNatStatus;
+    if (cachedNatStatus?.isBehindNat !== true || !(await this.#hasAddress(cachedNatStatus.address))) return false;
+    this.#cachedNatStatus = { ...cachedNatStatus, isBehindNat: false };
     return true;
   }
 

@@ -28,7 +28,7 @@ export class ChangeWatch {
   readonly #host: Pick<NetworkStack, "port" | "ruleChanges">;
   readonly #namespace: string | undefined;
   readonly #buffer = new Uint8Array(maxPacketBytes);
-  readonly #notifications: number;
+  readonly #notificationSocket: number;
   #rules: { readonly all: number; readonly foreign: number } | undefined;
   #legacyRules: Uint8Array | undefined;
 
@@ -39,8 +39,8 @@ export class ChangeWatch {
   constructor(host: Pick<NetworkStack, "port" | "ruleChanges">, namespace?: string) {
     this.#host = host;
     this.#namespace = namespace;
-    this.#notifications = runInNamespace(namespace, () => openNetlinkSocket(0));
-    subscribe(this.#notifications, notificationGroups);
+    this.#notificationSocket = runInNamespace(namespace, () => openNetlinkSocket(0));
+    subscribe(this.#notificationSocket, notificationGroups);
   }
 
   /** The first call always reports a rule change. A change to the MTU of `underlay` counts as a network change. */
@@ -55,26 +55,26 @@ export class ChangeWatch {
     });
     const rules = await this.#host.ruleChanges();
     const legacyRules = runInNamespace(this.#namespace, readLegacyRules);
-    const isSame = isEqual(legacyRules, this.#legacyRules);
+    const areLegacyRulesUnchanged = isEqual(legacyRules, this.#legacyRules);
     const before = this.#rules;
     this.#rules = rules;
     this.#legacyRules = legacyRules;
     return {
       network,
-      rules: !isSame || rules.foreign !== before?.foreign,
-      anyRules: !isSame || rules.all !== before?.all,
+      rules: !areLegacyRulesUnchanged || rules.foreign !== before?.foreign,
+      anyRules: !areLegacyRulesUnchanged || rules.all !== before?.all,
       ...(sysctls ? { sysctls: true } : {}),
     };
   }
 
   close(): void {
-    closeSocket(this.#notifications);
+    closeSocket(this.#notificationSocket);
   }
 
   /** Drains all pending netlink notifications, so that the next poll sees only newer events. */
   #drainNotifications(handle: (message: Message | "lost") => void): void {
     for (;;) {
-      const packet = receive(this.#notifications, this.#buffer);
+      const packet = receive(this.#notificationSocket, this.#buffer);
       if (packet === undefined) return;
       for (const message of packet === "lost" ? [packet] : parseMessages(packet)) handle(message);
     }

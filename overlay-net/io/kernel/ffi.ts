@@ -118,7 +118,7 @@ export function checkResult(call: string, result: number): number {
   throw new SystemError(call, koffi?.errno() ?? 0);
 }
 
-const ownNamespace = lazy(() => openSync("/proc/self/ns/net", "r"));
+const getOwnNamespace = lazy(() => openSync("/proc/self/ns/net", "r"));
 const networkNamespaceFlag = 0x40000000;
 
 /**
@@ -152,7 +152,7 @@ export function createNamespace(path: string, prepare: () => void): void {
 }
 
 function switchNamespace<Result>(enter: () => void, job: () => Result): Result {
-  const originalNamespace = ownNamespace();
+  const originalNamespace = getOwnNamespace();
   enter();
   try {
     return job();
@@ -260,18 +260,21 @@ export function setMaxSegmentSize(socket: number, bytes: number): void {
   checkResult("setsockopt", libc().setOption(socket, 6, 2, Uint8Array.of(bytes & 255, bytes >>> 8, 0, 0), 4));
 }
 
-const legacyOptions = { info: 64, entries: 65 } as const;
+const legacyTableSocketOptions = { info: 64, entries: 65 } as const;
 
 /**
  * Queries an iptables-legacy table and returns the filled-in request buffer. Returns undefined if the table changed
  * after the request was built.
  */
-export function queryLegacyTable(option: keyof typeof legacyOptions, request: Uint8Array): Uint8Array | undefined {
+export function queryLegacyTable(
+  option: keyof typeof legacyTableSocketOptions,
+  request: Uint8Array,
+): Uint8Array | undefined {
   const socket = checkResult("socket", libc().socket(families.inet, kinds.datagram | closeOnExecFlag, 0));
   try {
     const [answer, size] = [request.slice(), new Uint8Array(4)];
     new DataView(size.buffer).setUint32(0, answer.length, true);
-    const result = libc().getOption(socket, 0, legacyOptions[option], answer, size);
+    const result = libc().getOption(socket, 0, legacyTableSocketOptions[option], answer, size);
     if (result < 0 && koffi?.errno() === eagain) return undefined;
     checkResult("getsockopt", result);
     return answer;

@@ -163,7 +163,7 @@ export class NetworkStack {
    * processes other than Skein.
    */
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
-    const socket = this.#rulesSocket();
+    const socket = this.#getRulesSocket();
     return nftablesQueue.run(async () => {
       const [body = new Uint8Array()] = requestSync(socket, buildGenerationRequest(this.#sequences.take()));
       const all = parseGeneration(body);
@@ -172,7 +172,7 @@ export class NetworkStack {
   }
 
   async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
-    const socket = this.#rulesSocket();
+    const socket = this.#getRulesSocket();
     return nftablesQueue.run(async () => {
       // Check the number of conntrack entries first, and skip the dump if there are none. Most of Skein's namespaces
       // have no entries, and a dump would scan the connections of all namespaces.
@@ -185,7 +185,7 @@ export class NetworkStack {
 
   /** Deletes the flow's conntrack entry. Does nothing if the entry is already gone. */
   async deleteFlow(flow: TrackedFlow): Promise<void> {
-    const socket = this.#rulesSocket();
+    const socket = this.#getRulesSocket();
     const deletion = nftablesQueue.run(() =>
       this.#request(socket, (sequence) => buildDeleteFlowRequest(flow, sequence)),
     );
@@ -206,7 +206,7 @@ export class NetworkStack {
 
   /** Returns whether all of the given nftables tables exist. Each name includes the family, such as "ip skein". */
   async hasTables(names: readonly string[]): Promise<boolean> {
-    const socket = this.#rulesSocket();
+    const socket = this.#getRulesSocket();
     const rows = await nftablesQueue.run(() => this.#request(socket, buildTablesRequest, { isList: true }));
     const found = new Set(rows.map(parseTableName));
     return names.every((name) => found.has(name));
@@ -243,7 +243,7 @@ export class NetworkStack {
     try {
       const from = this.#sequences.take(changes.length);
       const messages = changes.map((change, at) => encodeChange(change, from + at, handles));
-      const socket = this.#routeSocket();
+      const socket = this.#getRouteSocket();
       await send(socket, concatBytes(messages));
       // The kernel acknowledges each change separately.
       const failures: KernelError[] = [];
@@ -255,7 +255,7 @@ export class NetworkStack {
           pending -= 1;
           this.#port = message.port;
           const error = parseError(message);
-          if (error.number !== 0) failures.push(toKernelError(describe(change), error));
+          if (error.number !== 0) failures.push(toKernelError(describeChange(change), error));
         }
       }
       return failures;
@@ -269,7 +269,7 @@ export class NetworkStack {
    * takes no kernel locks.
    */
   async #getLinkIndex(name: string): Promise<number> {
-    const socket = this.#routeSocket();
+    const socket = this.#getRouteSocket();
     const cachedIndex = this.#linkIndices.get(name);
     if (cachedIndex !== undefined && queryLinkName(socket, cachedIndex) === name) return cachedIndex;
     if (this.#linkIndices.size >= maxCachedLinkIndices) this.#linkIndices.clear();
@@ -291,7 +291,7 @@ export class NetworkStack {
   }
 
   #list(request: (sequence: number) => Uint8Array): Promise<readonly Uint8Array[]> {
-    return linkChangeQueue.run(() => this.#request(this.#routeSocket(), request, { isList: true }));
+    return linkChangeQueue.run(() => this.#request(this.#getRouteSocket(), request, { isList: true }));
   }
 
   /** Sends the request and returns the bodies of all response messages. */
@@ -322,12 +322,12 @@ export class NetworkStack {
     }
   }
 
-  #routeSocket(): number {
+  #getRouteSocket(): number {
     this.#route ??= runInNamespace(this.#namespace, () => openNetlinkSocket(0));
     return this.#route;
   }
 
-  #rulesSocket(): number {
+  #getRulesSocket(): number {
     this.#rules ??= runInNamespace(this.#namespace, () => openNetlinkSocket(12));
     return this.#rules;
   }
@@ -345,7 +345,7 @@ function toKernelError(
   return new KernelError(operation, getSystemErrorName(number), text);
 }
 
-function describe({ do: action, ...values }: KernelChange): string {
+function describeChange({ do: action, ...values }: KernelChange): string {
   return `${action} ${JSON.stringify(values)}`;
 }
 

@@ -1,7 +1,7 @@
 import { getFamily } from "../../../base/ip/address.ts";
 import { parseAddress } from "../../../base/ip/ipv4.ts";
 import { encodeAddress, kernelFamily } from "../../netlink/address.ts";
-import { bigEndian16, concatBytes, encodeString, encodeUint32 } from "../../netlink/wire.ts";
+import { concatBytes, encodeString, encodeUint16BigEndian, encodeUint32 } from "../../netlink/wire.ts";
 import { checkResult, closeSocket, libc } from "./ffi.ts";
 
 /** SOCK_DGRAM, SOCK_NONBLOCK and SOCK_CLOEXEC. */
@@ -50,7 +50,13 @@ export function openCaptureSocket(link: string, address: string): number {
     const request = new Uint8Array(40);
     request.set(encodeString(link));
     checkResult(`link ${link}`, libc().ioctl(socket, linkIndexIoctl, request));
-    return Uint8Array.of(packetFamily, 0, ...bigEndian16(0x0800), ...request.subarray(16, 20), ...new Uint8Array(12));
+    return Uint8Array.of(
+      packetFamily,
+      0,
+      ...encodeUint16BigEndian(0x0800),
+      ...request.subarray(16, 20),
+      ...new Uint8Array(12),
+    );
   });
 }
 
@@ -70,7 +76,7 @@ function openSocket(family: number, prepare: (socket: number) => Uint8Array): nu
 function encodeSocketAddress(address: string, port: number): Uint8Array {
   const family = getFamily(address);
   const bytes = new Uint8Array(28);
-  bytes.set([kernelFamily[family], 0, ...bigEndian16(port)]);
+  bytes.set([kernelFamily[family], 0, ...encodeUint16BigEndian(port)]);
   bytes.set(encodeAddress(address), family === 6 ? 8 : 4);
   return bytes;
 }

@@ -41,7 +41,7 @@ export class Ipv6Router {
   #links: string | undefined;
   #rules: string | undefined;
   #udpPorts: string | undefined;
-  #isAllowed = false;
+  #isForwardingAllowed = false;
 
   constructor(host: NetworkStack, stateDir: string) {
     this.#host = host;
@@ -63,8 +63,8 @@ export class Ipv6Router {
     if (rules !== this.#rules) await this.#host.nft(rules);
     this.#rules = rules;
     this.#forwarding.enable(); // Enable forwarding only after the rules are in place, because the rules stop the host from forwarding arbitrary traffic.
-    if (!this.#isAllowed) await allowForwarding(6);
-    this.#isAllowed = true;
+    if (!this.#isForwardingAllowed) await allowForwarding(6);
+    this.#isForwardingAllowed = true;
     const udp = getDirectIpv6Ports(desired.ports).filter(({ protocol }) => protocol === "udp");
     if (this.#udpPorts === JSON.stringify(udp)) return;
     await deleteFlows(this.#host, createStaleHostFlowFilter6(udp, new Set(listHostAddresses6())), 6);
@@ -77,7 +77,7 @@ export class Ipv6Router {
    */
   async invalidate(rules: boolean): Promise<void> {
     this.#links = undefined;
-    if (rules) this.#isAllowed = false;
+    if (rules) this.#isForwardingAllowed = false;
     if (!this.#mayHaveKernelState || (await this.#host.hasTables([hostTable6]))) return;
     this.#rules = undefined;
     this.#udpPorts = undefined;

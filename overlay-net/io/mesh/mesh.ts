@@ -18,13 +18,13 @@ import { deleteTable } from "../../nft/builders.ts";
 import {
   buildHostRules,
   buildNonIncrementalHostRules,
-  deleteHostTables,
   diffPortRules,
   diffTaskSets,
   hostTables,
+  hostTablesDeletionScript,
 } from "../../nft/host-rules.ts";
 import { joinScripts } from "../../nft/script.ts";
-import { buildVxlanSenderAllowRules, isOverIpv6, type Tunnels } from "../../nft/tunnel-rules.ts";
+import { buildVxlanSenderAllowRules, type Tunnels, usesIpv6Underlay } from "../../nft/tunnel-rules.ts";
 import { createStaleHostFlowFilter } from "../../nft/udp-flow.ts";
 import { enableForwarding } from "../host/ip-forward.ts";
 import { kernelHasIpv6 } from "../host/ipv6-forwarding.ts";
@@ -51,7 +51,7 @@ export class Mesh {
    * Serializes nft scripts. Each script is built just before it runs, so that it includes the previous script's
    * changes.
    */
-  readonly #scripts = new SerialQueue();
+  readonly #scriptQueue = new SerialQueue();
   #senderFilter: string | undefined;
   #links: string | undefined;
   #applied: { readonly desired: DesiredDataPlane; readonly mtu: number } | undefined;
@@ -75,7 +75,7 @@ export class Mesh {
    * created or a new node is added to a VXLAN.
    */
   async guard(tunnels: Omit<Tunnels, "attached">): Promise<void> {
-    await this.#scripts.run(async () => {
+    await this.#scriptQueue.run(async () => {
       const senderFilter = buildVxlanSenderAllowRules({ ...tunnels, attached: this.#options.attached() });
       if (this.#senderFilter === senderFilter) return;
       await this.#options.host.nft(senderFilter);
@@ -114,7 +114,7 @@ export class Mesh {
     if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
     if (this.#links === undefined || this.#applied === undefined) return true;
     const { desired, mtu } = this.#applied;
-    if (isOverIpv6(desired) && !(await this.#options.host.hasTables(["ip6 skein"]))) return false;
+    if (usesIpv6Underlay(desired) && !(await this.#options.host.hasTables(["ip6 skein"]))) return false;
     return planMeshSetup(desired, mtu, await this.#observe()).length === 0;
   }
 
@@ -129,7 +129,7 @@ export class Mesh {
   async remove(meshPool: string | undefined): Promise<void> {
     this.invalidate();
     await this.removeLegacyReplyPath(meshPool);
-    await this.#options.host.nft(deleteHostTables);
+    await this.#options.host.nft(hostTablesDeletionScript);
     await this.#options.host.applyIgnoringMissing(planMeshRemoval(await this.#observe(), meshPool));
   }
 
@@ -165,7 +165,7 @@ export class Mesh {
   }
 
   async #applyRules(desired: DesiredDataPlane): Promise<void> {
-    await this.#scripts.run(async () => {
+    await this.#scriptQueue.run(async () => {
       const attached = this.#options.attached();
       const { self, peers, ports, tasks, networks, resolverPort } = desired;
       const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);

@@ -28,10 +28,10 @@ const port = 9;
  */
 export class Prober {
   readonly #options: ProberOptions;
-  readonly #nodes = new LivenessTracker();
+  readonly #livenessTracker = new LivenessTracker();
   readonly #openSockets = new Set<Socket>();
   #desired: DesiredDataPlane | undefined;
-  #unresponsive: ReadonlySet<number> = new Set();
+  #unresponsiveNodeIndexes: ReadonlySet<number> = new Set();
   #timer: NodeJS.Timeout | undefined;
   #proxyListener: ((addresses: ReadonlySet<string>) => void) | undefined;
 
@@ -42,11 +42,11 @@ export class Prober {
   /** Starts probing the nodes in `desired`, and returns the desired state without the tasks on unresponsive nodes. */
   filterUnresponsive(desired: DesiredDataPlane): DesiredDataPlane {
     this.#desired = desired;
-    this.#nodes.watch(getBackendNodeIndexes(desired), realClock.monotonic());
-    this.#unresponsive = this.#nodes.silent;
+    this.#livenessTracker.watch(getBackendNodeIndexes(desired), realClock.monotonic());
+    this.#unresponsiveNodeIndexes = this.#livenessTracker.silent;
     this.#schedule();
-    this.#proxyListener?.(findUnresponsiveProxyBackends(desired, this.#unresponsive));
-    return withoutUnresponsiveBackends(desired, this.#unresponsive);
+    this.#proxyListener?.(findUnresponsiveProxyBackends(desired, this.#unresponsiveNodeIndexes));
+    return withoutUnresponsiveBackends(desired, this.#unresponsiveNodeIndexes);
   }
 
   /** Registers a listener that receives the mesh addresses of the HTTP proxy's backends on unresponsive nodes. */
@@ -68,7 +68,7 @@ export class Prober {
 
   #schedule(): void {
     clearTimeout(this.#timer);
-    const at = this.#nodes.wakeAt;
+    const at = this.#livenessTracker.wakeAt;
     if (this.#desired === undefined || at === undefined) return;
     this.#timer = setTimeout(() => this.#sendProbes(), Math.max(0, at - realClock.monotonic()));
   }
@@ -76,10 +76,10 @@ export class Prober {
   #sendProbes(): void {
     const self = this.#desired?.self;
     if (self === undefined) return;
-    for (const nodeIndex of this.#nodes.takeDueProbes(realClock.monotonic())) {
+    for (const nodeIndex of this.#livenessTracker.takeDueProbes(realClock.monotonic())) {
       const from = getNodeGateway(self.meshPool, self.slice);
       this.#connect({ from, to: getProbeAddress(self.meshPool, nodeIndex) }, (result) => {
-        this.#nodes[result](nodeIndex, realClock.monotonic());
+        this.#livenessTracker[result](nodeIndex, realClock.monotonic());
         this.#reportChanges();
         this.#schedule();
       });
@@ -120,11 +120,11 @@ export class Prober {
   }
 
   #reportChanges(): void {
-    const { silent } = this.#nodes;
-    const newlyUnresponsive = [...silent].filter((nodeIndex) => !this.#unresponsive.has(nodeIndex));
-    const recoveredNodeIndexes = [...this.#unresponsive].filter((nodeIndex) => !silent.has(nodeIndex));
+    const { silent } = this.#livenessTracker;
+    const newlyUnresponsive = [...silent].filter((nodeIndex) => !this.#unresponsiveNodeIndexes.has(nodeIndex));
+    const recoveredNodeIndexes = [...this.#unresponsiveNodeIndexes].filter((nodeIndex) => !silent.has(nodeIndex));
     if (newlyUnresponsive.length + recoveredNodeIndexes.length === 0) return;
-    this.#unresponsive = silent;
+    this.#unresponsiveNodeIndexes = silent;
     for (const nodeIndex of newlyUnresponsive)
       this.#logNode(
         nodeIndex,

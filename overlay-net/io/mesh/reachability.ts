@@ -27,10 +27,10 @@ export class MeshReachabilityMonitor {
   #reachability: MeshReachability = "probing";
   #failedRounds = 0;
   #hasWorkerResponded = false;
-  #nextWorker = 0;
-  #dueAt = 0;
+  #nextWorkerIndex = 0;
+  #nextRoundAt = 0;
   #managers = "";
-  #round: Promise<void> | undefined;
+  #runningRound: Promise<void> | undefined;
   #listener: (reach: MeshReachability) => void = () => {};
 
   constructor(options: MeshReachabilityOptions) {
@@ -49,13 +49,13 @@ export class MeshReachabilityMonitor {
   check(desired: Pick<DesiredDataPlane, "self" | "peers">): Promise<void> {
     const managers = desired.peers.filter(({ isManager }) => isManager);
     const ids = managers.map(({ nodeId }) => nodeId).join();
-    if (this.#round === undefined && (ids !== this.#managers || this.#options.now() >= this.#dueAt)) {
+    if (this.#runningRound === undefined && (ids !== this.#managers || this.#options.now() >= this.#nextRoundAt)) {
       this.#managers = ids;
-      this.#round = this.#probe(desired, managers).finally(() => {
-        this.#round = undefined;
+      this.#runningRound = this.#probe(desired, managers).finally(() => {
+        this.#runningRound = undefined;
       });
     }
-    return this.#round ?? Promise.resolve();
+    return this.#runningRound ?? Promise.resolve();
   }
 
   async #probe(
@@ -67,22 +67,26 @@ export class MeshReachabilityMonitor {
     // If this node is the only manager, it is always considered reachable. Its probes may go unanswered simply because
     // all other nodes are down.
     if (managers.length === 0 || (await doesAnyPeerRespond(managers))) {
-      [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + healthyIntervalMs];
+      [this.#failedRounds, this.#hasWorkerResponded, this.#nextRoundAt] = [
+        0,
+        false,
+        this.#options.now() + healthyIntervalMs,
+      ];
       return this.#report("managers");
     }
-    this.#dueAt = 0;
-    this.#hasWorkerResponded ||= await doesAnyPeerRespond(this.#nextWorkerBatch(peers));
+    this.#nextRoundAt = 0;
+    this.#hasWorkerResponded ||= await doesAnyPeerRespond(this.#takeNextWorkerBatch(peers));
     this.#failedRounds += 1;
     if (this.#failedRounds < maxFailedRounds) return;
     this.#report(this.#hasWorkerResponded ? "workers" : "none");
     [this.#failedRounds, this.#hasWorkerResponded] = [0, false];
   }
 
-  #nextWorkerBatch(peers: readonly PeerItem[]): readonly PeerItem[] {
+  #takeNextWorkerBatch(peers: readonly PeerItem[]): readonly PeerItem[] {
     const workers = peers.filter(({ isManager }) => !isManager);
-    const from = this.#nextWorker < workers.length ? this.#nextWorker : 0;
-    this.#nextWorker = from + workersPerRound;
-    return workers.slice(from, this.#nextWorker);
+    const from = this.#nextWorkerIndex < workers.length ? this.#nextWorkerIndex : 0;
+    this.#nextWorkerIndex = from + workersPerRound;
+    return workers.slice(from, this.#nextWorkerIndex);
   }
 
   #report(reach: MeshReachability): void {

@@ -64,7 +64,7 @@ export class Relay {
 
   close(): void {
     this.#closeUnwantedListeners(new Map());
-    for (const client of this.#connections) abort(client);
+    for (const client of this.#connections) resetConnection(client);
   }
 
   #closeUnwantedListeners(desired: ReadonlyMap<string, RelayedPort>): void {
@@ -89,17 +89,17 @@ export class Relay {
   #connect(client: Socket, port: RelayedPort): void {
     client.on("error", () => {}); // Cleanup happens in the "close" handler.
     if (this.#connections.size >= this.#maxClients) {
-      abort(client);
+      resetConnection(client);
       return;
     }
     const backend = chooseBackend(port, client.remoteAddress ?? "");
     const task = connect({ ...tcpOptions, host: backend.address, port: backend.port });
     this.#connections.add(client);
-    task.on("error", () => abort(client));
+    task.on("error", () => resetConnection(client));
     client.on("close", () => {
       this.#connections.delete(client);
       // After a graceful close, the task still receives any buffered data.
-      if (!(client.readableEnded && task.readableEnded)) abort(task);
+      if (!(client.readableEnded && task.readableEnded)) resetConnection(task);
     });
     client.pipe(task).pipe(client);
   }
@@ -122,12 +122,12 @@ export class Relay {
 
   #getUdpSession(listener: Listener, clientSocket: UdpSocket, client: RemoteInfo): UdpSession {
     const key = `${getListenerKey(listener.port)} ${client.address} ${client.port}`;
-    const existing = this.#udpSessions.get(key);
-    if (existing !== undefined) {
-      existing.timer.refresh();
+    const existingSession = this.#udpSessions.get(key);
+    if (existingSession !== undefined) {
+      existingSession.timer.refresh();
       this.#udpSessions.delete(key);
-      this.#udpSessions.set(key, existing);
-      return existing;
+      this.#udpSessions.set(key, existingSession);
+      return existingSession;
     }
     const [oldest = ""] = this.#udpSessions.keys();
     if (this.#udpSessions.size >= this.#maxClients) this.#closeUdpSession(oldest);
@@ -156,7 +156,7 @@ export class Relay {
  * Resets the connection, so that the peer does not mistake truncated data for a complete stream. A reset can be sent
  * only while the connection is writable.
  */
-function abort(socket: Socket): void {
+function resetConnection(socket: Socket): void {
   if (socket.connecting || !socket.writable) socket.destroy();
   else socket.resetAndDestroy();
 }

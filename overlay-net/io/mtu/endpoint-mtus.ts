@@ -32,7 +32,7 @@ export class EndpointMtus {
   /** The last known MTU of each endpoint. */
   readonly #knownMtus = new Map<string, number>();
   /** The desired state at the time when all endpoint MTUs were last verified. */
-  #lastVerified: DesiredDataPlane | undefined;
+  #lastVerifiedState: DesiredDataPlane | undefined;
 
   constructor(store: AttachmentStore, overlays: Overlays, underlay: Underlay) {
     this.#store = store;
@@ -51,7 +51,7 @@ export class EndpointMtus {
   recordNewEndpoint(id: string, network: NetworkRecord, self: SelfItem): number {
     const mtu = this.getMtu(network, self);
     this.#knownMtus.set(id, mtu);
-    this.#lastVerified = undefined;
+    this.#lastVerifiedState = undefined;
     return mtu;
   }
 
@@ -60,22 +60,22 @@ export class EndpointMtus {
    * for endpoints whose MTU may be outdated.
    */
   async check(desired: DesiredDataPlane): Promise<void> {
-    if (this.#lastVerified === desired) return;
-    this.#lastVerified = undefined;
+    if (this.#lastVerifiedState === desired) return;
+    this.#lastVerifiedState = undefined;
     for (const id of this.#knownMtus.keys()) if (!this.#store.endpoints.has(id)) this.#knownMtus.delete(id);
     let isComplete = true;
     for (const [overlay, group] of Map.groupBy(
       this.#findOutdatedEndpoints(desired.self),
       (endpoint) => endpoint.overlay,
     )) {
-      await inNamespace(overlay, async (stack, links) => {
+      await runWithNamespaceLinks(overlay, async (stack, links) => {
         for (const endpoint of group) {
           if (await setEndpointMtu(endpoint, stack, links)) this.#knownMtus.set(endpoint.id, endpoint.mtu);
           else isComplete = false;
         }
       });
     }
-    if (isComplete) this.#lastVerified = desired;
+    if (isComplete) this.#lastVerifiedState = desired;
   }
 
   #findOutdatedEndpoints(self: SelfItem): readonly EndpointWithMtu[] {
@@ -109,7 +109,7 @@ async function setEndpointMtu(
   const link = overlay === undefined ? linkNames.gateway(id) : linkNames.port(id);
   const outerLink = links.find(({ name }) => name === link);
   if (outerLink === undefined || outerLink.mtu === mtu) return true;
-  const wasInnerLinkUpdated = await inNamespace(sandbox, async (stack, inside) => {
+  const wasInnerLinkUpdated = await runWithNamespaceLinks(sandbox, async (stack, inside) => {
     // Skips an interface that still has its initial name, because the engine is about to rename it.
     const innerLink = inside.find(
       ({ index, peer, name }) =>
@@ -127,7 +127,7 @@ async function setEndpointMtu(
 }
 
 /** Runs the job in the namespace. Returns undefined if the namespace does not exist. */
-async function inNamespace<Result>(
+async function runWithNamespaceLinks<Result>(
   namespace: string | undefined,
   job: (stack: NetworkStack, links: readonly Link[]) => Promise<Result>,
 ): Promise<Result | undefined> {

@@ -3,7 +3,7 @@ import { basename, dirname } from "node:path";
 import { AdaptiveDebounce } from "../../../base/adaptive-debounce.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { createStaleContainerFlowFilter, onlyAddsBackends, removesBackend } from "../../nft/udp-flow.ts";
-import { deleteVipTable6, getFamilies, type VirtualService, vipTable6 } from "../../nft/vip-rules.ts";
+import { getFamilies, type VirtualService, vipTable6, vipTable6DeletionScript } from "../../nft/vip-rules.ts";
 import { isNamespace } from "../host/namespace.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { runInParallel } from "../parallel.ts";
@@ -55,8 +55,8 @@ export class Sandboxes {
    * closing it is slow after rules have been deleted.
    */
   readonly #stacks = new Map<string, NetworkStack>();
-  readonly #starting = new Map<string, Promise<void>>();
-  readonly #stopped = new AbortController();
+  readonly #pendingStartups = new Map<string, Promise<void>>();
+  readonly #stopController = new AbortController();
   #debounceTimer: NodeJS.Timeout | undefined;
   readonly #debounce = new AdaptiveDebounce(debounceMs);
   #lastComparison: ServiceListComparison | undefined;
@@ -111,14 +111,14 @@ export class Sandboxes {
     const before = this.#appliedRules.get(sandbox);
     const services = this.#options.getServices(sandbox);
     if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
-    return services !== undefined && this.#compare(before.services, services).onlyGains;
+    return services !== undefined && this.#compareServiceLists(before.services, services).onlyGains;
   }
 
   /**
    * Caches the last result. Containers on the same networks are processed one after another, and they all need the same
    * comparison.
    */
-  #compare(before: readonly VirtualService[], after: readonly VirtualService[]): ServiceListComparison {
+  #compareServiceLists(before: readonly VirtualService[], after: readonly VirtualService[]): ServiceListComparison {
     if (this.#lastComparison?.before !== before || this.#lastComparison.after !== after)
       this.#lastComparison = {
         before,
@@ -135,7 +135,7 @@ export class Sandboxes {
       runInParallel([...this.#appliedRules.keys()], maxConcurrency, (sandbox) => this.#refresh(sandbox)).catch(
         (error: unknown) => {
           this.#options.log("failed to add new tasks to the load balancing rules of some containers; retrying", error);
-          if (!this.#stopped.signal.aborted) this.#scheduleUpdate();
+          if (!this.#stopController.signal.aborted) this.#scheduleUpdate();
         },
       );
     }, this.#getDebounceMs());
@@ -154,31 +154,34 @@ export class Sandboxes {
   expect(sandbox: string, mayHaveRules = false): void {
     if (!mayHaveRules && !this.#appliedRules.has(sandbox))
       this.#appliedRules.set(sandbox, { services: [], isNew: true });
-    const before = this.#starting.get(sandbox) ?? Promise.resolve();
+    const before = this.#pendingStartups.get(sandbox) ?? Promise.resolve();
     const rulesWritten: Promise<void> = before
       .then(() =>
-        waitForNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceTimeoutMs)])),
+        waitForNamespace(
+          sandbox,
+          AbortSignal.any([this.#stopController.signal, AbortSignal.timeout(namespaceTimeoutMs)]),
+        ),
       )
       .then(() => this.#refresh(sandbox))
       .catch((error: unknown) => {
-        if (!this.#stopped.signal.aborted)
+        if (!this.#stopController.signal.aborted)
           this.#options.log(`failed to write load balancing rules for the container at ${sandbox}`, error);
       })
       .finally(() => {
-        if (this.#starting.get(sandbox) === rulesWritten) this.#starting.delete(sandbox);
+        if (this.#pendingStartups.get(sandbox) === rulesWritten) this.#pendingStartups.delete(sandbox);
       });
-    this.#starting.set(sandbox, rulesWritten);
+    this.#pendingStartups.set(sandbox, rulesWritten);
   }
 
   /** Resolves when the rules of a starting container are in place. Resolves immediately for other containers. */
   async ready(sandbox: string): Promise<void> {
-    await this.#starting.get(sandbox);
+    await this.#pendingStartups.get(sandbox);
   }
 
   async stop(): Promise<void> {
-    this.#stopped.abort();
+    this.#stopController.abort();
     clearTimeout(this.#debounceTimer);
-    await Promise.all(this.#starting.values());
+    await Promise.all(this.#pendingStartups.values());
     await Promise.all([...this.#stacks.values()].map((stack) => stack.close()));
   }
 
@@ -194,7 +197,7 @@ export class Sandboxes {
       try {
         await this.#writeRules(stack, before, services);
         // After a restart, the previous services are unknown, so assume that a backend has been removed.
-        if (before === undefined || this.#compare(before.services, services).losesBackend)
+        if (before === undefined || this.#compareServiceLists(before.services, services).losesBackend)
           await deleteStaleFlows(stack, services);
         this.#appliedRules.set(sandbox, { services });
       } catch (error) {
@@ -221,7 +224,7 @@ export class Sandboxes {
     await stack.nft(this.#scripts.write(services, before?.isNew === true));
     const hadIpv6 =
       before === undefined ? await stack.hasTables([vipTable6]) : getFamilies(before.services).includes(6);
-    if (hadIpv6 && !getFamilies(services).includes(6)) await stack.nft(deleteVipTable6);
+    if (hadIpv6 && !getFamilies(services).includes(6)) await stack.nft(vipTable6DeletionScript);
   }
 
   #release(sandbox: string): void {

@@ -3,7 +3,7 @@ import { buildVipRules, type VirtualService } from "../../nft/vip-rules.ts";
 import { buildVipTable, diffVipTable, supportsVipTable, type VipTable, writeVipTable } from "../../nft/vip-table.ts";
 import { run } from "../command.ts";
 
-type Services = readonly VirtualService[];
+type VirtualServiceList = readonly VirtualService[];
 
 /** Returns whether this host's nftables version supports the incremental table layout in vip-table.ts. */
 export async function detectVipTableSupport(): Promise<boolean> {
@@ -17,9 +17,12 @@ export async function detectVipTableSupport(): Promise<boolean> {
  */
 export class VipScripts {
   readonly #isIncremental: boolean;
-  readonly #tables = new WeakMap<Services, VipTable>();
-  readonly #changes = new WeakMap<Services, WeakMap<Services, Script | undefined>>();
-  readonly #fullScripts = { fresh: new WeakMap<Services, Script>(), replacing: new WeakMap<Services, Script>() };
+  readonly #tables = new WeakMap<VirtualServiceList, VipTable>();
+  readonly #changes = new WeakMap<VirtualServiceList, WeakMap<VirtualServiceList, Script | undefined>>();
+  readonly #fullScripts = {
+    fresh: new WeakMap<VirtualServiceList, Script>(),
+    replacing: new WeakMap<VirtualServiceList, Script>(),
+  };
 
   /** If `isIncremental` is false, every change rewrites the whole table. */
   constructor(isIncremental: boolean) {
@@ -27,7 +30,7 @@ export class VipScripts {
   }
 
   /** Returns the script that writes the whole table. See buildVipRules for `isNew`. */
-  write(services: Services, isNew: boolean): Script {
+  write(services: VirtualServiceList, isNew: boolean): Script {
     return getOrCreate(this.#fullScripts[isNew ? "fresh" : "replacing"], services, () =>
       this.#isIncremental ? writeVipTable(this.#getTable(services), isNew) : buildVipRules(services, isNew),
     );
@@ -37,7 +40,7 @@ export class VipScripts {
    * Returns the script that updates the table incrementally. The script is empty if nothing has changed. Returns
    * undefined if the whole table must be rewritten.
    */
-  change(before: Services, after: Services): Script | undefined {
+  change(before: VirtualServiceList, after: VirtualServiceList): Script | undefined {
     const changes = getOrCreate(this.#changes, before, () => new WeakMap());
     return getOrCreate(changes, after, () => {
       const previous = this.#getTable(before);
@@ -46,12 +49,16 @@ export class VipScripts {
     });
   }
 
-  #getTable(services: Services, previous?: VipTable): VipTable {
+  #getTable(services: VirtualServiceList, previous?: VipTable): VipTable {
     return getOrCreate(this.#tables, services, () => buildVipTable(services, previous));
   }
 }
 
-function getOrCreate<Value>(cache: WeakMap<Services, Value>, key: Services, make: () => Value): Value {
+function getOrCreate<Value>(
+  cache: WeakMap<VirtualServiceList, Value>,
+  key: VirtualServiceList,
+  make: () => Value,
+): Value {
   if (!cache.has(key)) cache.set(key, make());
   return cache.get(key) as Value; // The cast is safe because the key has just been set.
 }

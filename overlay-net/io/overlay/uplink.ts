@@ -77,8 +77,8 @@ export class Uplink {
     const known = before?.map(({ mesh }) => mesh) ?? (await this.#listRoutedAddresses(network));
     const added = mappings.filter(({ mesh }) => before === undefined || !known.includes(mesh));
     await host.change(added.flatMap(({ mesh }) => planTaskRoute(mesh, network.vni, self.slice)));
-    const removed = new Set(known.filter((mesh) => !mappings.some((mapping) => mapping.mesh === mesh)));
-    if (removed.size > 0) await this.#removeTasks(removed, network);
+    const removedAddresses = new Set(known.filter((mesh) => !mappings.some((mapping) => mapping.mesh === mesh)));
+    if (removedAddresses.size > 0) await this.#removeTasks(removedAddresses, network);
     this.#mappings = mappings;
     this.#applied = { shape: settings, mappings };
     await this.#startResolver(self);
@@ -110,10 +110,11 @@ export class Uplink {
   }
 
   /** Removes the routes and UDP flows of exited tasks, because their addresses may soon be reused. */
-  async #removeTasks(removed: ReadonlySet<string>, network: UplinkNetwork): Promise<void> {
+  async #removeTasks(removedAddresses: ReadonlySet<string>, network: UplinkNetwork): Promise<void> {
     const { host, own } = this.#options;
-    await host.applyIgnoringMissing([...removed].flatMap((mesh) => planTaskRouteRemoval(mesh, network.vni)));
-    for (const family of getFamilies(network)) await deleteFlows(own, ({ address }) => removed.has(address), family);
+    await host.applyIgnoringMissing([...removedAddresses].flatMap((mesh) => planTaskRouteRemoval(mesh, network.vni)));
+    for (const family of getFamilies(network))
+      await deleteFlows(own, ({ address }) => removedAddresses.has(address), family);
   }
 
   async #startResolver(self: SelfItem): Promise<void> {
@@ -153,6 +154,6 @@ function getFamilies({ ipv6 }: UplinkNetwork): readonly IpFamily[] {
   return ipv6 === undefined ? [4] : [4, 6];
 }
 
-function isSame(removed: readonly AddressMapping[], right: readonly AddressMapping[]): boolean {
-  return JSON.stringify(removed) === JSON.stringify(right);
+function isSame(left: readonly AddressMapping[], right: readonly AddressMapping[]): boolean {
+  return JSON.stringify(left) === JSON.stringify(right);
 }

@@ -108,9 +108,9 @@ export class WireguardDevice {
   }
 
   async #configure(config: WireguardConfig): Promise<void> {
-    const observed = await this.observe();
-    if (observed.port !== config.port) await requireFreePort(config.port);
-    const { text, removedKeys } = diffConfig(observed, config, this.#appliedConfig);
+    const observedConfig = await this.observe();
+    if (observedConfig.port !== config.port) await requireFreePort(config.port);
+    const { text, removedKeys } = diffConfig(observedConfig, config, this.#appliedConfig);
     if (text !== "") {
       // The keys are passed in a file, because command-line arguments are visible to all users.
       const file = `${this.#options.keyDir}/change.conf`;

@@ -7,7 +7,7 @@ import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from
 import { type EnrollRequest, enroll } from "../../../node/certificates/enroll.ts";
 import type { ContainerStatus } from "../../../worker/container.ts";
 import { Session } from "../../../worker/io/session/session.ts";
-import { nextStep, type TaskContext } from "../../../worker/step.ts";
+import { getNextStep, type TaskContext } from "../../../worker/step.ts";
 import { withDeadline } from "./deadline.ts";
 import type { SharedAssignments } from "./shared-assignments.ts";
 
@@ -85,7 +85,7 @@ export class LightWorker {
   }
 
   #runNextStep(id: string, task: Task): void {
-    const next = nextStep({ ...task, path: { ready: true, since: 0 } }, realClock.monotonic());
+    const next = getNextStep({ ...task, path: { ready: true, since: 0 } }, realClock.monotonic());
     const learn = (changes: Partial<Task>): void => this.#updateTask(id, changes);
     const container = (part: Partial<ContainerStatus>): void =>
       learn({ container: { ...getContainer(task), ...part } });

@@ -19,7 +19,7 @@ import { buildTmpfsOptions, toMountBody } from "./mount-body.ts";
 export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown>> {
   const spec = plan.spec.ContainerSpec;
   const [first] = plan.networking.attachments;
-  return compact({
+  return omitUndefinedFields({
     Image: spec.Image,
     // As in Docker Swarm, `Command` replaces the image's entrypoint, and `Args` replaces the image's command.
     Entrypoint: spec.Command,
@@ -50,8 +50,8 @@ export function buildEndpointSettings({
   driverOptions,
   aliases,
 }: EngineAttachment): Readonly<Record<string, unknown>> {
-  return compact({
-    IPAMConfig: address === "" ? undefined : compact({ IPv4Address: address, IPv6Address: ipv6Address }),
+  return omitUndefinedFields({
+    IPAMConfig: address === "" ? undefined : omitUndefinedFields({ IPv4Address: address, IPv6Address: ipv6Address }),
     DriverOpts: driverOptions,
     Aliases: aliases,
   });
@@ -64,7 +64,7 @@ const minMemoryBytes = 6 * 1024 * 1024;
 function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<Record<string, unknown>> {
   const spec = task.ContainerSpec;
   const mounts = spec.Mounts ?? [];
-  return compact({
+  return omitUndefinedFields({
     ...buildResourceFields(task),
     ...buildFieldsFromLabels(spec.Labels ?? {}),
     Init: spec.Init,
@@ -196,6 +196,6 @@ function undefinedIfEmpty<Item>(items: readonly Item[]): readonly Item[] | undef
   return items.length === 0 ? undefined : items;
 }
 
-function compact(body: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+function omitUndefinedFields(body: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(body).filter(([, value]) => value !== undefined && value !== ""));
 }

@@ -2,7 +2,7 @@ import type { ContainerPlan } from "../plan.ts";
 
 /** From this API version on, the engine rejects per-interface sysctls at the container level. */
 const minApiMinorForEndpointSysctls = 48;
-const option = "com.docker.network.endpoint.sysctls";
+const endpointSysctlsOption = "com.docker.network.endpoint.sysctls";
 
 /**
  * Passes the sysctls for eth0 in the form that the engine's API version requires. Newer engines expect them as a driver
@@ -17,9 +17,9 @@ export function withInterfaceSysctls(plan: ContainerPlan, minor: number): Contai
     ([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`,
   );
   // The user's per-network sysctls are more specific, so they go last and take precedence.
-  const userSysctls = first.driverOptions?.[option] ?? "";
+  const userSysctls = first.driverOptions?.[endpointSysctlsOption] ?? "";
   const combinedSysctls = [...settings, userSysctls].filter((entry) => entry !== "").join(",");
-  const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combinedSysctls } };
+  const attachment = { ...first, driverOptions: { ...first.driverOptions, [endpointSysctlsOption]: combinedSysctls } };
   const Sysctls = Object.fromEntries(all.filter((entry) => !interfaceSysctls.includes(entry)));
   return {
     ...plan,

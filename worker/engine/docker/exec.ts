@@ -14,7 +14,7 @@ import type { ExecRequest, ExecResult } from "../engine.ts";
  * the command's output. It then waits until the client has received the marker and closed standard input.
  */
 const execWrapperScript = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
-const messageBytesMax = 2_000;
+const maxMessageBytes = 2_000;
 const exitPollMs = 20;
 
 interface ExecInspection {
@@ -83,7 +83,7 @@ async function readOutput(
     for await (const chunk of socket) {
       for (const { stream, payload } of frames.push(chunk as Buffer)) {
         if (stream !== "stdout" || onOutput === undefined) {
-          messages = Buffer.concat([messages, payload]).subarray(-messageBytesMax);
+          messages = Buffer.concat([messages, payload]).subarray(-maxMessageBytes);
           continue;
         }
         const bytes = Buffer.concat([tail, payload]);

@@ -5,7 +5,7 @@ import type { LogLine } from "../engine.ts";
 
 const textDecoder = new TextDecoder();
 const lineFeed = 10;
-const space = 32;
+const spaceByte = 32;
 
 /**
  * Splits a container's log stream into lines. The stream must have been requested with timestamps. If the container has
@@ -71,7 +71,7 @@ function findLineEnd(bytes: Uint8Array): number {
 
 /** Parses "TIMESTAMP text". */
 function parseLine(stream: LogLine["stream"], bytes: Uint8Array): LogLine {
-  const separator = bytes.indexOf(space);
+  const separator = bytes.indexOf(spaceByte);
   const timestamp = textDecoder.decode(bytes.subarray(0, Math.max(separator, 0)));
   return { stream, timestamp, text: bytes.subarray(separator + 1) };
 }

@@ -183,14 +183,14 @@ export function toEngineInfo(response: InfoResponse): EngineInfo {
     genericResources: response.GenericResources ?? [],
     labels: Object.fromEntries((response.Labels ?? []).map(splitLabel)),
     plugins,
-    unsupportedLimits: unsupportedLimits(response),
+    unsupportedLimits: listUnsupportedLimits(response),
     registries: toRegistrySettings(response),
     ...(hasSecurityOption(response, "selinux") && { hasSelinux: true }),
-    ...(hasSecurityOption(response, "userns") && remappedRoot(response)),
+    ...(hasSecurityOption(response, "userns") && getRemappedRootField(response)),
   };
 }
 
-function unsupportedLimits({ MemoryLimit, PidsLimit, CgroupVersion }: InfoResponse): readonly LimitName[] {
+function listUnsupportedLimits({ MemoryLimit, PidsLimit, CgroupVersion }: InfoResponse): readonly LimitName[] {
   return [
     ...(MemoryLimit === false ? (["memory"] as const) : []),
     ...(PidsLimit === false ? (["pids"] as const) : []),
@@ -206,7 +206,7 @@ function hasSecurityOption({ SecurityOptions }: InfoResponse, name: string): boo
  * If userns-remap is enabled, returns the host UID and GID of the containers' root user. The API does not report these
  * IDs, so they are parsed from the name of the engine's data directory. That name has the form "UID.GID".
  */
-function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
+function getRemappedRootField({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
   const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];
   return uid === undefined ? {} : { remappedRoot: { uid: Number(uid), gid: Number(gid) } };
 }

@@ -49,7 +49,7 @@ interface ActiveJob {
 }
 
 const listTimeoutMs = 45_000;
-const errorLengthMax = 3_000;
+const maxErrorLength = 3_000;
 
 /** Runs the backup jobs that the leader assigns to this node. See model/backup/job.ts for the protocol. */
 export class BackupRunner {
@@ -179,7 +179,7 @@ export class BackupRunner {
       } catch (error) {
         // Record no result for an aborted job. If skeind is stopping, the job runs again after the restart.
         if (signal.aborted) return;
-        const reason = getErrorMessage(error).slice(0, errorLengthMax);
+        const reason = getErrorMessage(error).slice(0, maxErrorLength);
         this.#store.reports.set(id, { state: "failed", error: reason });
         // Do not log the reason, because it can contain the output of the user's command.
         log("warn", "backup job failed", { run: runId, job: item.job.kind });

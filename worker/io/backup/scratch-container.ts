@@ -13,7 +13,7 @@ import type { BackupHost, JobContext } from "./context.ts";
 
 const pollMs = 100;
 /** The minimum stop grace period. A database that has just loaded a dump needs longer than usual to shut down. */
-const stopGraceMinMs = 60_000;
+const minStopGraceMs = 60_000;
 const logTimeoutMs = 5_000;
 
 /**
@@ -49,12 +49,12 @@ export async function withScratchContainer(
     const files = plan.files.map(({ source }) => source);
     if ((await engine.info()).hasSelinux && files.length > 0) await engine.relabel?.(id, files);
     await engine.start(id, signal);
-    let status = await inspectRunning(engine, id);
-    for (; status.health === "starting"; status = await inspectRunning(engine, id)) await wait(pollMs, signal);
+    let status = await inspectRunningContainer(engine, id);
+    for (; status.health === "starting"; status = await inspectRunningContainer(engine, id)) await wait(pollMs, signal);
     if (status.health === "unhealthy")
       throw new Error(`the scratch container is unhealthy${await readLog(engine, id)}`);
     await work(id).catch(async (error: unknown) => {
-      if (!signal.aborted) await inspectRunning(engine, id); // If the container has exited, report its exit instead of the original error.
+      if (!signal.aborted) await inspectRunningContainer(engine, id); // If the container has exited, report its exit instead of the original error.
       throw error;
     });
     if (keepsData) await stop(status, (task.spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs, context);
@@ -103,7 +103,7 @@ export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: reado
   };
 }
 
-async function inspectRunning(engine: Engine, id: string): Promise<ContainerStatus> {
+async function inspectRunningContainer(engine: Engine, id: string): Promise<ContainerStatus> {
   const status = await engine.inspect(id);
   if (status === undefined) throw new Error("the scratch container was removed");
   if (status.state === "running") return status;
@@ -120,7 +120,7 @@ async function stop(
   { engine, clock, signal }: JobContext,
 ): Promise<void> {
   await engine.signal(id, stopSignal);
-  const deadline = clock.monotonic() + Math.max(graceMs, stopGraceMinMs);
+  const deadline = clock.monotonic() + Math.max(graceMs, minStopGraceMs);
   while ((await engine.inspect(id))?.state === "running" && clock.monotonic() < deadline) await wait(pollMs, signal);
 }
 

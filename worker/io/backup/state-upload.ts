@@ -8,7 +8,7 @@ import type { StateChunk } from "../../../model/backup/job.ts";
 export class StateUpload {
   #chunks: Buffer[] = [];
   #length = 0;
-  readonly #complete = Promise.withResolvers<readonly Buffer[]>();
+  readonly #completion = Promise.withResolvers<readonly Buffer[]>();
 
   add({ offset, data, isLast }: StateChunk): void {
     if (offset === 0) {
@@ -20,11 +20,11 @@ export class StateUpload {
     const chunk = Buffer.from(data, "base64");
     this.#chunks.push(chunk);
     this.#length += chunk.length;
-    if (isLast) this.#complete.resolve([...this.#chunks]);
+    if (isLast) this.#completion.resolve([...this.#chunks]);
   }
 
   /** Resolves when the last chunk has arrived. */
   read(signal: AbortSignal): Promise<readonly Buffer[]> {
-    return abortable(this.#complete.promise, signal);
+    return abortable(this.#completion.promise, signal);
   }
 }

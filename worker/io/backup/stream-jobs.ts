@@ -1,7 +1,7 @@
 import { type DumpJob, dumpFileName, type StateJob, stateFileName } from "../../../model/backup/job.ts";
 import type { ExecResult } from "../../engine/engine.ts";
 import type { JobContext, JobResult } from "./context.ts";
-import type { Write } from "./restic/process.ts";
+import type { ChunkWriter } from "./restic/process.ts";
 import type { Repository } from "./restic/repository.ts";
 
 /** Backs up the output of the dump command. A snapshot is stored only if the command exits with 0. */
@@ -40,7 +40,7 @@ async function backUpFile(
   file: { readonly fileName: string; readonly tags: readonly string[] },
   repository: Repository,
   { onProgress }: JobContext,
-  produce: (write: Write, signal: AbortSignal) => Promise<void>,
+  produce: (write: ChunkWriter, signal: AbortSignal) => Promise<void>,
 ): Promise<JobResult> {
   await repository.listOrCreate(file.tags);
   const { snapshotId, ...sizes } = await repository.backUpStream({ ...file, onProgress }, produce);

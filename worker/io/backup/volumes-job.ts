@@ -18,7 +18,7 @@ const firstPassTag = "first-pass";
  * writes to it do not update the file's timestamps.
  */
 const dirtyPageWindowMs = 60_000;
-const parallelVolumesMax = 4;
+const maxParallelVolumes = 4;
 
 /** A volume to back up, and the parent snapshot that restic uses to detect unchanged files. */
 interface BackupSource {
@@ -50,7 +50,7 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
     return { ...source, liveSince, tags: [...source.tags, `${liveTagPrefix}${Math.floor(liveSince / 1_000)}`] };
   });
   if (job.pause === undefined && job.isExclusive !== true)
-    return summarize(
+    return summarizeBackupResults(
       await repository.retryWhileLocked(() =>
         run(liveSources, { tolerates: job.isWarmUp ? "all" : "deleted", signal }),
       ),
@@ -87,7 +87,7 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
     });
     if ((await listWriters()).some((id) => !writers.includes(id)))
       throw new Error("another container used the volume during the backup");
-    return { ...summarize(results, firstPass), ...(containers.length > 0 && { pausedMs }) };
+    return { ...summarizeBackupResults(results, firstPass), ...(containers.length > 0 && { pausedMs }) };
   });
 }
 
@@ -120,15 +120,15 @@ function runBackupPass(
   repository: Repository,
   context: JobContext,
 ): Promise<readonly BackupResult[]> {
-  const slots = new Semaphore(parallelVolumesMax);
-  const done = sources.map(() => 0);
-  const totals = sources.map(() => 0);
+  const slots = new Semaphore(maxParallelVolumes);
+  const doneBytesBySource = sources.map(() => 0);
+  const totalBytesBySource = sources.map(() => 0);
   return awaitAll(
     sources.map((source, index) => {
       const onProgress = (bytes: number, totalBytes = 0): void => {
-        done[index] = bytes;
-        totals[index] = totalBytes;
-        context.onProgress(sum(done), sum(totals));
+        doneBytesBySource[index] = bytes;
+        totalBytesBySource[index] = totalBytes;
+        context.onProgress(sum(doneBytesBySource), sum(totalBytesBySource));
       };
       return slots.run(() => repository.backUpVolume({ ...source, ...options, onProgress }));
     }),
@@ -159,7 +159,7 @@ async function checkVolumeWriters(
   return writers.map(({ id }) => id);
 }
 
-function summarize(results: readonly BackupResult[], firstPass: readonly BackupResult[] = []): JobResult {
+function summarizeBackupResults(results: readonly BackupResult[], firstPass: readonly BackupResult[] = []): JobResult {
   return {
     snapshotIds: results.map(({ snapshotId }) => snapshotId),
     bytes: sum(results.map(({ bytes }) => bytes)),

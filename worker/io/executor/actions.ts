@@ -14,7 +14,7 @@ import { withDockerSocket } from "../../docker-socket.ts";
 import { formatHostsFile, needsHostsFile } from "../../engine/container/hosts-file.ts";
 import type { Engine, FileOwner } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
-import { containerLabels, containerName, label } from "../../naming.ts";
+import { buildContainerLabels, getContainerName, label } from "../../naming.ts";
 import { expandTaskSpec } from "../../secret-env.ts";
 import { findPublishedTasksWithoutOverlay } from "../../task-endpoints.ts";
 import type { NodeImageStore } from "../image-store/store.ts";
@@ -24,7 +24,7 @@ import type { Log } from "../log.ts";
 import { NetworkManager } from "../network/manager.ts";
 import { VolumeManager } from "../volumes/manager.ts";
 import { type TaskFileDirectories, TaskFiles } from "./task-files.ts";
-import { statusFromListing } from "./task-record.ts";
+import { toContainerStatus } from "./task-record.ts";
 
 export interface ContainerActionsOptions {
   readonly nodeId: NodeId;
@@ -206,8 +206,8 @@ export class ContainerActions {
     const spec = withDockerSocket(expandTaskSpec(task, node, now), socket);
     const [{ Image: specImage }, Image] = [task.spec.ContainerSpec, this.images.getEngineName(task)];
     return {
-      name: containerName(task, nodeId),
-      labels: { ...containerLabels(task, nodeId), ...(Image !== specImage && { [specImageLabel]: specImage }) },
+      name: getContainerName(task, nodeId),
+      labels: { ...buildContainerLabels(task, nodeId), ...(Image !== specImage && { [specImageLabel]: specImage }) },
       spec: { ...spec, ContainerSpec: { ...spec.ContainerSpec, Image } },
       networking: await this.#getNetworking(task, now),
       files: await this.taskFiles.write(task, node, now, remappedRoot),
@@ -218,7 +218,7 @@ export class ContainerActions {
     const { engine } = this.#options;
     try {
       const id = await engine.create(plan, waitSignal);
-      return statusFromListing({ id, labels: plan.labels, state: "created", health: "none" });
+      return toContainerStatus({ id, labels: plan.labels, state: "created", health: "none" });
     } catch (error) {
       if (!isEngineError(error, "conflict")) throw error;
       // The container name contains the task ID, so a name conflict means that an earlier call created the container

@@ -9,11 +9,11 @@ import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
 import {
+  buildFailureReport,
   dataPlaneTimeoutMs,
-  failureReport,
+  getNextStep,
   getStopProgressAfterFailedSignal,
   type NewReport,
-  nextStep,
   type Step,
   type TaskContext,
 } from "../../step.ts";
@@ -22,7 +22,7 @@ import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
 import type { ContainerActions } from "./actions.ts";
-import { type ListOpenPorts, waitUntilListening } from "./listening.ts";
+import { type OpenPortLister, waitUntilListening } from "./listening.ts";
 import { Semaphore } from "./semaphore.ts";
 import { TaskRecord } from "./task-record.ts";
 
@@ -36,7 +36,7 @@ export interface ExecutorOptions {
   readonly signal: AbortSignal;
   /** The procfs mount point, normally "/proc". */
   readonly processes: string;
-  readonly openPorts: ListOpenPorts | undefined;
+  readonly openPorts: OpenPortLister | undefined;
   onReport(report: TaskReport): void;
   /** Called when the task has been completely removed from this node. */
   onForget(id: TaskId): void;
@@ -48,8 +48,8 @@ const retryMs = { first: 100, max: 5_000 } as const;
 const failuresBeforeWarning = 5;
 
 /**
- * Runs the actions that nextStep() chooses for each task. Each task runs one action at a time. At most
- * `workerParallelMax` containers can be starting at once, and as many again can be stopping. nextStep() is called again
+ * Runs the actions that getNextStep() chooses for each task. Each task runs one action at a time. At most
+ * `workerParallelMax` containers can be starting at once, and as many again can be stopping. getNextStep() is called again
  * whenever a task's assignment, container or data plane state changes.
  */
 export class Executor {
@@ -160,7 +160,7 @@ export class Executor {
   }
 
   #getNextStep(record: TaskRecord): Step {
-    return nextStep(this.#buildContext(record), this.#options.clock.monotonic());
+    return getNextStep(this.#buildContext(record), this.#options.clock.monotonic());
   }
 
   #buildContext(record: TaskRecord): TaskContext {
@@ -195,7 +195,7 @@ export class Executor {
     const isStart = action.do === "create" || action.do === "start";
     await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
       // The task may have changed while the action was waiting for the semaphore. In that case, skip the action and let
-      // nextStep() choose again.
+      // getNextStep() choose again.
       const current = this.#getNextStep(record);
       if (current.do === action.do && !this.#options.signal.aborted)
         await this.#runContainerAction(record, current, signal);
@@ -273,7 +273,7 @@ export class Executor {
     // Inspect the container to get the exit code that the engine sets for a failed start. If the inspection also fails,
     // the report has no exit code.
     if (action.do === "start") await record.refresh().catch(() => undefined);
-    this.report(failureReport(this.#buildContext(record), text));
+    this.report(buildFailureReport(this.#buildContext(record), text));
   }
 
   #recordFailedSignal(record: TaskRecord, now: number): void {

@@ -13,10 +13,10 @@ const pollMs = { first: 10, most: 100 } as const;
  * Returns the externally reachable TCP ports in a network namespace. If the result is undefined, the caller falls back
  * to reading /proc, which is much slower.
  */
-export type ListOpenPorts = (namespace: string) => readonly number[] | undefined;
+export type OpenPortLister = (namespace: string) => readonly number[] | undefined;
 
 export interface ListeningOptions {
-  readonly openPorts: ListOpenPorts | undefined;
+  readonly openPorts: OpenPortLister | undefined;
   /** The procfs directory of the container's process, such as "/proc/42". */
   readonly directory: string;
   readonly ports: AwaitedPorts;

@@ -3,7 +3,7 @@ import { EngineError } from "../../../base/docker/error.ts";
 import { asId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
-import { containerLabels, label } from "../../naming.ts";
+import { buildContainerLabels, label } from "../../naming.ts";
 import { sampleTask } from "../../test/sample.ts";
 import { removeContainers } from "./remove-containers.ts";
 
@@ -56,7 +56,7 @@ test("fails immediately when the engine is unavailable", async () => {
 test("removes a task's container even if it has the label of a standalone container", async () => {
   const task = sampleTask("t1");
   const plan = { spec: task.spec, networking: { attachments: [], dns: [] }, files: [] };
-  const labels = { [label.attachment]: "other", ...containerLabels(task, asId("node1")) };
+  const labels = { [label.attachment]: "other", ...buildContainerLabels(task, asId("node1")) };
   await engine.create({ ...plan, name: "disguised", labels });
   await engine.create({ ...plan, name: "mine", labels: { ...labels, [label.managed]: "" } });
   await removeContainers(engine, () => undefined);

@@ -138,29 +138,29 @@ export class TaskRecord {
       return await engine.inspect(id);
     } catch (error) {
       // This call throws if the engine itself is unavailable.
-      const listed = (await engine.list(label.managed)).find((one) => one.id === id);
+      const listedContainer = (await engine.list(label.managed)).find((one) => one.id === id);
       // A container that was attached with `docker network connect` has no Skein label, so it is not in the list.
       // Assume that the container still exists, so that it keeps its addresses.
       if (this.context.item !== undefined && getConnectedContainerId(this.context.item.spec) === id)
-        return this.context.container ?? statusFromListing({ id, labels: {}, state: "created", health: "none" });
-      if (listed === undefined) return undefined;
+        return this.context.container ?? toContainerStatus({ id, labels: {}, state: "created", health: "none" });
+      if (listedContainer === undefined) return undefined;
       const reason = getErrorMessage(error);
       const isBusy = isEngineError(error, "away");
-      if (listed.state !== "running" && !isBusy)
-        return { ...statusFromListing(listed), state: "exited", error: reason };
-      log("warn", "failed to inspect container", { task: this.id, state: listed.state, reason });
+      if (listedContainer.state !== "running" && !isBusy)
+        return { ...toContainerStatus(listedContainer), state: "exited", error: reason };
+      log("warn", "failed to inspect container", { task: this.id, state: listedContainer.state, reason });
       const { container } = this.context;
       // Keep the last known running state. If the container has exited, its exit code is reported once it can be
       // inspected.
-      return container?.state === "running" ? container : { ...statusFromListing(listed), error: reason };
+      return container?.state === "running" ? container : { ...toContainerStatus(listedContainer), error: reason };
     }
   }
 }
 
 /** Builds a minimal container status from an entry in the engine's list. */
-export function statusFromListing(listed: ContainerListing): ContainerStatus {
+export function toContainerStatus(listedContainer: ContainerListing): ContainerStatus {
   return {
-    ...listed,
+    ...listedContainer,
     name: "",
     pid: 0,
     exitCode: 0,

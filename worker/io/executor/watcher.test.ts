@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type TaskId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
-import { containerLabels } from "../../naming.ts";
+import { buildContainerLabels } from "../../naming.ts";
 import { sampleTask } from "../../test/sample.ts";
 import { TaskRecord } from "./task-record.ts";
 import { ContainerWatcher } from "./watcher.ts";
@@ -82,7 +82,7 @@ test("does not report the engine as unavailable after the host was suspended", a
 test("handles other containers' events while one inspection is slow", async () => {
   engine.images.add("busybox:latest");
   for (const task of [sampleTask("t1"), sampleTask("t2")]) {
-    const labels = containerLabels(task, asId("node1"));
+    const labels = buildContainerLabels(task, asId("node1"));
     const networking = { attachments: [], dns: [] };
     await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));
   }
@@ -93,7 +93,7 @@ test("handles other containers' events while one inspection is slow", async () =
 test("watches a task's container even if it has the label of a standalone container", async () => {
   engine.images.add("busybox:latest");
   const task = sampleTask("t1");
-  const labels = { "skein.attachment": "other", ...containerLabels(task, asId("node1")) };
+  const labels = { "skein.attachment": "other", ...buildContainerLabels(task, asId("node1")) };
   const networking = { attachments: [], dns: [] };
   await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));
   await vi.advanceTimersByTimeAsync(0);
@@ -109,7 +109,7 @@ test("checks containers once a minute when idle, and sooner after an event", asy
   expect(await checksIn(180)).toBe(3);
   engine.images.add("busybox:latest");
   const task = sampleTask("t1");
-  const labels = containerLabels(task, asId("node1"));
+  const labels = buildContainerLabels(task, asId("node1"));
   const networking = { attachments: [], dns: [] };
   await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));
   expect(await checksIn(15)).toBe(1);

@@ -14,7 +14,7 @@ import type { ContainerEvent, ContainerListing, Engine } from "../../engine/engi
 import { getAttachmentTaskId, label } from "../../naming.ts";
 import type { Log } from "../log.ts";
 import { Semaphore } from "./semaphore.ts";
-import { statusFromListing, type TaskRecord } from "./task-record.ts";
+import { type TaskRecord, toContainerStatus } from "./task-record.ts";
 
 /** The worker's task records, and the callbacks that the watcher calls when it detects changes. */
 interface ContainerWatcherCallbacks {
@@ -68,7 +68,7 @@ const engineDownTimeoutMs = 20_000;
 /** Tracks the state of task containers through engine events and periodic full checks. */
 export class ContainerWatcher {
   readonly #options: WatcherOptions;
-  readonly #sync = new CoalescedJob(() => this.#checkAllContainers());
+  readonly #syncJob = new CoalescedJob(() => this.#checkAllContainers());
   /** Limits concurrent container inspections. If an inspection hangs, it blocks the other inspections only briefly. */
   readonly #inspections = new Semaphore(limits.workerParallelMax);
   /** The number of consecutive failures. */
@@ -108,7 +108,7 @@ export class ContainerWatcher {
 
   /** Checks all containers. Throws EngineError. */
   sync(): Promise<void> {
-    return this.#sync.request();
+    return this.#syncJob.request();
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
@@ -185,7 +185,7 @@ export class ContainerWatcher {
       // Do not inspect a container that has not been started yet, because `inspect` blocks if the container hangs while
       // starting. The container's list entry already has all the needed details.
       if (container === undefined && listed.state === "created")
-        record.update({ container: statusFromListing(listed) });
+        record.update({ container: toContainerStatus(listed) });
       else if (!isUnchanged(container, listed)) changedRecords.add(record);
     }
     for (const record of target.records()) {

@@ -141,7 +141,7 @@ export class BlobStore {
           else last = chunk;
         }
       } catch (error) {
-        if (!hasCode(error, "EIO")) throw error; // Ignore an I/O error here. The digest check below then fails, and the blob is treated as corrupt.
+        if (!hasErrorCode(error, "EIO")) throw error; // Ignore an I/O error here. The digest check below then fails, and the blob is treated as corrupt.
       }
       if (`sha256:${hash.digest("hex")}` !== digest) await this.#discardCorrupt(digest, ino);
       if (last !== undefined) yield last;
@@ -257,11 +257,16 @@ export function isMissingOrCorruptBlobError(error: unknown): boolean {
   return error instanceof SkeinError && (error.code === "NOT_FOUND" || error.code === "PRECONDITION");
 }
 
-async function* readChunks(file: FileHandle, start: number, end: number, isReused: boolean): AsyncGenerator<Buffer> {
+async function* readChunks(
+  file: FileHandle,
+  start: number,
+  end: number,
+  shouldReuseBuffer: boolean,
+): AsyncGenerator<Buffer> {
   let buffer: Buffer | undefined;
   for (let position = start; position < end; ) {
     const length = Math.min(chunkBytes, end - position);
-    if (buffer === undefined || !isReused) buffer = Buffer.allocUnsafe(length);
+    if (buffer === undefined || !shouldReuseBuffer) buffer = Buffer.allocUnsafe(length);
     const { bytesRead } = await file.read(buffer, 0, length, position);
     if (bytesRead === 0) return;
     position += bytesRead;
@@ -281,11 +286,11 @@ async function ignoreMissingFile<Result>(work: Promise<Result>): Promise<Result 
   try {
     return await work;
   } catch (error) {
-    if (hasCode(error, "ENOENT")) return undefined;
+    if (hasErrorCode(error, "ENOENT")) return undefined;
     throw error;
   }
 }
 
-function hasCode(error: unknown, code: string): boolean {
+function hasErrorCode(error: unknown, code: string): boolean {
   return error instanceof Error && "code" in error && error.code === code;
 }

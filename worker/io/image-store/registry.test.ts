@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { mediaTypes } from "../../../model/image/image.ts";
-import { type Grant, LoopbackRegistry, type RegistryAccess } from "./registry.ts";
+import { type ImageAccessGrant, LoopbackRegistry, type RegistryAccess } from "./registry.ts";
 import { digestOf, type SampleImage, sampleImage } from "./test/nodes.ts";
 
 /* Tests the "Pull" category of the OCI distribution specification, and token authentication. */
@@ -11,7 +11,7 @@ const [image, otherImage] = [sampleImage(layer), sampleImage(otherLayer)];
 const [manifest = layer] = image.contents;
 const layerPath = `/v2/a/app/blobs/${digestOf(layer)}`;
 const registry = new LoopbackRegistry();
-const prepare = vi.fn<Grant["prepare"]>(async () => undefined);
+const prepare = vi.fn<ImageAccessGrant["prepare"]>(async () => undefined);
 
 afterEach(async () => {
   vi.useRealTimers();
@@ -19,7 +19,7 @@ afterEach(async () => {
   await registry.close();
 });
 
-function createGrant({ contents, item }: SampleImage): Grant {
+function createGrant({ contents, item }: SampleImage): ImageAccessGrant {
   return {
     repository: "a/app",
     blobs: item([]).blobs,

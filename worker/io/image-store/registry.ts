@@ -8,7 +8,7 @@ import type { BlobDescriptor } from "../../../model/image/image.ts";
 import { parseRange, RegistryError, resolveRequest, type ServedImage } from "../../registry-request.ts";
 
 /** The image that a token grants access to. */
-export interface Grant extends ServedImage {
+export interface ImageAccessGrant extends ServedImage {
   /** Ensures that an intact copy of the blob is available to `read`. */
   prepare(blob: BlobDescriptor): Promise<void>;
   /** Yields the bytes from `start` to `end` (exclusive). */
@@ -40,11 +40,14 @@ export class LoopbackRegistry {
    * The grants, keyed by the hash of their token. Hashing ensures that the lookup time reveals nothing about valid
    * tokens.
    */
-  readonly #grants = new Map<string, { readonly grant: Grant; readonly responses: Set<ServerResponse> }>();
+  readonly #grants = new Map<string, { readonly grant: ImageAccessGrant; readonly responses: Set<ServerResponse> }>();
   #server: Promise<Server> | undefined;
 
   /** Calls `pull` with a new token. The token is valid until `pull` succeeds or fails. */
-  async withAccess<Result>(grant: Grant, pull: (access: RegistryAccess) => Promise<Result>): Promise<Result> {
+  async withAccess<Result>(
+    grant: ImageAccessGrant,
+    pull: (access: RegistryAccess) => Promise<Result>,
+  ): Promise<Result> {
     const token = randomBytes(32).toString("base64url");
     const responses = new Set<ServerResponse>();
     this.#grants.set(hash("sha256", token), { grant, responses });

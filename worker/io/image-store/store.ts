@@ -18,7 +18,7 @@ import type { Topics } from "../session/reply.ts";
 import { BlobStore, type BlobStoreOptions } from "./blob-store.ts";
 import { BlobCollector } from "./collector.ts";
 import { BlobFetcher, type FetchRequest, SourcesUnavailableError } from "./fetcher.ts";
-import { type Grant, LoopbackRegistry, type RegistryAccess } from "./registry.ts";
+import { type ImageAccessGrant, LoopbackRegistry, type RegistryAccess } from "./registry.ts";
 import { Replicator } from "./replicator.ts";
 import { serveDownload, serveUpload } from "./transfers.ts";
 
@@ -69,7 +69,7 @@ export class NodeImageStore {
   readonly #fetcher: BlobFetcher;
   readonly #replicator: Replicator;
   readonly #registry = new LoopbackRegistry();
-  readonly #maintenance = new CoalescedJob(() => this.#maintain());
+  readonly #maintenanceJob = new CoalescedJob(() => this.#maintain());
   readonly #pendingWork = new Set<Promise<unknown>>();
   #images: ReadonlyMap<string, ImageItem> = new Map();
   #timer: NodeJS.Timeout | undefined;
@@ -100,7 +100,7 @@ export class NodeImageStore {
       open: (source, body, until) => channels.open(source, { kind: getBlobChannel, body }, until),
     });
     this.#replicator = new Replicator({ store: this.blobs, fetcher: this.#fetcher, log, signal });
-    this.#runInBackground(this.blobs.removePartialFiles().then(() => this.#maintenance.request()));
+    this.#runInBackground(this.blobs.removePartialFiles().then(() => this.#maintenanceJob.request()));
   }
 
   /** The size of the stored blobs. The value is at most a minute old. */
@@ -137,14 +137,14 @@ export class NodeImageStore {
     const image = this.#images.get(digest);
     if (image === undefined)
       throw new SourcesUnavailableError("the leader has not yet reported which nodes store the image");
-    const cancel = new AbortController();
-    const signal = AbortSignal.any([request.signal, cancel.signal, this.#options.signal]);
-    const grant: Grant = {
+    const cancelController = new AbortController();
+    const signal = AbortSignal.any([request.signal, cancelController.signal, this.#options.signal]);
+    const grant: ImageAccessGrant = {
       repository,
       blobs: image.blobs,
       prepare: (blob) =>
         this.#prepare(image, blob, { signal, onProgress: (bytes) => onDownload(blob, bytes) }).catch((error) => {
-          cancel.abort(error);
+          cancelController.abort(error);
           throw error;
         }),
       read: (blob, start, end) => this.blobs.readRange(blob.digest, start, end),
@@ -155,7 +155,7 @@ export class NodeImageStore {
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
     } finally {
-      cancel.abort(new Error("the pull has finished"));
+      cancelController.abort(new Error("the pull has finished"));
     }
   }
 
@@ -190,7 +190,7 @@ export class NodeImageStore {
 
   /** Deletes expired blobs, downloads missing blobs, and periodically verifies all blobs. */
   maintain(): Promise<void> {
-    return this.#maintenance.request();
+    return this.#maintenanceJob.request();
   }
 
   /** Waits until all writes to the store's directory have finished. Call this after the signal has aborted. */

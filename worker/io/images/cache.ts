@@ -174,14 +174,14 @@ export class ImageCache {
     const send = (step: CacheStep): Promise<CacheResponse> => call({ taskId: task.id, ...step }, stopped);
     let response: CacheResponse = { action: "useEngine" };
     const run = async (request: Omit<PullRequest, "registryAuth">): Promise<void> => {
-      const downloaded: string[] = [];
+      const downloadedDigests: string[] = [];
       const leaseRenewalTimer = setInterval(() => {
-        store.keepBlobs(downloaded);
+        store.keepBlobs(downloadedDigests);
         send({ step: "renew" }).catch(() => undefined); // Ignore errors. A renewal can fail during a leader change, but the next renewal will succeed.
       }, imageCacheTimeouts.renewMs);
       try {
         response = await downloadImage({
-          ...{ digest, platforms, registry, downloaded, blobs: store.blobs, call: send },
+          ...{ digest, platforms, registry, downloaded: downloadedDigests, blobs: store.blobs, call: send },
           signal: AbortSignal.any([request.signal, stopped]),
           onProgress: (event) => request.onProgress?.(event),
         });

@@ -23,7 +23,7 @@ export interface ImageCleanerOptions {
   readonly log: Log;
 }
 
-const periodMs = 60_000;
+const cleanupIntervalMs = 60_000;
 /** Images are removed until usage is this far below the limit, to leave space for the next image. */
 const diskUsageMargin = 0.05;
 
@@ -50,7 +50,7 @@ export class ImageCleaner {
         lastError = getErrorMessage(error);
         if (isNewError) this.#options.log("warn", "failed to remove unused images", { reason: lastError });
       }
-      await wait(periodMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
+      await wait(cleanupIntervalMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
     }
   }
 

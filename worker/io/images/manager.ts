@@ -48,7 +48,7 @@ const responseTimeoutMs = {
  * How long a pull may go without progress before it is restarted. The limit doubles with each retry, because some
  * engines report no progress while they extract a large layer.
  */
-const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
+const stallTimeoutRangeMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 /**
  * The maximum number of entries in `#tagChecks`. Evicting an entry is harmless: it causes just one extra request to the
  * registry.
@@ -140,9 +140,9 @@ export class ImageManager {
   async #pullMissingImage(context: PullContext): Promise<void> {
     const { task, signal, onStatus } = context;
     const image = task.spec.ContainerSpec.Image;
-    let retry: PullStatus = {};
+    let retryStatus: PullStatus = {};
     for (let stallCount = 0; ; ) {
-      const cached = await this.#cache?.pull(task, signal, (status) => onStatus({ ...retry, ...status }));
+      const cached = await this.#cache?.pull(task, signal, (status) => onStatus({ ...retryStatus, ...status }));
       if (cached === "pulled") return await this.#recordUse(task);
       // Another node may have cached the image during the backoff.
       if (await this.#awaitBackoff(context)) continue;
@@ -150,24 +150,24 @@ export class ImageManager {
         await this.#puller.pull(task, undefined, {
           signal,
           responseTimeoutMs: undefined,
-          stallMs: backoffDelay(stallMs, stallCount),
-          onProgress: (progress) => onStatus({ ...retry, progress }),
+          stallMs: backoffDelay(stallTimeoutRangeMs, stallCount),
+          onProgress: (progress) => onStatus({ ...retryStatus, progress }),
         });
         return this.#recordTagCheck(task, false);
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         if (isRateLimitError(error)) continue;
         if (cached === "unreachable" && !(error instanceof PullTimeoutError)) {
-          retry = { warning: `waiting for the image cache or the registry: ${getErrorMessage(error)}` };
-          onStatus(retry);
+          retryStatus = { warning: `waiting for the image cache or the registry: ${getErrorMessage(error)}` };
+          onStatus(retryStatus);
           await wait(cacheRetryMs, signal);
           continue;
         }
         if (!(error instanceof PullTimeoutError))
           throw new EngineError("refused", describeMissingImage(task, error), error);
         stallCount += 1;
-        retry = { warning: `restarted the pull of ${image}: ${error.message}` };
-        onStatus(retry);
+        retryStatus = { warning: `restarted the pull of ${image}: ${error.message}` };
+        onStatus(retryStatus);
       }
     }
   }
@@ -203,7 +203,7 @@ export class ImageManager {
       await this.#puller.pull(task, id, {
         signal,
         responseTimeoutMs: responseTimeoutMs[useShortTimeout ? "short" : "newVersion"],
-        stallMs: stallMs.first,
+        stallMs: stallTimeoutRangeMs.first,
         onProgress: (progress) => onStatus({ progress }),
       });
     } catch (error) {

@@ -33,8 +33,8 @@ export class PullProgress {
     const layers = [...this.#layers.values()];
     if (layers.length === 0) return "pulling image: waiting for the registry";
     const complete = layers.filter(({ lastEvent }) => completeStatuses.includes(lastEvent.status)).length;
-    const megabytes = (field: "size" | "downloaded"): string =>
+    const formatMegabytes = (field: "size" | "downloaded"): string =>
       (layers.reduce((sum, layer) => sum + layer[field], 0) / 1e6).toFixed(1);
-    return `pulling image: ${megabytes("downloaded")} of ${megabytes("size")} MB, ${complete} of ${layers.length} layers`;
+    return `pulling image: ${formatMegabytes("downloaded")} of ${formatMegabytes("size")} MB, ${complete} of ${layers.length} layers`;
   }
 }

@@ -4,9 +4,9 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Backoff, RateLimits } from "./rate-limits.ts";
-import { SharedPull, type Waiter } from "./shared-pull.ts";
+import { type PullWaiter, SharedPull } from "./shared-pull.ts";
 
-interface PullOptions extends Waiter {
+interface PullOptions extends PullWaiter {
   readonly stallMs: number;
 }
 
@@ -38,11 +38,11 @@ export class ImagePuller {
     const image = task.spec.ContainerSpec.Image;
     const key = `${image} ${task.registryAuth ?? ""}`;
     const found = this.#runningPulls.get(key);
-    const running = found === undefined || found.pull.isOver ? this.#start(key, task, localId, options) : found;
+    const runningPull = found === undefined || found.pull.isOver ? this.#start(key, task, localId, options) : found;
     // The pull in progress may have looked up the tag for a different task spec, and the tag may point to a newer image
     // by now. In that case, pull again after the current pull finishes.
-    const isOutdated = running.pull.hasResponse && !image.includes("@") && !isSame(running.spec, task.spec);
-    await running.pull.join(options);
+    const isOutdated = runningPull.pull.hasResponse && !image.includes("@") && !isSame(runningPull.spec, task.spec);
+    await runningPull.pull.join(options);
     if (isOutdated) await this.pull(task, await this.#engine.imageId(image), options);
   }
 
@@ -63,11 +63,11 @@ export class ImagePuller {
         if (id !== undefined && id !== localId) this.#onNewImage(id);
       },
     });
-    const running = { pull, spec };
-    const remove = (): void => void (this.#runningPulls.get(key) === running && this.#runningPulls.delete(key));
-    this.#runningPulls.set(key, running);
+    const runningPull = { pull, spec };
+    const remove = (): void => void (this.#runningPulls.get(key) === runningPull && this.#runningPulls.delete(key));
+    this.#runningPulls.set(key, runningPull);
     pull.done.then(remove, remove);
-    return running;
+    return runningPull;
   }
 }
 

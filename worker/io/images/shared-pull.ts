@@ -14,7 +14,7 @@ export interface SharedPullOptions {
   readonly stallMs: number;
 }
 
-export interface Waiter {
+export interface PullWaiter {
   readonly signal: AbortSignal;
   /** How long this caller waits for the registry's first response. Undefined means no limit. */
   readonly responseTimeoutMs: number | undefined;
@@ -37,7 +37,7 @@ export class SharedPull {
   readonly done: Promise<void>;
   readonly #cancel = new AbortController();
   readonly #progress = new PullProgress();
-  readonly #waiters = new Map<Waiter, { reported?: string }>();
+  readonly #waiters = new Map<PullWaiter, { reported?: string }>();
   readonly #stallTimer: NodeJS.Timeout;
   #reportTimer: NodeJS.Timeout;
   #abandonTimer: NodeJS.Timeout | undefined;
@@ -46,8 +46,9 @@ export class SharedPull {
 
   constructor({ run, stallMs }: SharedPullOptions) {
     const { signal } = this.#cancel;
-    const stall = (): void => this.#abort(new PullTimeoutError(`no progress for ${formatWaitTime(stallMs)}`));
-    this.#stallTimer = setTimeout(stall, stallMs).unref();
+    const abortStalledPull = (): void =>
+      this.#abort(new PullTimeoutError(`no progress for ${formatWaitTime(stallMs)}`));
+    this.#stallTimer = setTimeout(abortStalledPull, stallMs).unref();
     this.#reportTimer = setTimeout(() => this.#report(), reportIntervalMs.first).unref();
     this.done = abortable(run({ signal, onProgress: (event) => this.#record(event) }), signal).finally(() => {
       this.#isOver = true;
@@ -68,7 +69,7 @@ export class SharedPull {
    * Waits for the pull to finish. Throws PullTimeoutError if the registry does not respond within the caller's timeout.
    * If the caller's signal aborts, throws the signal's reason.
    */
-  async join(waiter: Waiter): Promise<void> {
+  async join(waiter: PullWaiter): Promise<void> {
     const { signal, responseTimeoutMs: timeoutMs } = waiter;
     const timeout = Promise.withResolvers<never>();
     const expire = (): void => {

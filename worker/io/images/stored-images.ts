@@ -7,7 +7,7 @@ import type { Engine, PullRequest } from "../../engine/engine.ts";
 import { SourcesUnavailableError } from "../image-store/fetcher.ts";
 import type { NodeImageStore } from "../image-store/store.ts";
 import type { PullStatus } from "./manager.ts";
-import { PullTimeoutError, SharedPull, type Waiter } from "./shared-pull.ts";
+import { PullTimeoutError, type PullWaiter, SharedPull } from "./shared-pull.ts";
 
 export interface StoredImageReference {
   /** The image's name in the service spec. */
@@ -73,7 +73,7 @@ export class StoredImagePuller {
   /** Makes one attempt to pull the image, or joins an attempt that is already in progress. */
   pullOnce(
     reference: StoredImageReference,
-    waiter: Waiter,
+    waiter: PullWaiter,
     stallTimeoutMs: number = stallTimeoutRangeMs.first,
   ): Promise<void> {
     const name = getEngineImageName(reference.image, reference.digest);

@@ -100,8 +100,8 @@ class ChunkWriter {
   #id: string | undefined;
   #lines: LogLine[] = [];
   #bytes = 0;
-  #flush: NodeJS.Immediate | undefined;
-  #drained: Promise<unknown> | undefined;
+  #scheduledFlush: NodeJS.Immediate | undefined;
+  #pendingDrain: Promise<unknown> | undefined;
 
   constructor(call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>, id: string, signal: AbortSignal) {
     this.#call = call;
@@ -113,8 +113,8 @@ class ChunkWriter {
     this.#lines.push(line);
     this.#bytes += line.text.length + lineOverheadBytes;
     if (this.#bytes >= maxChunkBytes) this.#send();
-    else this.#flush ??= setImmediate(() => this.#send());
-    await this.#drained;
+    else this.#scheduledFlush ??= setImmediate(() => this.#send());
+    await this.#pendingDrain;
   }
 
   close(error?: string): void {
@@ -123,8 +123,8 @@ class ChunkWriter {
   }
 
   #send(error = ""): void {
-    clearImmediate(this.#flush);
-    this.#flush = undefined;
+    clearImmediate(this.#scheduledFlush);
+    this.#scheduledFlush = undefined;
     if (this.#signal.aborted || (this.#lines.length === 0 && error === "" && this.#id === undefined)) return;
     const lines = this.#lines.map(({ stream, timestamp, text }) => ({
       stream: stream === "stderr" ? 2 : 1,
@@ -136,11 +136,11 @@ class ChunkWriter {
     this.#lines = [];
     this.#bytes = 0;
     if (this.#call.write(chunk)) return;
-    const drained = once(this.#call, "drain", { signal: this.#signal });
-    drained.catch(() => undefined); // Prevent an unhandled rejection. If `write` is waiting for this promise, `write` throws the error.
-    this.#drained = drained.then(() => {
-      this.#drained = undefined;
+    const pendingDrain = once(this.#call, "drain", { signal: this.#signal });
+    pendingDrain.catch(() => undefined); // Prevent an unhandled rejection. If `write` is waiting for this promise, `write` throws the error.
+    this.#pendingDrain = pendingDrain.then(() => {
+      this.#pendingDrain = undefined;
     });
-    this.#drained.catch(() => undefined); // Avoids an unhandled rejection if `write` is not waiting for this promise.
+    this.#pendingDrain.catch(() => undefined); // Avoids an unhandled rejection if `write` is not waiting for this promise.
   }
 }

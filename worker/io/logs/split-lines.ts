@@ -15,7 +15,7 @@ export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenera
     incompleteLines.delete(line.stream);
     let rest = start === undefined ? line.text : Buffer.concat([start, line.text]);
     do {
-      const text = withWholeCharacters(rest.subarray(0, limits.logLineBytesMax));
+      const text = trimIncompleteCharacter(rest.subarray(0, limits.logLineBytesMax));
       if (text.length === 0 && rest.length > 0) {
         incompleteLines.set(line.stream, { ...line, text: rest });
         break;
@@ -28,7 +28,7 @@ export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenera
 }
 
 /** Trims an incomplete UTF-8 character from the end. */
-function withWholeCharacters(bytes: Uint8Array): Uint8Array {
+function trimIncompleteCharacter(bytes: Uint8Array): Uint8Array {
   for (let count = 1; count <= 3; count += 1) {
     // In UTF-8, the first byte of an n-byte character starts with n bits that are set to 1, unless the character is
     // ASCII. A continuation byte starts with exactly one such bit.

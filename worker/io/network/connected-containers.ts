@@ -5,7 +5,7 @@ import type { StandaloneContainer } from "../../../model/task/attached-task.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { TaskRecord } from "../executor/task-record.ts";
 
-const reconnectMs = 2_000;
+const reconnectDelayMs = 2_000;
 
 /**
  * Watches containers that were attached to swarm networks with `docker network connect`. These containers have no Skein
@@ -50,7 +50,7 @@ export class ConnectedContainerWatcher {
       } finally {
         attempt.abort();
       }
-      await wait(reconnectMs, signal);
+      await wait(reconnectDelayMs, signal);
     }
   }
 

@@ -30,7 +30,7 @@ export class DataPlaneSync {
   readonly #options: DataPlaneSyncOptions;
   #desired: { readonly version: number; readonly assignments: Assignments } | undefined;
   #appliedVersion = 0;
-  #since: MonotonicTime;
+  #waitingSince: MonotonicTime;
   #error: string | undefined;
   #loop: Promise<void> | undefined;
   /** This promise resolves when new assignments are set or applied. It is then replaced by a new promise. */
@@ -47,13 +47,13 @@ export class DataPlaneSync {
 
   constructor(options: DataPlaneSyncOptions) {
     this.#options = options;
-    this.#since = options.clock.monotonic();
+    this.#waitingSince = options.clock.monotonic();
     options.dataplane.onApplied?.(() => this.#notify());
   }
 
   /** Sets the assignments to apply. Each call must pass a higher version than the previous call. */
   set(assignments: Assignments, version: number): void {
-    if (this.#loop === undefined) this.#since = this.#options.clock.monotonic();
+    if (this.#loop === undefined) this.#waitingSince = this.#options.clock.monotonic();
     this.#desired = { version, assignments };
     this.#loop ??= this.#run();
     this.#notify();
@@ -62,7 +62,7 @@ export class DataPlaneSync {
   /** Reports whether the data plane has applied this version of the assignments, or a newer version. */
   getStatus(version: number): DataPlaneStatus {
     const ready = this.#appliedVersion >= version;
-    return { ready, since: this.#since, ...(!ready && this.#error !== undefined && { error: this.#error }) };
+    return { ready, since: this.#waitingSince, ...(!ready && this.#error !== undefined && { error: this.#error }) };
   }
 
   /** Resolves when no apply call is in progress. */
@@ -99,7 +99,7 @@ export class DataPlaneSync {
         await dataplane.apply(desired.assignments);
         const before = this.#appliedVersion;
         this.#appliedVersion = desired.version;
-        this.#since = clock.monotonic();
+        this.#waitingSince = clock.monotonic();
         this.#error = undefined;
         this.#notify();
         onChange(before);

@@ -11,7 +11,7 @@ import type {
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerNetwork } from "../../container.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
-import { nextStep } from "../../step.ts";
+import { getNextStep } from "../../step.ts";
 import { sampleContainer, sampleTask, taskWith } from "../../test/sample.ts";
 import { ContainerActions } from "../executor/actions.ts";
 import { TaskRecord } from "../executor/task-record.ts";
@@ -183,7 +183,9 @@ test.each<[Partial<SandboxState>, string]>([
     container: sampleContainer({ state: "exited" }),
     path: { ready: true, since: 0 },
   };
-  expect(nextStep(exited, 0)).toMatchObject({ report: { state: "failed", error: `network endpoint lost: ${reason}` } });
+  expect(getNextStep(exited, 0)).toMatchObject({
+    report: { state: "failed", error: `network endpoint lost: ${reason}` },
+  });
 });
 
 test.each([

@@ -14,13 +14,13 @@ import type { Log } from "../log.ts";
 import { readKernelFile } from "../usage/kernel-files.ts";
 
 /** Reads the network namespace at a path. Returns undefined if the namespace no longer exists. */
-export type ReadSandbox = (namespace: string) => Promise<SandboxState | undefined>;
+export type SandboxReader = (namespace: string) => Promise<SandboxState | undefined>;
 
 export interface EndpointMonitorOptions {
   readonly executor: Pick<Executor, "records" | "advance">;
   readonly actions: Pick<ContainerActions, "reconnect" | "reconnectGatewayNetwork" | "networks">;
   readonly dataplane: Pick<DataPlane, "getContainerNetworking">;
-  readonly readSandbox: ReadSandbox | undefined;
+  readonly readSandbox: SandboxReader | undefined;
   /** The procfs mount point, normally "/proc". */
   readonly processes: string;
   readonly clock: Pick<Clock, "monotonic">;

@@ -48,8 +48,8 @@ const checkIntervalMs = 2_000;
  * Limits on the proxy rejections that are listed in the node description. The limits keep the description well below
  * the maximum size that the leader accepts.
  */
-const rejectionsMax = 32;
-const reasonLengthMax = 300;
+const maxRejections = 32;
+const maxReasonLength = 300;
 
 /** Keeps the node's ingress proxy in sync with the assignments. Proxy failures are reported, but never affect tasks. */
 export class ProxyController {
@@ -156,7 +156,7 @@ export class ProxyController {
       }
     } catch (error) {
       this.#acmeThumbprint = undefined;
-      this.#setHealth({ error: getErrorMessage(error).slice(0, 2 * reasonLengthMax) });
+      this.#setHealth({ error: getErrorMessage(error).slice(0, 2 * maxReasonLength) });
     }
     this.#lastAttemptedAssignments = assignments;
     const needsCheck = this.#hasRoutes || this.#health.error !== undefined;
@@ -171,7 +171,7 @@ export class ProxyController {
     const { state, rejections } = buildProxyState(assignments, this.#unresponsiveAddresses);
     const all = [...rejections, ...(await driver.apply(state))];
     this.#acmeThumbprint = state.acmeThumbprint;
-    this.#setHealth(all.length === 0 ? {} : { rejections: all.slice(0, rejectionsMax).map(truncateReason) });
+    this.#setHealth(all.length === 0 ? {} : { rejections: all.slice(0, maxRejections).map(truncateReason) });
   }
 
   #setHealth(health: ProxyHealth): void {
@@ -235,5 +235,5 @@ function listRoutedTasks(assignments: Assignments): ReadonlySet<TaskId> {
 }
 
 function truncateReason(rejection: Rejection): Rejection {
-  return { ...rejection, reason: rejection.reason.slice(0, reasonLengthMax) };
+  return { ...rejection, reason: rejection.reason.slice(0, maxReasonLength) };
 }

@@ -72,7 +72,7 @@ export class LeaderStream {
   readonly #client: grpc.Client;
   readonly #call: grpc.ClientDuplexStream<WorkerMessage, ManagerMessage>;
   readonly #listener: LeaderListener;
-  readonly #fragments = new FragmentReceiver(limits.grpcMessageBytesMax);
+  readonly #fragmentReceiver = new FragmentReceiver(limits.grpcMessageBytesMax);
   /**
    * Sends large messages in fragments. This field is set when the welcome message arrives. It stays undefined if the
    * leader runs an older version that does not support fragments.
@@ -201,7 +201,7 @@ export class LeaderStream {
     try {
       if (message.fragment == null) this.#dispatch(message);
       else {
-        const bytes = this.#fragments.add(message.fragment);
+        const bytes = this.#fragmentReceiver.add(message.fragment);
         if (bytes !== undefined) this.#dispatch(dispatcher.session.responseDeserialize(bytes));
       }
     } catch (error) {

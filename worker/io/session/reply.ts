@@ -36,7 +36,13 @@ export async function handleLeaderRequest(
 }
 
 /** Handles the leader's requests for `skein doctor`. */
-export function doctorTopics({ dataplane, clock }: { readonly dataplane: DataPlane; readonly clock: Clock }): Topics {
+export function createDoctorTopics({
+  dataplane,
+  clock,
+}: {
+  readonly dataplane: DataPlane;
+  readonly clock: Clock;
+}): Topics {
   return {
     clock: async () => ({ now: clock.now() }),
     // The cast is safe because the leader serialized the same type.

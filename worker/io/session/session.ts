@@ -12,7 +12,7 @@ import type { Assignments, TaskReport } from "../../../model/task/assignment.ts"
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
 import { taskStates } from "../../../model/task/task.ts";
 import { AssignmentReader } from "../../assignment-set.ts";
-import { type Dial, LeaderSearch } from "../../leader-search.ts";
+import { type DialRequest, LeaderSearch } from "../../leader-search.ts";
 import { Outbox } from "../../outbox.ts";
 import type { Log } from "../log.ts";
 import { createLeaderClient, type LeaderListener, LeaderStream, type StreamEnd } from "./leader-stream.ts";
@@ -250,7 +250,7 @@ export class Session {
     }
   }
 
-  #startAttempt({ address, timeoutMs }: Dial): void {
+  #startAttempt({ address, timeoutMs }: DialRequest): void {
     const { credentials, dataPathAddress, assignments, bucketDigests } = this.#options;
     const client = this.#idleClients.get(address) ?? createLeaderClient(address, credentials());
     this.#idleClients.delete(address);

@@ -2,7 +2,7 @@ import { open, readFile, rm, stat } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 
-type Entries = ReadonlyMap<string, unknown>;
+type JournalEntries = ReadonlyMap<string, unknown>;
 
 /** An entry as stored in the file. */
 interface StoredEntry {
@@ -43,9 +43,9 @@ export class Journal {
    * Returns the saved entries. Later `save` calls append to the file. If the file is missing or corrupt, no entries are
    * returned.
    */
-  async load(): Promise<Entries> {
+  async load(): Promise<JournalEntries> {
     const content = (await ignoreMissingFile(readFile(this.#path))) ?? Buffer.alloc(0);
-    let changes: Changes[number][] = [];
+    let changes: JournalChanges[number][] = [];
     for (const { text, start, end } of splitLines(content)) {
       if (text === commitLine) {
         this.#apply(changes);
@@ -68,7 +68,7 @@ export class Journal {
   }
 
   /** Resolves when these entries are on disk. The values must not be modified afterwards. */
-  async save(entries: Entries): Promise<void> {
+  async save(entries: JournalEntries): Promise<void> {
     const length = this.#length;
     const size = (await ignoreMissingFile(stat(this.#path)))?.size ?? 0;
     if (length === undefined || size < length) return await this.#rewrite(entries);
@@ -100,7 +100,7 @@ export class Journal {
     return Buffer.byteLength(content);
   }
 
-  async #rewrite(entries: Entries): Promise<void> {
+  async #rewrite(entries: JournalEntries): Promise<void> {
     const { lines, changes } = diffEntries(new Map(), entries);
     const content = formatCommittedBatch(lines);
     // Clear the cached file state before the rewrite. If the rewrite fails, the path may refer to either the old or the
@@ -111,7 +111,7 @@ export class Journal {
     this.#length = Buffer.byteLength(content);
   }
 
-  #apply(changes: Changes): void {
+  #apply(changes: JournalChanges): void {
     for (const [key, stored] of changes) {
       if (stored === undefined) this.#storedEntries.delete(key);
       else this.#storedEntries.set(key, stored);
@@ -124,14 +124,14 @@ export class Journal {
   }
 }
 
-type Changes = readonly (readonly [string, StoredEntry | undefined])[];
+type JournalChanges = readonly (readonly [string, StoredEntry | undefined])[];
 
 function diffEntries(
   before: ReadonlyMap<string, StoredEntry>,
-  after: Entries,
-): { readonly lines: readonly string[]; readonly changes: Changes } {
+  after: JournalEntries,
+): { readonly lines: readonly string[]; readonly changes: JournalChanges } {
   const lines: string[] = [];
-  const changes: Changes[number][] = [];
+  const changes: JournalChanges[number][] = [];
   for (const [key, value] of after) {
     const known = before.get(key);
     if (known !== undefined && (known.value === value || isDeepStrictEqual(known.value, value))) continue;

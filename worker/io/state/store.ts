@@ -46,7 +46,7 @@ interface StateFile {
  * The maximum size of the state that is written to worker.json when the worker stops. A larger state stays in the
  * journal, because worker.json is read as one string, and strings are limited to 512 MiB.
  */
-const fileBytesMax = 256 * 1024 * 1024;
+const maxFileBytes = 256 * 1024 * 1024;
 
 /**
  * Persists the worker's state. Secrets and the proxy's keys are never written to disk.
@@ -147,7 +147,7 @@ export class StateStore {
       ...(proxyItems.length > 0 && { proxyItems }),
     };
     const header = { version: 1, nodeId: this.#nodeId, managers } as const;
-    if (this.#isClosing && getTotalConfigBytes(state.assignments) <= fileBytesMax) {
+    if (this.#isClosing && getTotalConfigBytes(state.assignments) <= maxFileBytes) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
       await this.#journal.remove();
       this.#isStateInSingleFile = true;

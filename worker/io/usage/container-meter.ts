@@ -52,11 +52,11 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
     startedAt: matchNumber(readKernelFile(`${proc}/${pid}/stat`), /^.*\)(?: \S+){19} (\d+)/s) / ticksPerSecond,
     oomKills: () => matchNumber(text("memory", oom), /^oom_kill (\d+)/m),
     read() {
-      const disks = text("blkio", io.file);
+      const ioStatsText = text("blkio", io.file);
       // With cgroup v1, newer kernels keep no I/O statistics for unthrottled disks.
-      const disk = disks.startsWith("Total")
+      const diskCounters = ioStatsText.startsWith("Total")
         ? readProcessIo(text("blkio", "cgroup.procs"))
-        : { read: sumMatches(disks, io.read), written: sumMatches(disks, io.written) };
+        : { read: sumMatches(ioStatsText, io.read), written: sumMatches(ioStatsText, io.written) };
       const traffic = sumTraffic(
         hasOwnNetwork ? readKernelFile(`${proc}/${pid}/net/dev`) : "",
         (name) => name !== "lo",
@@ -67,10 +67,10 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
           ? sumResidentBytes(proc, getCgroupDirectory("cpuacct"))
           : Number(memoryUsageText) - matchNumber(text("memory", "memory.stat"), cache);
       // Read the CPU time last. If the cgroup still exists at this point, the earlier reads were also valid.
-      const time = text("cpuacct", cpu.file);
-      if (time === "") return undefined;
-      const seconds = matchNumber(time, cpu.pattern) / cpu.perSecond;
-      const counters = { cpu: seconds, ...disk, ...traffic };
+      const cpuTimeText = text("cpuacct", cpu.file);
+      if (cpuTimeText === "") return undefined;
+      const cpuSeconds = matchNumber(cpuTimeText, cpu.pattern) / cpu.perSecond;
+      const counters = { cpu: cpuSeconds, ...diskCounters, ...traffic };
       return { counters, memory: Math.max(0, bytes) };
     },
   };

@@ -36,7 +36,7 @@ export function isFull({ used, size, inodes }: DiskSpace, wasFull: boolean): boo
  * The minimum free space, which is roughly enough for one container and the next Raft log files. On a disk smaller than
  * 2.5 GiB, the minimum is the disk size multiplied by `share`.
  */
-const reserve = { bytes: 128 * 1024 * 1024, inodes: 1_000, share: 0.05 } as const;
+const freeSpaceReserve = { bytes: 128 * 1024 * 1024, inodes: 1_000, share: 0.05 } as const;
 
 /**
  * Returns whether there is too little space to start a task. The minimum is an absolute amount instead of a percentage,
@@ -45,7 +45,8 @@ const reserve = { bytes: 128 * 1024 * 1024, inodes: 1_000, share: 0.05 } as cons
  */
 export function isExhausted({ used, size, inodes, freeInodes }: DiskSpace, wasExhausted: boolean): boolean {
   const factor = wasExhausted ? 2 : 1;
-  const lacksBytes = size - used < factor * Math.min(reserve.bytes, reserve.share * size);
-  const lacksInodes = (freeInodes ?? Infinity) < factor * reserve.inodes && 1 - inodes < factor * reserve.share;
+  const lacksBytes = size - used < factor * Math.min(freeSpaceReserve.bytes, freeSpaceReserve.share * size);
+  const lacksInodes =
+    (freeInodes ?? Infinity) < factor * freeSpaceReserve.inodes && 1 - inodes < factor * freeSpaceReserve.share;
   return lacksBytes || lacksInodes;
 }

@@ -7,14 +7,15 @@ export function readHostUsage(directories: KernelMounts): UsageReading {
   const { proc } = directories;
   const [line = ""] = readKernelFile(`${proc}/stat`).split("\n", 1);
   const [, user = 0, nice = 0, system = 0, , , irq = 0, softIrq = 0] = line.split(/ +/).map(Number);
-  const pages = readKernelFile(`${proc}/vmstat`);
-  const memory = readKernelFile(`${proc}/meminfo`);
+  const vmstatText = readKernelFile(`${proc}/vmstat`);
+  const meminfoText = readKernelFile(`${proc}/meminfo`);
   return {
-    memory: (matchNumber(memory, /^MemTotal: +(\d+)/m) - matchNumber(memory, /^MemAvailable: +(\d+)/m)) * 1_024,
+    memory:
+      (matchNumber(meminfoText, /^MemTotal: +(\d+)/m) - matchNumber(meminfoText, /^MemAvailable: +(\d+)/m)) * 1_024,
     counters: {
       cpu: (user + nice + system + irq + softIrq) / ticksPerSecond,
-      read: matchNumber(pages, /^pgpgin (\d+)/m) * 1_024,
-      written: matchNumber(pages, /^pgpgout (\d+)/m) * 1_024,
+      read: matchNumber(vmstatText, /^pgpgin (\d+)/m) * 1_024,
+      written: matchNumber(vmstatText, /^pgpgout (\d+)/m) * 1_024,
       ...readHostTraffic(directories),
     },
   };

@@ -85,15 +85,15 @@ export function computeIntervalUsage(before: Snapshot, after: Snapshot): Interva
 
 function computeUsage(before: Counters, { counters, memory }: UsageReading, seconds: number): Usage {
   // Negative differences are treated as 0. A counter decreases when an interface or a disk is removed.
-  const rate = (name: keyof Counters): number =>
+  const computeRate = (name: keyof Counters): number =>
     seconds > 0 ? Math.max(0, counters[name] - before[name]) / seconds : 0;
   return {
-    cpu: rate("cpu"),
+    cpu: computeRate("cpu"),
     memory,
     disk: 0,
-    read: rate("read"),
-    written: rate("written"),
-    received: rate("received"),
-    sent: rate("sent"),
+    read: computeRate("read"),
+    written: computeRate("written"),
+    received: computeRate("received"),
+    sent: computeRate("sent"),
   };
 }

@@ -21,24 +21,25 @@ export interface LocalVolume extends EngineVolume {
  * is the mount point that the engine reports, and must have the form `…/NAME/_data`.
  */
 export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: string): Promise<LocalVolume> {
-  const reject = (cause: string): SkeinError => new SkeinError("PRECONDITION", { reason: `volume ${name} ${cause}` });
-  if (!/^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/.test(name)) throw reject("has an invalid name");
+  const createVolumeError = (cause: string): SkeinError =>
+    new SkeinError("PRECONDITION", { reason: `volume ${name} ${cause}` });
+  if (!/^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/.test(name)) throw createVolumeError("has an invalid name");
   const volume = await engine.volume(name);
-  if (volume === undefined) throw reject("does not exist on the node");
+  if (volume === undefined) throw createVolumeError("does not exist on the node");
   if (volume.driver !== "local" || Object.keys(volume.options).length > 0)
-    throw reject("has a volume driver or driver options: only plain local volumes are supported");
+    throw createVolumeError("has a volume driver or driver options: only plain local volumes are supported");
   const { directory } = volume;
   const hasDockerVolumeLayout =
     isAbsolute(directory) && basename(directory) === "_data" && basename(dirname(directory)) === name;
   const stats = hasDockerVolumeLayout ? await lstat(directory).catch(() => undefined) : undefined;
   if (stats?.isDirectory() !== true)
-    throw reject(`has the mount point "${directory}", which is not a volume directory`);
+    throw createVolumeError(`has the mount point "${directory}", which is not a volume directory`);
   // Resolve symbolic links, because the path to Docker's data directory may contain one. This is safe, because
   // containers cannot change that part of the path.
   return { ...volume, directory: (await realpath(directory)) as VolumeDirectory };
 }
 
-const confineScript = `set -e
+const confinementScript = `set -e
 directory=$1 options=$2
 shift 2
 mount --no-mtab --bind "$directory" "$directory"
@@ -69,7 +70,7 @@ export function confineToVolume(
     ...namespaces,
     "sh",
     "-c",
-    confineScript,
+    confinementScript,
     "sh",
     directory,
     access,

@@ -47,7 +47,7 @@ export class VolumeManager {
       if (requestedVolume === undefined || found === undefined || matchesRequest(found, requestedVolume)) continue;
       const mismatchMessage = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requestedVolume)}`;
       if (!refersToExternalStorage(found))
-        throw preconditionError(
+        throw createPreconditionError(
           `${mismatchMessage}. The volume may hold data, so it was not recreated: ${formatHint(name)}`,
         );
       const users = found.users.filter((user) => !isFinished(user, assignments));
@@ -60,7 +60,7 @@ export class VolumeManager {
       }
       if (users.length > 0) {
         const names = users.map((user) => user.name).join(", ");
-        throw preconditionError(
+        throw createPreconditionError(
           `${mismatchMessage}. The volume cannot be recreated while containers use it (${names}): remove them first, or ${renameHint}`,
         );
       }
@@ -75,7 +75,7 @@ export class VolumeManager {
    */
   async #checkPinnedTaskVolumes({ plan, task, hostname }: Omit<VolumeCheckRequest, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
-      throw preconditionError(
+      throw createPreconditionError(
         `the Docker data directory on node ${hostname} is not the directory that contains the task's volume data`,
       );
     }
@@ -90,7 +90,7 @@ export class VolumeManager {
       const user = (await this.#engine.volume(name))?.users.find(isFromPreviousNodeId);
       if (user === undefined) continue;
       const cause = `volume ${name} on node ${hostname} is still used by a task that was started before the host rejoined the swarm`;
-      throw preconditionError(`${cause}: run "docker stop ${user.name}" on that node`);
+      throw createPreconditionError(`${cause}: run "docker stop ${user.name}" on that node`);
     }
   }
 
@@ -137,6 +137,6 @@ function withoutTaskId(taskName = ""): string {
   return taskName.slice(0, taskName.lastIndexOf("."));
 }
 
-function preconditionError(reason: string): SkeinError {
+function createPreconditionError(reason: string): SkeinError {
   return new SkeinError("PRECONDITION", { reason });
 }

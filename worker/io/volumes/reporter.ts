@@ -119,9 +119,11 @@ interface UsageRequest {
 
 /** If there are too many volumes, the volumes with data are reported first. */
 function buildInventory(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
-  const rank = ({ content }: ReportedVolume): number => Number(content === "empty" || content === "remote");
+  const getVolumeRank = ({ content }: ReportedVolume): number => Number(content === "empty" || content === "remote");
   const sortedVolumes = all.toSorted((left, right) => (left.name < right.name ? -1 : 1));
   if (all.length <= maxVolumesPerNode) return { storeId, volumes: sortedVolumes };
-  const volumes = sortedVolumes.sort((left, right) => rank(left) - rank(right)).slice(0, maxVolumesPerNode);
+  const volumes = sortedVolumes
+    .sort((left, right) => getVolumeRank(left) - getVolumeRank(right))
+    .slice(0, maxVolumesPerNode);
   return { storeId, volumes, isPartial: true };
 }

@@ -56,8 +56,9 @@ export class ResticError extends Error {
  * restic 0.14 uses the same exit code for all errors, and prints "Is there a repository" after connection errors too.
  */
 export function isMissingRepository(error: unknown): boolean {
-  const missing = /unable to open config file: .*(no such file or directory|(file|key|bucket) does not exist)/i;
-  return error instanceof ResticError && (error.exitCode === 10 || missing.test(error.message));
+  const missingConfigPattern =
+    /unable to open config file: .*(no such file or directory|(file|key|bucket) does not exist)/i;
+  return error instanceof ResticError && (error.exitCode === 10 || missingConfigPattern.test(error.message));
 }
 
 export function isLocked(error: unknown): boolean {

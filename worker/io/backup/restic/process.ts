@@ -4,7 +4,7 @@ import type { Duplex, Writable } from "node:stream";
 import { finished } from "node:stream/promises";
 import { abortable } from "../../../../base/io/abortable.ts";
 
-export type Write = (chunk: Uint8Array) => Promise<void>;
+export type ChunkWriter = (chunk: Uint8Array) => Promise<void>;
 
 export interface ProcessRequest {
   readonly argv: readonly string[];
@@ -14,7 +14,7 @@ export interface ProcessRequest {
    * Supplies the command's standard input. The command receives EOF only if `produce` resolves. `fifo` is the path at
    * which to create a named pipe. That path must not exist yet, and must be in a private directory.
    */
-  readonly input?: { readonly fifo: string; produce(write: Write, signal: AbortSignal): Promise<void> };
+  readonly input?: { readonly fifo: string; produce(write: ChunkWriter, signal: AbortSignal): Promise<void> };
   /**
    * If set, standard output is written to this stream instead of being passed to `onLine`. The stream is ended only if
    * the process exits with code 0.
@@ -81,7 +81,7 @@ export async function runSupervisedProcess(request: ProcessRequest): Promise<num
     const inputSignal = AbortSignal.any([signal, exitController.signal]);
     // A write fails only if the command has stopped reading. In that case, wait for the command to exit, so that
     // restic's error is reported instead of the write error.
-    const write: Write = (chunk) =>
+    const write: ChunkWriter = (chunk) =>
       abortable(new Promise((resolve) => stdin.write(chunk, (error) => error || resolve())), inputSignal);
     await input?.produce(write, inputSignal);
     inputSignal.throwIfAborted();

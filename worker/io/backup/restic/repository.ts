@@ -7,7 +7,7 @@ import { completeTag, type Snapshot } from "../../../../model/backup/job.ts";
 import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { removeStaleLocks } from "./locks.ts";
 import { isLocked, isMissingRepository, ResticError, type ResticMessage } from "./output.ts";
-import type { Write } from "./process.ts";
+import type { ChunkWriter } from "./process.ts";
 import type { Restic, ResticCommand } from "./restic.ts";
 
 export interface StoredSnapshot extends Snapshot {
@@ -23,7 +23,7 @@ export interface BackupResult {
   readonly addedBytes: number;
 }
 
-export type OnProgress = (bytes: number, totalBytes: number | undefined) => void;
+export type ProgressCallback = (bytes: number, totalBytes: number | undefined) => void;
 
 export interface VolumeBackup {
   readonly directory: VolumeDirectory;
@@ -35,7 +35,7 @@ export interface VolumeBackup {
   readonly parent: string | undefined;
   /** Specifies which files may be unreadable without causing the backup to fail. */
   readonly tolerates: "none" | "deleted" | "all";
-  readonly onProgress: OnProgress;
+  readonly onProgress: ProgressCallback;
   readonly signal: AbortSignal;
 }
 
@@ -109,7 +109,7 @@ export class Repository {
     ];
     return await this.#backUp({ args, volume: directory, signal }, tags, onProgress, async (errors) => {
       if (tolerates !== "deleted") return tolerates === "all";
-      for (const error of errors) if (!(await wasDeleted(error, dirname(directory), startedAt))) return false;
+      for (const error of errors) if (!(await isDeletedFileError(error, dirname(directory), startedAt))) return false;
       return errors.length > 0;
     });
   }
@@ -123,8 +123,8 @@ export class Repository {
       fileName,
       tags,
       onProgress,
-    }: { readonly fileName: string; readonly tags: readonly string[]; readonly onProgress: OnProgress },
-    produce: (write: Write, signal: AbortSignal) => Promise<void>,
+    }: { readonly fileName: string; readonly tags: readonly string[]; readonly onProgress: ProgressCallback },
+    produce: (write: ChunkWriter, signal: AbortSignal) => Promise<void>,
   ): Promise<BackupResult> {
     const command = { args: ["--stdin", `--stdin-filename=${fileName}`], input: produce, signal: this.#options.signal };
     return this.retryWhileLocked(() =>
@@ -156,7 +156,7 @@ export class Repository {
   }
 
   /** Restores the snapshot's files into a volume's mount point. */
-  async restore(id: string, directory: VolumeDirectory, onProgress: OnProgress): Promise<void> {
+  async restore(id: string, directory: VolumeDirectory, onProgress: ProgressCallback): Promise<void> {
     const { restic, signal } = this.#options;
     const sparseFlags = restic.minorVersion >= 15 ? ["--sparse"] : [];
     await restic.run({
@@ -196,7 +196,7 @@ export class Repository {
   async #backUp(
     command: ResticCommand,
     tags: readonly string[],
-    onProgress: OnProgress,
+    onProgress: ProgressCallback,
     areTolerated: (errors: readonly ResticMessage[]) => Promise<boolean>,
   ): Promise<BackupResult> {
     let summary: ResticMessage | undefined;
@@ -232,7 +232,7 @@ function requireValidSnapshotId(id: string): string {
 }
 
 /** Returns true if restic could not read a file because the application deleted it during the backup. */
-async function wasDeleted({ item, error }: ResticMessage, cwd: string, startedAt: Instant): Promise<boolean> {
+async function isDeletedFileError({ item, error }: ResticMessage, cwd: string, startedAt: Instant): Promise<boolean> {
   if (error?.message !== undefined) return error.message.includes("no such file or directory");
   if (typeof error?.Err === "number") return error.Err === 2;
   // restic 0.14 omits the cause of most errors, so check whether the file is now missing or was recreated.

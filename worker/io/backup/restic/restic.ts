@@ -9,7 +9,7 @@ import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/t
 import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings } from "./access.ts";
 import { formatErrorLine, parseMessage, ResticError, type ResticMessage } from "./output.ts";
-import { runSupervisedProcess, type Write } from "./process.ts";
+import { type ChunkWriter, runSupervisedProcess } from "./process.ts";
 
 export interface ResticOptions {
   /** A directory on a memory-backed file system, for credential files. */
@@ -26,7 +26,7 @@ export interface ResticCommand {
    * symbolic links inside the volume.
    */
   readonly volume?: VolumeDirectory;
-  readonly input?: (write: Write, signal: AbortSignal) => Promise<void>;
+  readonly input?: (write: ChunkWriter, signal: AbortSignal) => Promise<void>;
   readonly output?: Writable;
   /** Receives the JSON messages that restic prints to standard output and standard error. */
   readonly onMessage?: (message: ResticMessage) => void;
@@ -35,7 +35,7 @@ export interface ResticCommand {
 
 const inheritedVariablePattern = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 const minMinorVersion = 14;
-const errorLinesMax = 8;
+const maxErrorLines = 8;
 
 /**
  * Runs restic in its own mount namespace, where the volume is mounted with `nosymfollow`. restic does not normally
@@ -106,7 +106,7 @@ export class Restic {
   async run({ args, volume, input, output, onMessage, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
-    const details = (): string => this.#redact(errors.join("; "));
+    const formatErrorDetails = (): string => this.#redact(errors.join("; "));
     // Confining restic to the volume needs a mount, which requires root. skeind always runs as root, but unit tests may
     // not.
     const isConfined = volume !== undefined && process.getuid?.() === 0;
@@ -127,16 +127,16 @@ export class Restic {
         if (message !== undefined) onMessage?.(message);
         const text = formatErrorLine(line).slice(0, 500);
         if (text !== "" && !errors.includes(text)) errors.push(text);
-        if (errors.length > errorLinesMax) errors.shift();
+        if (errors.length > maxErrorLines) errors.shift();
       },
       signal,
     }).catch((error: unknown) => {
       // If restic timed out, add its warnings to the error. restic retries failed connections for minutes, so the
       // warnings are the only place where the cause appears.
       if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
-      throw new Error(`restic ${args[0]} timed out: ${details() || "the target did not respond"}`);
+      throw new Error(`restic ${args[0]} timed out: ${formatErrorDetails() || "the target did not respond"}`);
     });
-    if (exitCode !== 0) throw new ResticError(args[0] ?? "", exitCode, details());
+    if (exitCode !== 0) throw new ResticError(args[0] ?? "", exitCode, formatErrorDetails());
     return lines.join("\n");
   }
 

@@ -172,7 +172,7 @@ export async function describeRemappedRoot(engine: Engine): Promise<string> {
 }
 
 function* encodePaths(paths: readonly string[]): Generator<Buffer> {
-  const batch = 1_000;
-  for (let start = 0; start < paths.length; start += batch)
-    yield Buffer.from(`${paths.slice(start, start + batch).join("\0")}\0`, pathEncoding);
+  const batchSize = 1_000;
+  for (let start = 0; start < paths.length; start += batchSize)
+    yield Buffer.from(`${paths.slice(start, start + batchSize).join("\0")}\0`, pathEncoding);
 }
