@@ -49,8 +49,8 @@ const failuresBeforeWarning = 5;
 
 /**
  * Runs the actions that getNextStep() chooses for each task. Each task runs one action at a time. At most
- * `workerParallelMax` containers can be starting at once, and as many again can be stopping. getNextStep() is called again
- * whenever a task's assignment, container or data plane state changes.
+ * `workerParallelMax` containers can be starting at once, and as many again can be stopping. getNextStep() is called
+ * again whenever a task's assignment, container or data plane state changes.
  */
 export class Executor {
   readonly #options: ExecutorOptions;
