@@ -20,7 +20,7 @@ export type OrderFailure = Diagnosis &
     | { readonly kind: "rate-limit"; readonly retryAfterMs: number | undefined }
   );
 
-type Settings = Pick<Ingress, "settings" | "settingsChangedAt">;
+type IngressSettingsState = Pick<Ingress, "settings" | "settingsChangedAt">;
 
 /**
  * The maximum time for which a failing HTTP probe delays an order. The delay is limited because the probe can fail even
@@ -35,16 +35,20 @@ const rejectionBackoff = { first: 2 * minuteMs, max: dayMs } as const;
  * Returns the certificate's stored backoff. Returns undefined if the backoff was recorded for another CA, or if the
  * clock was set back after the backoff was recorded.
  */
-function getBackoff({ backoff }: CertificateState, ingress: Settings, now: number): OrderBackoff | undefined {
+function getBackoff(
+  { backoff }: CertificateState,
+  ingress: IngressSettingsState,
+  now: number,
+): OrderBackoff | undefined {
   const isCurrent = backoff?.directory === getDirectory(ingress.settings) && !isFromFuture(backoff.failedAt, now);
   return isCurrent ? backoff : undefined;
 }
 
-export function getRetryTime(row: CertificateState, ingress: Settings, now: number): number {
+export function getRetryTime(row: CertificateState, ingress: IngressSettingsState, now: number): number {
   const backoff = getBackoff(row, ingress, now);
   if (backoff === undefined) return 0;
-  const neededUserAction = row.failure !== undefined && row.failure.retryAt === row.failure.at;
-  const mayHaveBeenFixed = neededUserAction || backoff.settingsChangedAt !== (ingress.settingsChangedAt ?? 0);
+  const failureNeedsUserAction = row.failure !== undefined && row.failure.retryAt === row.failure.at;
+  const mayHaveBeenFixed = failureNeedsUserAction || backoff.settingsChangedAt !== (ingress.settingsChangedAt ?? 0);
   return mayHaveBeenFixed && backoff.isRateLimited !== true ? 0 : backoff.retryAt;
 }
 
@@ -52,7 +56,7 @@ export function getRetryTime(row: CertificateState, ingress: Settings, now: numb
  * Whether a failed HTTP probe postpones the order. A failed probe does not postpone the first attempt to renew a
  * certificate.
  */
-export function isDelayedByProbe(row: CertificateState, ingress: Settings, now: number): boolean {
+export function isDelayedByProbe(row: CertificateState, ingress: IngressSettingsState, now: number): boolean {
   const backoff = getBackoff(row, ingress, now);
   if (backoff?.probe !== undefined) return now < backoff.probe.orderAt;
   return row.issued === undefined && row.order === undefined;
@@ -62,7 +66,7 @@ export function isDelayedByProbe(row: CertificateState, ingress: Settings, now: 
 export function recordOrderFailure(
   row: CertificateState,
   setback: OrderFailure,
-  ingress: Settings,
+  ingress: IngressSettingsState,
   now: number,
 ): CertificateState {
   const previousBackoff = getBackoff(row, ingress, now);

@@ -2,7 +2,7 @@ import type { Attempt, AttemptKind } from "../../model/http/certificate.ts";
 import { defaultAcmeDirectory, stagingAcmeDirectory } from "../../model/http/ingress.ts";
 import { type CertificateState, dayMs, getValidatedName, hourMs, isFromFuture } from "./state.ts";
 
-interface Limit {
+interface RateLimit {
   readonly name: "validations" | "orders" | "name" | "domain";
   readonly kinds: readonly AttemptKind[];
   readonly max: number;
@@ -21,7 +21,7 @@ export const historyMs = 7 * dayMs;
  * Let's Encrypt uses. Most of these limits are not applied to other CAs, which have different limits or none. Private
  * CAs in particular often issue certificates that must be renewed daily.
  */
-const limits: readonly Limit[] = [
+const limits: readonly RateLimit[] = [
   {
     name: "validations",
     kinds: ["validation"],
@@ -61,7 +61,7 @@ const limits: readonly Limit[] = [
 ];
 
 export interface ExhaustedLimit {
-  readonly name: Limit["name"];
+  readonly name: RateLimit["name"];
   readonly message: string;
   readonly until: number;
 }
@@ -72,7 +72,7 @@ export interface ExhaustedLimit {
  */
 export class Budget {
   readonly #directory: string;
-  readonly #limits: readonly Limit[];
+  readonly #limits: readonly RateLimit[];
   readonly #attemptTimes = new Map<string, number[]>();
   readonly #reservedCounts = new Map<string, number>();
 
@@ -118,7 +118,7 @@ export class Budget {
       this.#reservedCounts.set(key, (this.#reservedCounts.get(key) ?? 0) + 1);
   }
 
-  #getLimits(row: CertificateState): readonly Limit[] {
+  #getLimits(row: CertificateState): readonly RateLimit[] {
     const { order } = row;
     const recordedKinds = order?.directory === this.#directory && order.url !== undefined ? order.recorded : [];
     const requiredKinds: readonly AttemptKind[] = ["order", "validation", getIssuanceKind(row, this.#directory)];
@@ -132,13 +132,13 @@ export function getIssuanceKind({ issued }: CertificateState, directory: string)
   return issued?.directory === directory ? "renewal" : "issuance";
 }
 
-const attemptsMax = 200;
+const maxAttempts = 200;
 
 /** Appends an attempt, and drops old attempts that are outside the time window of every rate limit. */
 export function addAttempt({ attempts = [] }: CertificateState, attempt: Attempt): readonly Attempt[] {
   const isRelevant = ({ kind, at }: Attempt): boolean =>
     limits.some(({ kinds, windowMs }) => kinds.includes(kind) && at + windowMs > attempt.at);
-  return [...attempts.filter(isRelevant), attempt].slice(-attemptsMax);
+  return [...attempts.filter(isRelevant), attempt].slice(-maxAttempts);
 }
 
 /**
@@ -146,13 +146,13 @@ export function addAttempt({ attempts = [] }: CertificateState, attempt: Attempt
  * suffix, such as duckdns.org, are treated as one domain, which only makes the rate limits stricter.
  */
 export function getRegisteredDomain(host: string): string {
-  const hasLongSuffix = /\.(ac|co|com|edu|go|gov|ne|net|or|org)\.[a-z]{2}$/.test(host);
+  const hasTwoLabelSuffix = /\.(ac|co|com|edu|go|gov|ne|net|or|org)\.[a-z]{2}$/.test(host);
   return getValidatedName(host)
     .split(".")
-    .slice(hasLongSuffix ? -3 : -2)
+    .slice(hasTwoLabelSuffix ? -3 : -2)
     .join(".");
 }
 
-function getKey({ name, getScope }: Limit, host: string): string {
+function getKey({ name, getScope }: RateLimit, host: string): string {
   return `${name}/${getScope(host)}`;
 }

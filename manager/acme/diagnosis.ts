@@ -92,10 +92,10 @@ function mayBeNodeAddress(address: string, nodeAddresses: readonly string[]): bo
 const privateIpv4Pattern = /^(10|127|192\.168|172\.(1[6-9]|2\d|3[01])|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\./;
 
 /** The problem types that the CA reports when it could not fetch the expected response to a challenge. */
-const validationTypes: readonly string[] = ["dns", "connection", "unauthorized", "incorrectResponse", "tls"];
+const validationProblemTypes: readonly string[] = ["dns", "connection", "unauthorized", "incorrectResponse", "tls"];
 
 export function isValidationProblem({ type }: Problem): boolean {
-  return validationTypes.includes(type);
+  return validationProblemTypes.includes(type);
 }
 
 /**
@@ -132,7 +132,7 @@ function guessCause(host: string, challenge: ChallengeType, { type, address = ""
       };
 }
 
-const fixesByType: ReadonlyMap<string, string> = new Map([
+const hintsByProblemType: ReadonlyMap<string, string> = new Map([
   ["caa", "allow this CA in the domain's CAA records"],
   ["rejectedIdentifier", "use another host name, or set tls to internal"],
   ["externalAccountRequired", 'run "skein ingress update" with --acme-eab-key-id and --acme-eab-secret'],
@@ -146,7 +146,7 @@ export function diagnoseProblem(host: string, { type, detail }: Problem): Diagno
     const message = `the CA's rate limit for ${host} has been reached (${detail}); Skein retries when the limit allows it`;
     return { code: "rate-limited", message };
   }
-  const fix = fixesByType.get(type);
+  const fix = hintsByProblemType.get(type);
   const cause = `the CA rejected the request for ${host} (${type}: ${detail})`;
   return { code: "other", message: fix === undefined ? cause : `${cause}: ${fix}` };
 }

@@ -6,10 +6,10 @@ import { defaultAcmeDirectory as directory, stagingAcmeDirectory } from "../../m
 import { type OrderFailure, recordOrderFailure } from "./backoff.ts";
 import { addAttempt, getIssuanceKind, getRegisteredDomain } from "./budget.ts";
 import {
-  backgroundJobsMax,
   type CertificatePlan,
   type Job,
-  jobsMax,
+  maxBackgroundJobs,
+  maxJobs,
   type PlanInput,
   planCertificates,
 } from "./plan.ts";
@@ -60,11 +60,11 @@ test("issues internal certificates while the cluster is suspended", () => {
 test("reserves job capacity for new hosts when many other hosts are failing", () => {
   const failing = createRows(40, "bad").map((row) => recordOrderFailure(row, rejection, ingress, now - hourMs));
   const { jobs } = plan(failing);
-  expect(jobs).toHaveLength(backgroundJobsMax);
+  expect(jobs).toHaveLength(maxBackgroundJobs);
   const running = new Map<string, Job>(jobs.map((job) => [job.row.id, job]));
   const fresh = createRows(40, "new");
   expect(listOrdered(plan([...failing, ...fresh], { running }))).toEqual(
-    fresh.slice(0, jobsMax - backgroundJobsMax).map(({ host }) => host),
+    fresh.slice(0, maxJobs - maxBackgroundJobs).map(({ host }) => host),
   );
 });
 

@@ -40,19 +40,19 @@ export interface CertificatePlan {
   readonly wakeAt: number;
 }
 
-export const jobsMax = 16;
+export const maxJobs = 16;
 /**
- * The maximum number of concurrent retry and maintenance jobs. It is lower than `jobsMax`, so that failing hosts cannot
+ * The maximum number of concurrent retry and maintenance jobs. It is lower than `maxJobs`, so that failing hosts cannot
  * delay certificates for new hosts.
  */
-export const backgroundJobsMax = 8;
+export const maxBackgroundJobs = 8;
 
 /** Decides which certificates to order, renew, retry and remove. */
 export function planCertificates(input: PlanInput): CertificatePlan {
   return new Planner(input).plan();
 }
 
-const suspendedDiagnosis: Diagnosis = {
+const suspensionDiagnosis: Diagnosis = {
   code: "other",
   message: 'certificate orders are suspended, because the cluster was restored from a backup: run "skein swarm resume"',
 };
@@ -62,9 +62,9 @@ class Planner {
   readonly #directory: string;
   readonly #budget: Budget;
   readonly #candidates: Job[] = [];
-  readonly #internal: RequiredCertificate[] = [];
-  readonly #saved: CertificateState[] = [];
-  readonly #removed: string[] = [];
+  readonly #internalCertificates: RequiredCertificate[] = [];
+  readonly #certificatesToSave: CertificateState[] = [];
+  readonly #idsToRemove: string[] = [];
   #wakeAt = never;
 
   constructor(input: PlanInput) {
@@ -82,25 +82,31 @@ class Planner {
       const row: CertificateState = unusedCertificates.get(certificate.id) ?? certificate;
       unusedCertificates.delete(row.id);
       if (row.issuer === "internal") this.#planInternalCertificate(row);
-      else if (!running.has(row.id)) this.#planAcme(row);
+      else if (!running.has(row.id)) this.#planAcmeCertificate(row);
     }
-    for (const row of unusedCertificates.values()) if (!running.has(row.id)) this.#planUnused(row);
+    for (const row of unusedCertificates.values()) if (!running.has(row.id)) this.#planUnusedCertificate(row);
     const jobs = this.#selectJobs();
-    return { jobs, internal: this.#internal, saved: this.#saved, removed: this.#removed, wakeAt: this.#wakeAt };
+    return {
+      jobs,
+      internal: this.#internalCertificates,
+      saved: this.#certificatesToSave,
+      removed: this.#idsToRemove,
+      wakeAt: this.#wakeAt,
+    };
   }
 
   #planInternalCertificate({ id, host, issuer, issued }: CertificateState): void {
     const { now } = this.#input;
     if (issued === undefined || issued.notBefore > now || this.#isDue(getRenewalTime(issued, undefined, now)))
-      this.#internal.push({ id, host, issuer });
+      this.#internalCertificates.push({ id, host, issuer });
   }
 
-  #planAcme(row: CertificateState): void {
+  #planAcmeCertificate(row: CertificateState): void {
     const { now, ingress, isSuspended } = this.#input;
     const issued = row.issued?.directory === this.#directory ? row.issued : undefined;
     const hasOpenOrder = row.order?.directory === this.#directory;
     if (issued === undefined || hasOpenOrder || this.#isDue(getRenewalTime(issued, row.renewal, now))) {
-      const obstacle = isSuspended ? suspendedDiagnosis : diagnoseSettings(row.host, ingress.settings);
+      const obstacle = isSuspended ? suspensionDiagnosis : diagnoseSettings(row.host, ingress.settings);
       if (obstacle !== undefined) this.#saveFailure(row, { ...obstacle, at: now, retryAt: now });
       else if (this.#isDue(getRetryTime(row, ingress, now))) this.#planOrder(row);
       else if (!isValidating(row)) this.#planRecordRemoval(row);
@@ -108,7 +114,7 @@ class Planner {
       // Discard the order and its failure, which are no longer needed. This happens, for example, if the user switched
       // back to the previous ACME directory.
       const { failure: _failure, backoff: _backoff, order: _order, ...rest } = row;
-      this.#saved.push(rest);
+      this.#certificatesToSave.push(rest);
     } else if (!isSuspended && !this.#planRecordRemoval(row)) {
       const { checkedAt = 0, checkAt = 0 } = row.renewal ?? {};
       if (isFromFuture(checkedAt, now) || this.#isDue(checkAt)) this.#candidates.push({ kind: "check-renewal", row });
@@ -134,7 +140,7 @@ class Planner {
    * long as it holds something useful: a valid certificate, attempts that count toward a rate limit, or an active
    * backoff.
    */
-  #planUnused(row: CertificateState): void {
+  #planUnusedCertificate(row: CertificateState): void {
     const { issuer, issued, attempts = [], backoff, challengeRecord } = row;
     if (challengeRecord !== undefined) {
       this.#planRecordRemoval(row);
@@ -142,7 +148,7 @@ class Planner {
     }
     const backoffEnd = backoff === undefined ? 0 : backoff.retryAt + hourMs;
     const keepUntil = Math.max(issued?.notAfter ?? 0, backoffEnd, ...attempts.map(({ at }) => at + historyMs));
-    if (issuer === "internal" || this.#isDue(keepUntil)) this.#removed.push(row.id);
+    if (issuer === "internal" || this.#isDue(keepUntil)) this.#idsToRemove.push(row.id);
   }
 
   #planRecordRemoval(row: CertificateState): boolean {
@@ -156,14 +162,14 @@ class Planner {
   #saveFailure(row: CertificateState, failure: CertificateFailure): void {
     const getRetryTime = ({ at, retryAt }: CertificateFailure): number => (retryAt === at ? 0 : retryAt);
     const isStored = row.failure?.message === failure.message && getRetryTime(row.failure) === getRetryTime(failure);
-    if (!isStored) this.#saved.push({ ...row, failure });
+    if (!isStored) this.#certificatesToSave.push({ ...row, failure });
   }
 
   /** Selects the jobs to start now. Jobs beyond the concurrency limits are reconsidered when a running job finishes. */
   #selectJobs(): readonly Job[] {
     const running = [...this.#input.running.values()];
-    let freeJobSlots = jobsMax - running.length;
-    let freeBackgroundSlots = backgroundJobsMax - running.filter(isBackground).length;
+    let freeJobSlots = maxJobs - running.length;
+    let freeBackgroundSlots = maxBackgroundJobs - running.filter(isBackground).length;
     const jobs: Job[] = [];
     const byPriority = (left: Job, right: Job): number =>
       Number(isBackground(left)) - Number(isBackground(right)) ||

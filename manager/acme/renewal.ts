@@ -7,7 +7,7 @@ export interface RenewalInfo {
   readonly retryAfterMs: number | undefined;
 }
 
-const defaultCheckMs = 6 * hourMs;
+const defaultCheckIntervalMs = 6 * hourMs;
 
 /**
  * Returns the renewal time. If the CA suggested a renewal window, this is the time chosen within that window. Otherwise
@@ -32,7 +32,7 @@ export function updateSchedule(
   info: RenewalInfo | undefined,
   { now, fraction }: { readonly now: number; readonly fraction: number },
 ): RenewalSchedule {
-  const delayMs = Math.min(Math.max(info?.retryAfterMs ?? defaultCheckMs, minuteMs), dayMs);
+  const delayMs = Math.min(Math.max(info?.retryAfterMs ?? defaultCheckIntervalMs, minuteMs), dayMs);
   const schedule = { ...before, checkedAt: now, checkAt: now + delayMs };
   if (info === undefined || (info.start === before?.window?.start && info.end === before.window.end)) return schedule;
   const { start, end } = info;

@@ -43,7 +43,7 @@ import { alertRoutes } from "./routes/skein/alert.ts";
 import { auditRoutes } from "./routes/skein/audit.ts";
 import { clusterVolumeRoutes } from "./routes/skein/cluster-volume.ts";
 import { explainRoutes } from "./routes/skein/explain.ts";
-import { httpRouteRoutes } from "./routes/skein/http-route.ts";
+import { httpRoutingRoutes } from "./routes/skein/http-route.ts";
 import { ingressRoutes } from "./routes/skein/ingress.ts";
 import { joinTokenRoutes } from "./routes/skein/join-token.ts";
 import { liveRoutes } from "./routes/skein/live.ts";
@@ -194,7 +194,7 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...alertRoutes(),
     ...joinTokenRoutes(),
     ...ingressRoutes(),
-    ...httpRouteRoutes(),
+    ...httpRoutingRoutes(),
   ];
 }
 
@@ -212,13 +212,13 @@ async function runClusterRoute(
     for (;;) {
       const response = await tryClusterRoute({ node, route, call: matchedCall, within });
       if (response !== undefined) return response;
-      await wait(retryMs, within);
+      await wait(retryDelayMs, within);
     }
   });
 }
 
 /** The delay before retrying a call after the leader was lost. */
-const retryMs = 50;
+const retryDelayMs = 50;
 
 interface ClusterRequest {
   readonly node: NodeBackend;
@@ -227,7 +227,7 @@ interface ClusterRequest {
   readonly within: AbortSignal;
 }
 
-type Follower = ClusterAccess & { readonly kind: "follower" };
+type FollowerAccess = ClusterAccess & { readonly kind: "follower" };
 
 /**
  * Makes one attempt to serve a cluster route. Returns undefined if the leader changed and the call can be retried
@@ -264,13 +264,17 @@ async function ignoreErrors<Result>(
 }
 
 /** Serves a read from this follower's state. Returns undefined if only the leader can serve it. */
-async function readOnFollower(access: Follower, { read }: ClusterRoute, call: Call): Promise<ApiResponse | undefined> {
+async function readOnFollower(
+  access: FollowerAccess,
+  { read }: ClusterRoute,
+  call: Call,
+): Promise<ApiResponse | undefined> {
   if (read === undefined) return undefined;
   const rows = await access.rows(call.signal);
   return rows && (await ignoreErrors(["NO_LEADER"], () => read(rows, call)));
 }
 
-function forwardToLeader(access: Follower, call: Call): Promise<ApiResponse> {
+function forwardToLeader(access: FollowerAccess, call: Call): Promise<ApiResponse> {
   return access.forward(encodeForwardedCall(call), call.signal);
 }
 

@@ -3,9 +3,9 @@ import { asId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { Node, Role } from "../../model/node/node.ts";
 import { getOrganizationalUnit, parseIdentity } from "./identity.ts";
-import { decideIssue, type IssueRequest, requireNotRemoved } from "./issue.ts";
+import { decideIssuance, type IssueRequest, requireNotRemoved } from "./issue.ts";
 import { createJoinToken, deriveJoinToken, parseJoinToken } from "./join-token.ts";
-import { dayMs, getNodeValidity, getRenewalTime, renewalRetryMs } from "./renewal.ts";
+import { dayMs, getNodeValidity, getRenewalRetryDelayMs, getRenewalTime } from "./renewal.ts";
 
 const now = 1_800_000_000_000;
 const tokens = {
@@ -17,7 +17,7 @@ const removed = [{ id: asId<"node">("gone"), until: now + dayMs }];
 const cluster = { joinTokens: tokens, removedNodes: removed } as unknown as Cluster;
 const row = (id: string, requested: Role): Node => ({ id, spec: { Role: requested } }) as unknown as Node;
 const caller = (id: string, role: Role) => ({ nodeId: asId<"node">(id), role, clusterId: asId<"cluster">("c") });
-const request = (part: Partial<IssueRequest>) => decideIssue({ cluster, now, token: "", ...part });
+const request = (part: Partial<IssueRequest>) => decideIssuance({ cluster, now, token: "", ...part });
 
 describe("certificate issuance", () => {
   test("assigns a joining node the role of its join token", () => {
@@ -89,7 +89,7 @@ describe("certificate renewal", () => {
   });
 
   test("increases the renewal retry delay from five seconds up to one hour", () => {
-    expect([0, 1, 2, 20].map(renewalRetryMs)).toEqual([5_000, 10_000, 20_000, 3_600_000]);
+    expect([0, 1, 2, 20].map(getRenewalRetryDelayMs)).toEqual([5_000, 10_000, 20_000, 3_600_000]);
   });
 
   test("uses the cluster's certificate expiry setting", () => {

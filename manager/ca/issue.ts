@@ -27,7 +27,7 @@ export type IssueDecision =
  * Decides whether a caller gets a certificate, and for which role. Uses only the token and the caller's certificate.
  * Throws SkeinError if the request is denied.
  */
-export function decideIssue({ cluster, token, caller, node, now }: IssueRequest): IssueDecision {
+export function decideIssuance({ cluster, token, caller, node, now }: IssueRequest): IssueDecision {
   const derivedToken = token === "" ? undefined : findDerivedToken(token, cluster, now);
   if (derivedToken !== undefined) return { kind: "join", role: derivedToken.role, labels: derivedToken.labels };
   if (token !== "") return { kind: "join", role: getTokenRole(token, cluster.joinTokens) };

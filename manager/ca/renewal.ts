@@ -23,7 +23,7 @@ export function getRenewalTime({ notBefore, notAfter }: Validity, fraction: numb
 }
 
 /** Returns the backoff delay after a failed renewal. `failures` is 0 after the first failure. */
-export function renewalRetryMs(failures: number): number {
+export function getRenewalRetryDelayMs(failures: number): number {
   return backoffDelay({ first: firstRetryDelayMs, max: maxRetryDelayMs }, failures);
 }
 

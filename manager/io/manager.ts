@@ -19,7 +19,7 @@ import { FollowerReads } from "./forwarding/follower-reads.ts";
 import { leaderTimeoutMs, RequestForwarder } from "./forwarding/request-forwarder.ts";
 import { StatusChanges } from "./forwarding/status-changes.ts";
 import { Leader } from "./leader/leader.ts";
-import { describeFullManagers, lacksQuorumForSpace } from "./membership/full-disks.ts";
+import { describeFullManagers, isQuorumBlockedByFullDisks } from "./membership/full-disks.ts";
 import { QuorumAlertFile } from "./monitoring/quorum-alert-file.ts";
 import { QuorumAlerts } from "./monitoring/quorum-alerts.ts";
 import { buildRaftOptions } from "./raft-options.ts";
@@ -92,8 +92,8 @@ export class Manager {
    * nothing is known about the time before startup.
    */
   #leaderlessSince: number | undefined = Number.NEGATIVE_INFINITY;
-  readonly #reads: FollowerReads;
-  readonly #stopped = new AbortController();
+  readonly #followerReads: FollowerReads;
+  readonly #stopController = new AbortController();
   readonly #statusChanges = new StatusChanges();
   readonly #forwarder: RequestForwarder;
   readonly #startedAt: number;
@@ -163,16 +163,16 @@ export class Manager {
       raftId: options.raftId,
       trust: options.trust,
       statusChanges: this.#statusChanges,
-      stopped: this.#stopped.signal,
+      stopped: this.#stopController.signal,
       isLeader: () => this.isLeader,
       handleLocally: (request, signal) => options.handle(request, signal),
-      noLeaderError: (signal) => this.#noLeaderError(signal),
+      noLeaderError: (signal) => this.#createNoLeaderError(signal),
     });
-    this.#reads = new FollowerReads({
+    this.#followerReads = new FollowerReads({
       raft: parts.raft,
       view: () => this.store.state,
       requestReadIndex: () => this.#forwarder.requestReadIndex(),
-      stopped: this.#stopped.signal,
+      stopped: this.#stopController.signal,
     });
     this.quorumAlerts = new QuorumAlerts({
       view: () => this.store.state,
@@ -244,7 +244,11 @@ export class Manager {
   async access(signal: AbortSignal): Promise<ClusterAccess> {
     const first = await this.#confirmLeadership(signal);
     if (first !== undefined) return { kind: "leader", manager: first };
-    const timeout = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(this.#remainingTimeoutMs())]);
+    const timeout = AbortSignal.any([
+      signal,
+      this.#stopController.signal,
+      AbortSignal.timeout(this.#getRemainingTimeoutMs()),
+    ]);
     for (;;) {
       // A manager that started with a full disk may have no state, but can still forward requests.
       if (
@@ -254,10 +258,10 @@ export class Manager {
         return {
           kind: "follower",
           forward: (request, until) => this.#forwarder.forward(request, until),
-          rows: async (until) => (this.isDiskFull ? undefined : await this.#reads.rows(until)),
+          rows: async (until) => (this.isDiskFull ? undefined : await this.#followerReads.rows(until)),
         };
       }
-      if (timeout.aborted || lacksQuorumForSpace(this.raft.status())) throw this.#noLeaderError(signal);
+      if (timeout.aborted || isQuorumBlockedByFullDisks(this.raft.status())) throw this.#createNoLeaderError(signal);
       await this.#statusChanges.next(timeout);
       const leader = await this.#confirmLeadership(timeout);
       if (leader !== undefined) return { kind: "leader", manager: leader };
@@ -344,7 +348,7 @@ export class Manager {
   }
 
   async stop(): Promise<void> {
-    this.#stopped.abort(new SkeinError("MANAGER_STARTING", {}));
+    this.#stopController.abort(new SkeinError("MANAGER_STARTING", {}));
     this.#stopLeading(undefined);
     await this.raft.stop();
     this.store.close();
@@ -356,12 +360,12 @@ export class Manager {
     this.raft.on("status", (status) => this.#onRaftStatus(status));
     this.raft.on("removed", () => this.#options.onRemoved());
     this.#onRaftStatus(this.raft.status());
-    this.quorumAlerts.run(this.#stopped.signal).catch(this.#options.onFatal);
+    this.quorumAlerts.run(this.#stopController.signal).catch(this.#options.onFatal);
   }
 
   /** Starts or stops the leader's components to match the Raft status. */
   #onRaftStatus(status: RaftStatus): void {
-    if (this.#stopped.signal.aborted) return;
+    if (this.#stopController.signal.aborted) return;
     const now = this.#options.clock.monotonic();
     const leaderlessMs = this.#leaderlessSince === undefined ? 0 : now - this.#leaderlessSince;
     this.#leaderlessSince = status.leaderId === 0 ? (this.#leaderlessSince ?? now) : undefined;
@@ -410,7 +414,7 @@ export class Manager {
   async #confirmLeadership(signal: AbortSignal): Promise<Leader | undefined> {
     const leader = this.#leader;
     // A new leader can serve reads only after it has committed an entry, and that commit needs disk space.
-    if (leader?.loop.isCaughtUp === false && lacksQuorumForSpace(this.raft.status())) return undefined;
+    if (leader?.loop.isCaughtUp === false && isQuorumBlockedByFullDisks(this.raft.status())) return undefined;
     if (leader === undefined || (await this.#readIndex({ signal })) === undefined) return undefined;
     return leader === this.#leader && this.store.state.cluster() !== undefined ? leader : undefined;
   }
@@ -425,13 +429,13 @@ export class Manager {
     }
   }
 
-  #remainingTimeoutMs(): number {
+  #getRemainingTimeoutMs(): number {
     const since = Math.max(this.#leaderlessSince ?? Number.POSITIVE_INFINITY, this.#startedAt);
     const now = this.#options.clock.monotonic();
     return Math.max(minLeaderTimeoutMs, Math.floor(leaderTimeoutMs - Math.max(0, now - since)));
   }
 
-  #noLeaderError(signal: AbortSignal): unknown {
+  #createNoLeaderError(signal: AbortSignal): unknown {
     if (signal.aborted) return signal.reason;
     const { fullDisks } = this;
     if (fullDisks !== undefined) {

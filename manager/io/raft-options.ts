@@ -33,7 +33,7 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
       const raft = store.state.cluster()?.spec.Raft;
       return (
         raft && {
-          snapshotEntries: getSnapshotEntries(raft.SnapshotInterval, store.snapshotBytes),
+          snapshotEntries: getEntriesPerSnapshot(raft.SnapshotInterval, store.snapshotBytes),
           keepEntries: raft.LogEntriesForSlowFollowers,
           keepSnapshots: raft.KeepOldSnapshots,
         }
@@ -52,15 +52,15 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
 }
 
 /** The default snapshot interval applies while the cluster state is no larger than this size. */
-const smallStateBytes = 16 * 1024 * 1024;
+const baselineSnapshotBytes = 16 * 1024 * 1024;
 
 /**
  * Returns the number of entries between snapshots. The default interval grows with the size of the cluster state, so
  * that the snapshot cost per change stays constant. A user-defined interval is used unchanged.
  */
-export function getSnapshotEntries(interval: number, snapshotBytes: number): number {
+export function getEntriesPerSnapshot(interval: number, snapshotBytes: number): number {
   if (interval !== defaultSwarmSpec.Raft.SnapshotInterval) return interval;
-  return Math.ceil(interval * Math.max(1, snapshotBytes / smallStateBytes));
+  return Math.ceil(interval * Math.max(1, snapshotBytes / baselineSnapshotBytes));
 }
 
 /**

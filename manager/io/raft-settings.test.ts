@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { getSnapshotEntries } from "./raft-options.ts";
+import { getEntriesPerSnapshot } from "./raft-options.ts";
 import { startManager } from "./test/single-manager.ts";
 
 test("takes snapshots at the interval in the current swarm spec", async () => {
@@ -25,7 +25,7 @@ test("takes snapshots at the interval in the current swarm spec", async () => {
 
 test("increases the default snapshot interval when the state exceeds 16 MiB", () => {
   const mebibyte = 1024 * 1024;
-  expect(getSnapshotEntries(10_000, 15 * mebibyte)).toBe(10_000);
-  expect(getSnapshotEntries(10_000, 160 * mebibyte)).toBe(100_000);
-  expect(getSnapshotEntries(500, 160 * mebibyte)).toBe(500);
+  expect(getEntriesPerSnapshot(10_000, 15 * mebibyte)).toBe(10_000);
+  expect(getEntriesPerSnapshot(10_000, 160 * mebibyte)).toBe(100_000);
+  expect(getEntriesPerSnapshot(500, 160 * mebibyte)).toBe(500);
 });

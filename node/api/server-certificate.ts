@@ -7,7 +7,7 @@ import type { NodeBackend } from "../../manager/api/backend.ts";
 import type { ServerCertificate } from "../../manager/api/http/tls-server.ts";
 import { getApiChain } from "../../manager/ca/api-chain.ts";
 import type { ServerNames, SignedServerCertificate } from "../../manager/ca/io/server-certificate.ts";
-import { getRootValidity, renewalRetryMs } from "../../manager/ca/renewal.ts";
+import { getRenewalRetryDelayMs, getRootValidity } from "../../manager/ca/renewal.ts";
 import { splitNames, unavailableReasons } from "../../manager/io/rpc/api-relay.ts";
 import type { Credentials } from "../../manager/io/rpc/trust.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
@@ -173,7 +173,7 @@ export class ApiCertificate {
     } catch (error) {
       if (previous === undefined) throw error;
       const { failures } = this.#retry;
-      this.#retry = { failures: failures + 1, at: clock.monotonic() + renewalRetryMs(failures) };
+      this.#retry = { failures: failures + 1, at: clock.monotonic() + getRenewalRetryDelayMs(failures) };
       log.warn("failed to renew the API certificate; keeping the current certificate", {
         error: getErrorMessage(error),
       });

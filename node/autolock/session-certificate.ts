@@ -5,7 +5,7 @@ import { abortable } from "../../base/io/abortable.ts";
 import { getApiChain } from "../../manager/ca/api-chain.ts";
 import { generateKey } from "../../manager/ca/io/key.ts";
 import { getValidity } from "../../manager/ca/io/validity.ts";
-import { getNodeValidity, getRenewalTime, renewalRetryMs } from "../../manager/ca/renewal.ts";
+import { getNodeValidity, getRenewalRetryDelayMs, getRenewalTime } from "../../manager/ca/renewal.ts";
 import { Notifier } from "../../manager/io/leader/notifier.ts";
 import type { Credentials } from "../../manager/io/rpc/trust.ts";
 import type { Store } from "../../manager/io/store.ts";
@@ -54,7 +54,7 @@ export async function maintainSessionCertificate(
       // certificate needs a long remaining lifetime.
       lastIssuance = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
     }
-    return Math.max(lastIssuance.renewAt - clock.now(), renewalRetryMs(0));
+    return Math.max(lastIssuance.renewAt - clock.now(), getRenewalRetryDelayMs(0));
   };
   while (!signal.aborted) {
     let delayMs: number;
@@ -66,7 +66,7 @@ export async function maintainSessionCertificate(
       log.warn("failed to issue the session certificate that this manager uses while locked", {
         error: getErrorMessage(error),
       });
-      delayMs = renewalRetryMs(failures);
+      delayMs = getRenewalRetryDelayMs(failures);
       failures += 1;
     }
     await changes.wait(delayMs, signal);

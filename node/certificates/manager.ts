@@ -2,7 +2,7 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { getValidity, hasSameKey } from "../../manager/ca/io/validity.ts";
-import { renewalRetryMs, type Validity } from "../../manager/ca/renewal.ts";
+import { getRenewalRetryDelayMs, type Validity } from "../../manager/ca/renewal.ts";
 import { Trust } from "../../manager/io/rpc/trust.ts";
 import type { Store } from "../../manager/io/store.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
@@ -143,7 +143,7 @@ export class CertificateManager {
       } catch (error) {
         signal.throwIfAborted();
         log.warn("failed to replace the certificate; retrying", { error: getErrorMessage(error) });
-        await wait(renewalRetryMs(failures), signal);
+        await wait(getRenewalRetryDelayMs(failures), signal);
       }
     }
   }

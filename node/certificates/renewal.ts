@@ -2,7 +2,7 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { getValidity } from "../../manager/ca/io/validity.ts";
-import { getRenewalTime, renewalRetryMs } from "../../manager/ca/renewal.ts";
+import { getRenewalRetryDelayMs, getRenewalTime } from "../../manager/ca/renewal.ts";
 import type { TrustItem } from "../../model/task/assignment.ts";
 import type { Logger } from "../log.ts";
 import type { Identity } from "../state/identity.ts";
@@ -109,7 +109,7 @@ export class RenewalScheduler {
           ...(clockSkew && { clocks: clockSkew }),
         });
         await this.#sleepFor(
-          Math.min(renewalRetryMs(failures - 1), lacksValidCertificate ? maxRetryWithoutCertificateMs : hourMs),
+          Math.min(getRenewalRetryDelayMs(failures - 1), lacksValidCertificate ? maxRetryWithoutCertificateMs : hourMs),
         );
       }
     }

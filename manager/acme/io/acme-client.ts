@@ -50,10 +50,10 @@ interface Account {
   readonly ordersUrl: string;
 }
 
-const nonceAttemptsMax = 20;
-const noncesMax = 32;
-const orderPagesMax = 20;
-const searchedOrdersMax = 50;
+const maxNonceAttempts = 20;
+const maxNonces = 32;
+const maxOrderPages = 20;
+const maxSearchedOrders = 50;
 
 /**
  * An ACME client (RFC 8555 and RFC 9773). Each method performs one protocol step, so that the caller can store its
@@ -95,9 +95,9 @@ export class AcmeClient {
       // Retry without the `replaces` field, which may have caused the error. The CA can reject that field if it has no
       // record of the old certificate. It can also reject the field if an earlier order, which Skein never stored, has
       // already replaced the certificate.
-      const mayBeCausedByReplaces =
+      const mayBeReplacesFieldError =
         error instanceof AcmeError && error.status < 500 && error.problem.type !== "rateLimited";
-      if (isReplacing && mayBeCausedByReplaces) return await this.createOrder(host, undefined);
+      if (isReplacing && mayBeReplacesFieldError) return await this.createOrder(host, undefined);
       throw error;
     }
   }
@@ -110,12 +110,12 @@ export class AcmeClient {
     const urls: string[] = [];
     let page = (await this.register()).ordersUrl;
     try {
-      for (let count = 0; page !== "" && count < orderPagesMax; count += 1) {
+      for (let count = 0; page !== "" && count < maxOrderPages; count += 1) {
         const response = await this.#post(page, undefined);
         urls.push(...asList(parseObject(response)["orders"]).map(asString));
         page = /<([^>]+)>\s*;\s*rel="?next/.exec(String(response.headers["link"]))?.[1] ?? "";
       }
-      for (const url of urls.slice(-searchedOrdersMax).reverse()) {
+      for (const url of urls.slice(-maxSearchedOrders).reverse()) {
         const order = await this.getOrder(url);
         if (order.hosts.join() === host && ["pending", "ready"].includes(order.status)) return order;
       }
@@ -180,41 +180,43 @@ export class AcmeClient {
     const contact = email === undefined ? [] : [`mailto:${email}`];
     // Look up the existing account before creating one, because many CAs accept an external account binding key only
     // once.
-    const response = await this.#postAs({ jwk }, url, { onlyReturnExisting: true }).catch((error: unknown) => {
-      if (!hasType(error, "accountDoesNotExist")) throw error;
-      const externalAccount = getExternalAccount();
-      const externalAccountBinding =
-        externalAccount && signWithHmac(externalAccount.hmacKey, { kid: externalAccount.keyId, url }, jwk);
-      return this.#postAs({ jwk }, url, { termsOfServiceAgreed: true, contact, externalAccountBinding });
-    });
+    const response = await this.#postWithIdentity({ jwk }, url, { onlyReturnExisting: true }).catch(
+      (error: unknown) => {
+        if (!hasProblemType(error, "accountDoesNotExist")) throw error;
+        const externalAccount = getExternalAccount();
+        const externalAccountBinding =
+          externalAccount && signWithHmac(externalAccount.hmacKey, { kid: externalAccount.keyId, url }, jwk);
+        return this.#postWithIdentity({ jwk }, url, { termsOfServiceAgreed: true, contact, externalAccountBinding });
+      },
+    );
     const [kid, account] = [requireLocation(response), parseObject(response)];
     if (response.status !== 201 && asList(account["contact"]).join() !== contact.join())
-      await this.#postAs({ kid }, kid, { contact });
+      await this.#postWithIdentity({ kid }, kid, { contact });
     return { url: kid, ordersUrl: asString(account["orders"]) };
   }
 
   async #post(url: string, payload: object | undefined): Promise<HttpResponse> {
     const { url: kid } = await this.register();
     try {
-      return await this.#postAs({ kid }, url, payload);
+      return await this.#postWithIdentity({ kid }, url, payload);
     } catch (error) {
       // The CA has lost the account or changed its URLs. Clear the cache, so that the next request fetches the
       // directory and the account again.
-      if (hasType(error, "accountDoesNotExist") || (error instanceof AcmeError && error.status === 404))
+      if (hasProblemType(error, "accountDoesNotExist") || (error instanceof AcmeError && error.status === 404))
         [this.#account, this.#directory] = [undefined, undefined];
       throw error;
     }
   }
 
-  async #postAs(identity: object, url: string, payload: object | undefined): Promise<HttpResponse> {
+  async #postWithIdentity(identity: object, url: string, payload: object | undefined): Promise<HttpResponse> {
     let nonce = this.#nonces.pop();
     for (let attempt = 1; ; attempt += 1) {
       nonce ??= await this.#fetchNonce();
       const jws = signWithKey(this.#options.key, { ...identity, nonce, url }, payload);
       const response = await this.#send("POST", url, JSON.stringify(jws));
       nonce = getNonce(response);
-      if (parseProblem(parseObject(response))?.type === "badNonce" && attempt < nonceAttemptsMax) continue;
-      if (nonce !== undefined && this.#nonces.push(nonce) > noncesMax) this.#nonces.shift();
+      if (parseProblem(parseObject(response))?.type === "badNonce" && attempt < maxNonceAttempts) continue;
+      if (nonce !== undefined && this.#nonces.push(nonce) > maxNonces) this.#nonces.shift();
       return this.#requireSuccess(response);
     }
   }
@@ -251,7 +253,7 @@ export class AcmeClient {
   }
 }
 
-function hasType(error: unknown, type: string): boolean {
+function hasProblemType(error: unknown, type: string): boolean {
   return error instanceof AcmeError && error.problem.type === type;
 }
 

@@ -22,14 +22,14 @@ import { checkRenewal } from "./renewal-job.ts";
  * The maximum sleep time. Timers use the monotonic clock, so the loop does not notice a jump of the wall clock until it
  * wakes up.
  */
-const sleepMsMax = minuteMs;
+const maxSleepMs = minuteMs;
 /** The delay after a failed commit, for example while the disk is full. */
 const commitRetryMs = 5_000;
 /**
  * The maximum number of certificates per commit. This limit keeps the Raft entry small, and keeps key generation from
  * blocking the leader for long.
  */
-const batchMax = 25;
+const maxBatchSize = 25;
 
 /**
  * Executes the certificate plan on the leader. All progress is stored in the cluster state, so a new leader can
@@ -38,9 +38,9 @@ const batchMax = 25;
 export class CertificateLoop {
   readonly #port: CertificatePort & { readonly tuning: AcmeTuning };
   readonly #proxies: ProxyReadiness;
-  readonly #pass = new CoalescedJob(() => this.#runPass());
+  readonly #reconcileJob = new CoalescedJob(() => this.#reconcile());
   readonly #runningJobs = new Map<string, Job>();
-  readonly #jobs = new Set<Promise<void>>();
+  readonly #jobPromises = new Set<Promise<void>>();
   #client: { readonly settings: string; readonly client: AcmeClient } | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -52,19 +52,19 @@ export class CertificateLoop {
 
   /** Recomputes the plan. Call this when the cluster state has changed. */
   wake(): void {
-    void this.#pass.request();
+    void this.#reconcileJob.request();
   }
 
   /** Recomputes the plan, and resolves when no work remains until the next timer fires. */
   async settle(): Promise<void> {
     this.wake();
     do {
-      await Promise.all(this.#jobs);
-      await this.#pass.idle();
-    } while (this.#jobs.size > 0);
+      await Promise.all(this.#jobPromises);
+      await this.#reconcileJob.idle();
+    } while (this.#jobPromises.size > 0);
   }
 
-  async #runPass(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const { clock, log, signal } = this.#port;
     let wakeAt = never;
     try {
@@ -79,7 +79,7 @@ export class CertificateLoop {
     }
     clearTimeout(this.#timer);
     if (wakeAt !== never && !signal.aborted)
-      this.#timer = setTimeout(() => this.wake(), Math.min(Math.max(wakeAt - clock.now(), 1), sleepMsMax));
+      this.#timer = setTimeout(() => this.wake(), Math.min(Math.max(wakeAt - clock.now(), 1), maxSleepMs));
   }
 
   #plan(): CertificatePlan {
@@ -109,12 +109,18 @@ export class CertificateLoop {
     }
     for (const job of jobs) this.#start(job, assertPresent(ingress, "the ingress row"));
     if (internal.length + saved.length + removed.length === 0) return false;
-    const rows = [...this.#issueInternal(internal.slice(0, batchMax), ingress), ...saved.slice(0, batchMax)];
-    await submit({ kind: "saveCertificates", saved: rows, removed: removed.slice(0, 10 * batchMax) }, signal);
+    const rows = [
+      ...this.#issueInternalCertificates(internal.slice(0, maxBatchSize), ingress),
+      ...saved.slice(0, maxBatchSize),
+    ];
+    await submit({ kind: "saveCertificates", saved: rows, removed: removed.slice(0, 10 * maxBatchSize) }, signal);
     return true;
   }
 
-  #issueInternal(required: readonly RequiredCertificate[], ingress: Ingress | undefined): readonly CertificateState[] {
+  #issueInternalCertificates(
+    required: readonly RequiredCertificate[],
+    ingress: Ingress | undefined,
+  ): readonly CertificateState[] {
     if (required.length === 0) return [];
     const { clock, random } = this.#port;
     const issuer = new Issuer(assertPresent(ingress?.internalCa, "the internal CA"));
@@ -133,10 +139,10 @@ export class CertificateLoop {
       })
       .then(() => {
         this.#runningJobs.delete(id);
-        this.#jobs.delete(completion);
+        this.#jobPromises.delete(completion);
         this.wake();
       });
-    this.#jobs.add(completion);
+    this.#jobPromises.add(completion);
   }
 
   #createContext(ingress: Ingress): JobContext {

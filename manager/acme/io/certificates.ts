@@ -10,8 +10,8 @@ import { getExtension } from "../../ca/io/x509.ts";
 import { dayMs, hourMs } from "../state.ts";
 import { getThumbprint } from "./jws.ts";
 
-const internalLifetimeMs = 90 * dayMs;
-const chainLengthMax = 32 * 1024;
+const internalCertificateLifetimeMs = 90 * dayMs;
+const maxChainLength = 32 * 1024;
 
 export function createAcmeAccount(): AcmeAccount {
   const key = generateKey();
@@ -26,21 +26,21 @@ export function createInternalCa(now: number, random: Random): Root {
 export function issueInternal(issuer: Issuer, host: string, now: number, random: Random): IssuedCertificate {
   const key = generateKey();
   // Backdate the certificate, so that clients whose clock is behind accept it.
-  const validity = { notBefore: now - hourMs, notAfter: now + internalLifetimeMs };
+  const validity = { notBefore: now - hourMs, notAfter: now + internalCertificateLifetimeMs };
   const subject = { names: [host], addresses: [], publicKey: getPublicKey(key), validity };
   const chain = issuer.signServer(subject, random, "Skein Ingress");
   return { chain, key, ...getValidity(chain) };
 }
 
 /** Parses the CA's response. Returns undefined unless it is a certificate chain for this host and key. */
-export function parseIssued(response: string, host: string, key: string): IssuedCertificate | undefined {
+export function parseIssuedCertificate(response: string, host: string, key: string): IssuedCertificate | undefined {
   const blocks = response.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   try {
     const certificates = blocks.map((block) => new X509Certificate(block));
     const [leaf] = certificates;
     const chain = certificates.map(String).join("");
     const hasHost = leaf?.subjectAltName?.split(", ").includes(`DNS:${host}`) === true;
-    const isUsable = hasHost && leaf.checkPrivateKey(createPrivateKey(key)) && chain.length <= chainLengthMax;
+    const isUsable = hasHost && leaf.checkPrivateKey(createPrivateKey(key)) && chain.length <= maxChainLength;
     return isUsable ? { chain, key, ...getValidity(chain) } : undefined;
   } catch {
     return undefined;

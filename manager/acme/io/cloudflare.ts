@@ -3,7 +3,7 @@ import { listZoneCandidates } from "../state.ts";
 import { type DnsProvider, recordTtlSeconds, type TxtRecord } from "./dns-provider.ts";
 import { asList, asObject, asString, type JsonObject, parseObject, sanitize, send } from "./http.ts";
 
-const permissions = "the API token needs the permissions Zone:Read and DNS:Edit for the zone";
+const permissionsHint = "the API token needs the permissions Zone:Read and DNS:Edit for the zone";
 
 export class CloudflareProvider implements DnsProvider {
   readonly #apiUrl: string;
@@ -34,7 +34,7 @@ export class CloudflareProvider implements DnsProvider {
       const [zone] = await this.#call("GET", `/zones?name=${candidate}`, signal);
       if (zone !== undefined) return `/zones/${getId(zone)}/dns_records`;
     }
-    throw new Error(`Cloudflare has no zone for ${name}: ${permissions}`);
+    throw new Error(`Cloudflare has no zone for ${name}: ${permissionsHint}`);
   }
 
   async #findRecordIds(path: string, { name, value }: TxtRecord, signal: AbortSignal): Promise<readonly string[]> {
@@ -51,7 +51,7 @@ export class CloudflareProvider implements DnsProvider {
     if (success === true) return asList(result).map(asObject);
     const messages = asList(errors).map((error) => asString(asObject(error)["message"]));
     const detail = sanitize(messages.join("; ").replaceAll(this.#token, "***"));
-    const fix = [400, 401, 403].includes(response.status) ? `: ${permissions}` : "";
+    const fix = [400, 401, 403].includes(response.status) ? `: ${permissionsHint}` : "";
     throw new Error(`Cloudflare returned HTTP status ${response.status} (${detail})${fix}`);
   }
 }

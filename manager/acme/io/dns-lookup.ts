@@ -22,7 +22,10 @@ function createResolverFor(server: ServerAddress | undefined): Resolver {
 /** Returns the host's IPv4 and IPv6 addresses. Throws if the resolver fails. */
 export async function resolveAddresses(resolver: Resolver, host: string): Promise<readonly string[]> {
   return (
-    await Promise.all([resolver.resolve4(host).catch(emptyIfAbsent), resolver.resolve6(host).catch(emptyIfAbsent)])
+    await Promise.all([
+      resolver.resolve4(host).catch(ignoreMissingRecord),
+      resolver.resolve6(host).catch(ignoreMissingRecord),
+    ])
   ).flat();
 }
 
@@ -36,7 +39,7 @@ export async function findAuthoritativeServers(
   port = 53,
 ): Promise<readonly Resolver[]> {
   for (const zone of listZoneCandidates(name).slice(1)) {
-    const servers = await resolver.resolveNs(zone).catch(emptyIfAbsent);
+    const servers = await resolver.resolveNs(zone).catch(ignoreMissingRecord);
     const addresses = await Promise.all(servers.map((server) => resolveAddresses(resolver, server)));
     if (servers.length > 0)
       return addresses.flatMap(([host]) => (host === undefined ? [] : [createResolverFor({ host, port })]));
@@ -50,7 +53,7 @@ export async function isPublished(servers: readonly Resolver[], { name, value }:
   return servers.length > 0 && responses.every((records) => records.some((parts) => parts.join("") === value));
 }
 
-function emptyIfAbsent(error: NodeJS.ErrnoException): readonly string[] {
+function ignoreMissingRecord(error: NodeJS.ErrnoException): readonly string[] {
   if (error.code === "ENOTFOUND" || error.code === "ENODATA") return [];
   throw error;
 }

@@ -97,10 +97,10 @@ export function withLengthPrefix(data: Buffer): Buffer {
   return Buffer.concat([uint16(data.length), data]);
 }
 
-function computeMac(key: TsigKey, covered: readonly Buffer[], timers: Buffer, errorFields: Buffer): Buffer {
+function computeMac(key: TsigKey, signedParts: readonly Buffer[], timers: Buffer, errorFields: Buffer): Buffer {
   const variables = [encodeName(key.name), uint16(classes.any, 0, 0), encodeName(key.algorithm), timers, errorFields];
   return createHmac(key.algorithm.replace("hmac-", ""), key.secret)
-    .update(Buffer.concat([...covered, ...variables]))
+    .update(Buffer.concat([...signedParts, ...variables]))
     .digest();
 }
 

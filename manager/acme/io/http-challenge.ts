@@ -5,7 +5,7 @@ import { createResolver, resolveAddresses } from "./dns-lookup.ts";
 import { probeAddress } from "./http-probe.ts";
 import { type JobContext, OrderFailureError } from "./job-context.ts";
 
-const probedAddressesMax = 32;
+const maxProbedAddresses = 32;
 
 /**
  * Waits until the proxies are ready, and then fetches a test token through the host's public DNS name, in the same way
@@ -32,7 +32,7 @@ export async function checkHttpChallenge(context: JobContext, host: string): Pro
     token: Buffer.from(random.bytes(16)).toString("base64url"),
     thumbprint,
   };
-  const probedAddresses = addresses.toSorted().slice(0, probedAddressesMax);
+  const probedAddresses = addresses.toSorted().slice(0, maxProbedAddresses);
   const probes = await Promise.all(probedAddresses.map((address) => probeAddress(address, request, signal)));
   const nodeAddresses = listIngressNodes(view()).flatMap(({ dataPathAddress, status }) => [
     dataPathAddress,

@@ -10,7 +10,7 @@ export interface HttpResponse {
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 const timeoutMs = 30_000;
-const responseBytesMax = 256 * 1024;
+const maxResponseBytes = 256 * 1024;
 
 /** Sends a request to the CA or the DNS provider, and buffers the response. Does not follow redirects. */
 export async function send(
@@ -23,7 +23,7 @@ export async function send(
   let bytes = 0;
   for await (const part of response as AsyncIterable<Buffer>) {
     bytes += part.length;
-    if (bytes > responseBytesMax) throw new Error("the response is too large");
+    if (bytes > maxResponseBytes) throw new Error("the response is too large");
     parts.push(part);
   }
   return { status: response.statusCode ?? 0, headers: response.headers, text: Buffer.concat(parts).toString("utf8") };

@@ -11,7 +11,7 @@ import { type Diagnosis, diagnoseProblem, diagnoseValidation, isValidationProble
 import { getChallengeType, getDirectory, isValidating } from "../state.ts";
 import { AcmeError } from "./acme-client.ts";
 import type { Authorization, Challenge, Order } from "./acme-resources.ts";
-import { getRenewalId, parseIssued } from "./certificates.ts";
+import { getRenewalId, parseIssuedCertificate } from "./certificates.ts";
 import { publishChallenge, removeChallenge } from "./dns-challenge.ts";
 import { checkHttpChallenge } from "./http-challenge.ts";
 import { type CertificateWriter, type JobContext, OrderFailureError } from "./job-context.ts";
@@ -134,7 +134,7 @@ export class OrderJob {
     const challenge = this.#findChallenge(authorization);
     if (challenge === undefined)
       throw new OrderFailureError(
-        reject(`the CA offers no ${this.#challengeType} challenge for ${this.#host}: change --acme-challenge`),
+        createRejection(`the CA offers no ${this.#challengeType} challenge for ${this.#host}: change --acme-challenge`),
       );
     if (this.#challengeType === "dns-01")
       this.#selfCheckFailure = await publishChallenge(this.#context, this.#writer, challenge.token);
@@ -152,10 +152,10 @@ export class OrderJob {
   async #store(response: string): Promise<void> {
     const { clock, log } = this.#context;
     const { key, recorded } = this.#pending;
-    const certificate = parseIssued(response, this.#host, key);
+    const certificate = parseIssuedCertificate(response, this.#host, key);
     if (certificate === undefined)
       throw new OrderFailureError(
-        reject(`the CA returned a certificate that does not match ${this.#host} and its key`),
+        createRejection(`the CA returned a certificate that does not match ${this.#host} and its key`),
       );
     const { attempts = [], ...row } = omit(this.#writer.row, ["order", "failure", "backoff", "renewal"]);
     const validationIndex = recorded.includes("validation")
@@ -198,14 +198,15 @@ export class OrderJob {
       if (authorization.status === "invalid") return this.#explainValidation(authorization);
     }
     const { problem } = order;
-    if (problem === undefined) return reject(`the order for ${this.#host} has expired; Skein will place a new order`);
+    if (problem === undefined)
+      return createRejection(`the order for ${this.#host} has expired; Skein will place a new order`);
     return { kind: "rejection", isProbeFailing: false, ...diagnoseProblem(this.#host, problem) };
   }
 
   #explainValidation({ status, challenges }: Authorization): OrderFailure {
     const problem = challenges.find((challenge) => challenge.problem !== undefined)?.problem;
     if (problem === undefined)
-      return reject(`the CA's authorization for ${this.#host} is ${status}; Skein will place a new order`);
+      return createRejection(`the CA's authorization for ${this.#host} is ${status}; Skein will place a new order`);
     const isProbeFailing =
       this.#challengeType === "http-01" && this.#selfCheckFailure !== undefined && isValidationProblem(problem);
     return {
@@ -232,7 +233,7 @@ export class OrderJob {
   }
 }
 
-function reject(message: string): OrderFailure {
+function createRejection(message: string): OrderFailure {
   return { kind: "rejection", isProbeFailing: false, code: "other", message };
 }
 

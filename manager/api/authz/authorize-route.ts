@@ -123,14 +123,14 @@ async function* filterChanges(
   changes: AsyncIterable<CommittedChange>,
 ): AsyncGenerator<CommittedChange> {
   for await (const { change, before, at, by } of changes) {
-    const isShown = (row: CommittedChange["before"]): boolean =>
+    const isRowVisible = (row: CommittedChange["before"]): boolean =>
       row !== undefined && isVisible(caller, change.table, row);
     // An object that moves between stacks appears as removed in the old stack and as created in the new stack.
     const { row, ...removed } = change;
     const author = by === undefined ? {} : { by: getVisibleAuthor(caller, by) };
-    const visibleChange = { change: isShown(row) ? change : removed, at, ...author };
-    if (isShown(before)) yield { ...visibleChange, ...(before !== undefined && { before }) };
-    else if (isShown(row)) yield visibleChange;
+    const visibleChange = { change: isRowVisible(row) ? change : removed, at, ...author };
+    if (isRowVisible(before)) yield { ...visibleChange, ...(before !== undefined && { before }) };
+    else if (isRowVisible(row)) yield visibleChange;
   }
 }
 

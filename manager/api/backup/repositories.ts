@@ -66,8 +66,11 @@ export async function listBackups(
 ): Promise<readonly StoredBackup[]> {
   const view = manager.view();
   const replica = service && { service, slot: slot ?? listSlots(view, service)[0] ?? 1 };
-  const preferred = requested ?? (replica && findLastNode(view, replica));
-  const nodeId = preferred !== undefined && supportsBackups(manager, preferred) ? preferred : findManagerNode(manager);
+  const preferredNodeId = requested ?? (replica && findLastNode(view, replica));
+  const nodeId =
+    preferredNodeId !== undefined && supportsBackups(manager, preferredNodeId)
+      ? preferredNodeId
+      : findManagerNode(manager);
   const name = service?.spec.Name;
   const query = {
     target: target.id,

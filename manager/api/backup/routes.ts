@@ -17,7 +17,7 @@ import { backupTargetRoutes } from "./target-routes.ts";
 export function clusterBackupRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/backup", streams: true, handle: backUp },
-    { method: "POST", path: "/skein/v1/resume", handle: resume },
+    { method: "POST", path: "/skein/v1/resume", handle: resumeSchedules },
     ...backupTargetRoutes(),
     ...backupStatusRoutes(),
     ...backupRunRoutes(),
@@ -61,7 +61,7 @@ async function restore({ node }: LocalContext, { upload, query, headers, signal 
   return json(200, await node.restore({ ...settings, ...(await openBackup(upload, keys)) }, signal));
 }
 
-async function resume(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
+async function resumeSchedules(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
   const { warnings } = await manager.submit({ kind: "resumeSchedules" }, signal);
   return json(200, { Warnings: warnings });
 }

@@ -36,7 +36,7 @@ export function backupRunRoutes(): readonly ClusterRoute[] {
   return [
     { method: "POST", path: "/skein/v1/backups/targets/:id/backup", handle: backUpCluster },
     { method: "POST", path: `${path}/backup`, handle: backUpService },
-    { method: "POST", path: `${path}/verify`, streams: true, handle: verify },
+    { method: "POST", path: `${path}/verify`, streams: true, handle: verifyBackups },
     { method: "POST", path: `${path}/restore`, streams: true, handle: (...args) => restore("restore", ...args) },
     { method: "POST", path: `${path}/recover`, streams: true, handle: (...args) => restore("recover", ...args) },
   ];
@@ -57,7 +57,7 @@ async function backUpService(manager: ManagerBackend, call: Call): Promise<ApiRe
   return json(200, toRunResponse(result));
 }
 
-async function verify(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+async function verifyBackups(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = parseRunRequest(readRequest(call), ["Slot", "Backup", "Target"]);
   const service = getServingService(findService(manager.view(), call.params["id"] ?? ""));
   const { verifyCommand } = requireBackupPolicy(service.spec);
@@ -115,7 +115,7 @@ function readRequest(call: Call): unknown {
 function selectSlot(view: View, service: Service, requested: number | undefined): number {
   const { spec } = service;
   if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
-    throw fail(
+    throw createPreconditionError(
       `service ${spec.Name} must be a replicated service that has named local volumes and volume affinity enabled`,
     );
   return selectRestoreSlot(view, service, requested);
@@ -129,7 +129,8 @@ function selectBackup(
   if (request.Backup !== undefined)
     return findByIdOrName(request.Backup, { kind: "backup", rows: backups, id: ({ id }) => id, name: () => undefined });
   const newest = findNewestBackup(backups, slot, now);
-  if (newest === undefined) throw fail(`the target has no complete backup of ${service.spec.Name}.${slot}`);
+  if (newest === undefined)
+    throw createPreconditionError(`the target has no complete backup of ${service.spec.Name}.${slot}`);
   return newest;
 }
 
@@ -161,7 +162,9 @@ function selectDestination(
     .sort((left, right) => countTasks(left) - countTasks(right) || left.id.localeCompare(right.id));
   if (best !== undefined) return best.id;
   const reasons = nodes.slice(0, 5).map((node) => `${getNodeName(view, node.id)}: ${findObstacle(node)}`);
-  throw fail(`no node can receive the data of service ${replica.service.spec.Name} (${reasons.join("; ")})`);
+  throw createPreconditionError(
+    `no node can receive the data of service ${replica.service.spec.Name} (${reasons.join("; ")})`,
+  );
 }
 
 function describeRisks(manager: ManagerBackend, { service, slot }: Replica, backup: StoredBackup): readonly string[] {
@@ -178,6 +181,6 @@ function describeRisks(manager: ManagerBackend, { service, slot }: Replica, back
   return risks.filter((risk) => risk !== false);
 }
 
-function fail(reason: string): SkeinError {
+function createPreconditionError(reason: string): SkeinError {
   return new SkeinError("PRECONDITION", { reason });
 }

@@ -139,9 +139,9 @@ function getRowIfVisible<Row extends object>(row: Row | undefined): Row | undefi
 }
 
 function diffAttributes(before: Record<string, string>, after: Record<string, string>): Record<string, string> {
-  const changed = Object.keys({ ...before, ...after }).filter((key) => before[key] !== after[key]);
+  const changedKeys = Object.keys({ ...before, ...after }).filter((key) => before[key] !== after[key]);
   return Object.fromEntries(
-    changed.flatMap((key) => [
+    changedKeys.flatMap((key) => [
       [`${key}.old`, before[key] ?? ""],
       [`${key}.new`, after[key] ?? ""],
     ]),

@@ -47,8 +47,8 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
             })),
     }),
     UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
-    AutoscaleStatus: convertScale(service),
-    FollowStatus: convertFollow(service),
+    AutoscaleStatus: convertAutoscaleStatus(service),
+    FollowStatus: convertFollowStatus(service),
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
     JobStatus: convertJob(service),
   });
@@ -66,12 +66,12 @@ export function convertUpdate({ updateStatus: update }: Service): answer.UpdateS
   });
 }
 
-function convertScale({ scale }: Service): answer.Service["AutoscaleStatus"] {
+function convertAutoscaleStatus({ scale }: Service): answer.Service["AutoscaleStatus"] {
   if (scale?.chosen === undefined) return undefined;
   return { ChangedAt: formatRfc3339(scale.chosen.at), Message: scale.chosen.reason };
 }
 
-function convertFollow(service: Service): answer.Service["FollowStatus"] {
+function convertFollowStatus(service: Service): answer.Service["FollowStatus"] {
   if (service.follow === undefined) return undefined;
   const { update, rolledBack = [] } = service.follow;
   return buildResponse<NonNullable<answer.Service["FollowStatus"]>>({

@@ -68,15 +68,16 @@ export function getReportedDesiredState(
   now: Instant,
 ): DesiredState {
   if (away === undefined || isTerminal({ status }) || desiredState === "remove") return desiredState;
-  const onLost = parseNodeLossPolicy(serviceLabels);
-  return onLost.kind === "replace" && away + onLost.afterMs <= now ? "shutdown" : desiredState;
+  const nodeLossPolicy = parseNodeLossPolicy(serviceLabels);
+  return nodeLossPolicy.kind === "replace" && away + nodeLossPolicy.afterMs <= now ? "shutdown" : desiredState;
 }
 
 function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   const { status } = task;
   // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
-  const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWait(task, now) : status.error);
+  const error =
+    describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWaitReason(task, now) : status.error);
   // Put an image warning into the error field as well, because Docker clients display a task's error field but not its
   // message field.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
@@ -109,7 +110,7 @@ function describeRetry(
 }
 
 /** Explains why a task is waiting. The text goes into the error field, because task lists show that field. */
-function describeWait(
+function describeWaitReason(
   { desiredState, status, startAfter = 0, restart, away, serviceLabels, release }: Task,
   now: Instant,
 ): string | undefined {

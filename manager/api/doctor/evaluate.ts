@@ -11,14 +11,14 @@ import type { Node } from "../../../model/node/node.ts";
 import { describeProbeFailure } from "./problems.ts";
 import { getNodeName, type Problem, type Report } from "./report.ts";
 
-type Results = ReadonlyMap<Node, readonly ProbeResult[]>;
-type Pair = readonly [from: Node, to: Node];
+type ProbeResultsByNode = ReadonlyMap<Node, readonly ProbeResult[]>;
+type NodePair = readonly [from: Node, to: Node];
 
 /**
  * Converts the probe results of a group of nodes to findings. Failures that are only a consequence of a closed port are
  * omitted.
  */
-export function evaluateProbes(results: Results, view: View, report: Report): void {
+export function evaluateProbes(results: ProbeResultsByNode, view: View, report: Report): void {
   const isMeshUnencrypted = !isMeshEncrypted(view.cluster());
   const needsDataPort =
     isMeshUnencrypted || [...view.networks()].some((network) => network.kind === "overlay" && !isEncrypted(network));
@@ -46,15 +46,15 @@ interface DataPortRequirements {
 }
 
 function evaluatePair(
-  results: Results,
-  pair: Pair,
+  results: ProbeResultsByNode,
+  pair: NodePair,
   { isMeshUnencrypted, needsDataPort }: DataPortRequirements,
   report: Report,
 ): void {
-  const reversedPair: Pair = [pair[1], pair[0]];
-  const findResult = (kind: ProbeKind, [from, to]: Pair = pair): ProbeResult | undefined =>
+  const reversedPair: NodePair = [pair[1], pair[0]];
+  const findResult = (kind: ProbeKind, [from, to]: NodePair = pair): ProbeResult | undefined =>
     results.get(from)?.find((result) => result.kind === kind && result.peer === to.id);
-  const findPortProblem = (port: "Data" | "Encrypted", [from, to]: Pair): Problem | undefined =>
+  const findPortProblem = (port: "Data" | "Encrypted", [from, to]: NodePair): Problem | undefined =>
     describeProbeFailure(findResult(`send${port}`, [from, to]), getNodeName(to)) ??
     describeProbeFailure(findResult(`receive${port}`, [to, from]), getNodeName(to));
 

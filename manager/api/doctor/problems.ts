@@ -3,7 +3,7 @@ import type { Problem } from "./report.ts";
 
 /** Returns the cause and the fix for a failed probe. `to` is the name of the destination node. */
 export function describeProbeFailure(result: ProbeResult | undefined, to = ""): Problem | undefined {
-  return result?.failure === undefined ? undefined : describers[result.kind](result.subject, result.failure, to);
+  return result?.failure === undefined ? undefined : failureDescribers[result.kind](result.subject, result.failure, to);
 }
 
 type FailureDescriber = (subject: string, failure: string, to: string) => Problem;
@@ -26,7 +26,7 @@ const describeReceiveFailure: FailureDescriber = (port, failure, to) =>
 
 const forwardingHint = "check `iptables -S DOCKER-USER` and `nft list ruleset` for rules that drop forwarded packets";
 
-const describers: Readonly<Record<ProbeKind, FailureDescriber>> = {
+const failureDescribers: Readonly<Record<ProbeKind, FailureDescriber>> = {
   manager: (address, failure, to) => ({
     cause: `no TCP connection to ${address} (${failure})`,
     fix: `open the port in ${to}'s firewall or at its hosting provider, and check that skeind listens on that address`,

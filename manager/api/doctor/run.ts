@@ -119,7 +119,7 @@ class DoctorRun {
      * A node that fails a step is excluded from the rest of the run. The results of other nodes' probes to that node
      * are discarded.
      */
-    const runOnAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
+    const runOnAllNodes = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
       const runOnNode = async ([node, nodeResults]: [Node, ProbeResult[]]): Promise<void> => {
         try {
           nodeResults.push(...(await work(node)));
@@ -130,9 +130,9 @@ class DoctorRun {
       };
       await Promise.all([...results].map(runOnNode));
     };
-    await runOnAll((node) => this.#readClock(node).then(() => this.#runStep(node, { step: "prepare" })));
+    await runOnAllNodes((node) => this.#readClock(node).then(() => this.#runStep(node, { step: "prepare" })));
     const nodes = [...results.keys()].map(({ id }) => id);
-    await runOnAll((node) =>
+    await runOnAllNodes((node) =>
       this.#runStep(node, {
         step: "probe",
         nodes,
@@ -142,7 +142,7 @@ class DoctorRun {
         ...(egress && { egress }),
       }),
     );
-    await runOnAll((node) => this.#runStep(node, { step: "finish" }));
+    await runOnAllNodes((node) => this.#runStep(node, { step: "finish" }));
     for (const node of results.keys()) this.report.add("node", [node], undefined);
     evaluateProbes(results, manager.view(), this.report);
   }

@@ -2,7 +2,7 @@ import { parseFilters } from "../filters.ts";
 import { splitUrl } from "../http/api-version.ts";
 
 /** From this API version on, volume prune skips named volumes unless `all` is set. */
-const anonymousPruneMinor = 42;
+const anonymousVolumePruneApiMinor = 42;
 
 /**
  * Translates a client's URL (without the version prefix) for an engine that no longer supports the client's API
@@ -13,7 +13,12 @@ export function translateForNewerEngine(
   { clientMinor, engineMinor }: { readonly clientMinor: number; readonly engineMinor: number },
 ): string {
   const { path, query } = splitUrl(url);
-  if (path !== "/volumes/prune" || clientMinor >= anonymousPruneMinor || engineMinor < anonymousPruneMinor) return url;
+  if (
+    path !== "/volumes/prune" ||
+    clientMinor >= anonymousVolumePruneApiMinor ||
+    engineMinor < anonymousVolumePruneApiMinor
+  )
+    return url;
   const filters = Object.fromEntries(parseFilters(new URLSearchParams(query).get("filters") ?? ""));
   return `${path}?${new URLSearchParams({ filters: JSON.stringify({ ...filters, all: ["true"] }) })}`;
 }

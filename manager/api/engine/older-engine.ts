@@ -10,7 +10,7 @@ import { type Document, type Endpoint, getRequestedEndpoints } from "./container
  * older engine would silently ignore the newer parameters, so Skein rejects them, as the docker CLI would.
  */
 
-interface Parameter {
+interface VersionedParameter {
   readonly path: RegExp;
   readonly name: string;
   readonly minor: number;
@@ -21,7 +21,7 @@ interface Parameter {
   isNew?(values: readonly string[]): boolean;
 }
 
-const parameters: readonly Parameter[] = [
+const parameters: readonly VersionedParameter[] = [
   { path: /^\/containers\/[^/]+\/(stop|restart)$/, name: "signal", minor: 42 },
   { path: /^\/images\/.+\/push$/, name: "platform", minor: 46 },
   { path: /^\/images\/(.+\/)?(get|load|history)$/, name: "platform", minor: 48 },
@@ -65,8 +65,8 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
         engineApiVersion: engineMinor,
       }),
     );
-  const isRenamed = path === "/build/prune" && engineMinor < 48;
-  return isRenamed ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
+  const needsLegacyParameterName = path === "/build/prune" && engineMinor < 48;
+  return needsLegacyParameterName ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
 }
 
 /** Whether the engine accepts more than one network at container creation. */
@@ -119,13 +119,13 @@ export function rejectUnsupportedConnectFields(body: Document, engineMinor: numb
     throw badRequest(formatEngineTooOld("EndpointConfig.MacAddress", { minor: 54, engineApiVersion: engineMinor }));
 }
 
-interface Field {
+interface VersionedField {
   readonly name: string;
   readonly minor: number;
   isSet(host: Document, endpoints: readonly Endpoint[]): boolean;
 }
 
-const fields: readonly Field[] = [
+const fields: readonly VersionedField[] = [
   { name: "HostConfig.Annotations", minor: 43, isSet: (host) => Object.keys(asObject(host["Annotations"])).length > 0 },
   {
     name: "Mounts.TmpfsOptions.Options",

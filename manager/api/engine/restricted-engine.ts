@@ -40,7 +40,7 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
     const hasPathTraversal = /\/\.{1,2}(?:\/|$)/.test(decodeURIComponent(path)); // Detects path traversal such as "/images/../containers/web/json".
     if (matchedRoute === undefined || hasPathTraversal) throw createDeniedError(objects, call.method, path);
     const fetchDocument = async (other: string): Promise<unknown> => (await engine.get(other, call.signal)).value;
-    const uncompressedCall = { ...call, headers: withoutEncoding(call.headers) };
+    const uncompressedCall = { ...call, headers: omitAcceptEncoding(call.headers) };
     if (path === "/events") return filterEvents(await engine.relay(uncompressedCall, url), objects);
     if (path === "/containers/json" && objects.hasHiddenObjects)
       return await listContainers(engine, uncompressedCall, { url, objects });
@@ -50,7 +50,7 @@ export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine 
     }
     const response = await engine.relay(uncompressedCall, url);
     if (matchedRoute.show === undefined || response.status !== 200) return response;
-    const value = parseRedacted(await readBody(response), objects);
+    const value = parseAndRedact(await readBody(response), objects);
     return toFilteredResponse(
       response,
       path,
@@ -110,11 +110,11 @@ function createDeniedError({ caller: { name, role } }: VisibleObjects, method: s
 }
 
 /** Drops Accept-Encoding, because Skein must be able to parse the response. */
-function withoutEncoding({ "accept-encoding": _, ...headers }: EngineRequest["headers"]): EngineRequest["headers"] {
+function omitAcceptEncoding({ "accept-encoding": _, ...headers }: EngineRequest["headers"]): EngineRequest["headers"] {
   return headers;
 }
 
-function parseRedacted(body: Buffer, { caller }: VisibleObjects): unknown {
+function parseAndRedact(body: Buffer, { caller }: VisibleObjects): unknown {
   return parseJsonLossless(body.toString("utf8"), caller.role === "view" ? redactValues : redactLogOptions);
 }
 
@@ -155,7 +155,7 @@ async function listContainers(
   if (response.status !== 200) return response;
   const fetchDocument = (): Promise<undefined> => Promise.resolve(undefined);
   const list = asArray(
-    await filterContainers(parseRedacted(await readBody(response), objects), objects, fetchDocument),
+    await filterContainers(parseAndRedact(await readBody(response), objects), objects, fetchDocument),
   );
   return toFilteredResponse(response, path, limit > 0 ? list.slice(0, limit) : list);
 }
@@ -168,7 +168,7 @@ function filterEvents(response: ApiResponse, objects: VisibleObjects): ApiRespon
 async function* filterEventLines(body: AsyncIterable<Uint8Array>, objects: VisibleObjects): AsyncGenerator<Uint8Array> {
   for await (const lines of chunkByLines(body)) {
     const texts = Buffer.from(lines).toString("utf8").split("\n");
-    const visible = texts.filter((text) => text.trim() !== "" && isEventVisible(JSON.parse(text), objects));
-    if (visible.length > 0) yield Buffer.from(`${visible.join("\n")}\n`);
+    const visibleLines = texts.filter((text) => text.trim() !== "" && isEventVisible(JSON.parse(text), objects));
+    if (visibleLines.length > 0) yield Buffer.from(`${visibleLines.join("\n")}\n`);
   }
 }

@@ -74,10 +74,13 @@ export class EngineRouter {
     }
     if ((await this.#context.engine.get(`/containers/${key}/json`, signal)).status !== 404) return local;
     const path = `/skein/v1/containers/${key}`;
-    const found = await tryCluster(this.#context, createInternalCall(path, signal));
-    const [nodeId, id] = [getField(found.value, "NodeID") as NodeId, asString(getField(found.value, "ID"))];
-    if (found.unreachableError !== undefined) throw found.unreachableError;
-    if (found.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
+    const clusterResult = await tryCluster(this.#context, createInternalCall(path, signal));
+    const [nodeId, id] = [
+      getField(clusterResult.value, "NodeID") as NodeId,
+      asString(getField(clusterResult.value, "ID")),
+    ];
+    if (clusterResult.unreachableError !== undefined) throw clusterResult.unreachableError;
+    if (clusterResult.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
     const containerTarget = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
     // The container may still be on this node. That happens if the client used a task name, which Docker Engine does
     // not recognize.

@@ -40,7 +40,7 @@ export function isIdempotent(call: RequestHead): boolean {
  * Returns the client's headers with the request digest added. Only the receiving manager may set the digest, so a
  * client's value is dropped.
  */
-export function withDigest({ method, url, headers, body }: ClientRequest): Call["headers"] {
+export function addDigestHeader({ method, url, headers, body }: ClientRequest): Call["headers"] {
   const { [digestHeader]: _, ...clientHeaders } = headers;
   const id = clientHeaders[keyHeader];
   if (id === undefined) return digestHeader in headers ? clientHeaders : headers;

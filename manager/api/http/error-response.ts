@@ -17,12 +17,12 @@ export function toErrorResponse(error: unknown, log: ApiLog, { isRepeatable = fa
   if (error instanceof SkeinError) {
     const response = json(error.http, { message: error.clientText });
     const isRetryable = transientCodes.includes(error.code) || (isRepeatable && error.code === "OUTCOME_UNKNOWN");
-    return isRetryable ? withRetry(response) : response;
+    return isRetryable ? markRetryable(response) : response;
   }
   if (error instanceof Error && error.name === "TimeoutError") {
     const message = `the cluster did not respond within ${times.requestMs / 1_000} seconds; check whether the request took effect before retrying`;
     const response = json(503, { message });
-    return isRepeatable ? withRetry(response) : response;
+    return isRepeatable ? markRetryable(response) : response;
   }
   if (error instanceof Error && error.name === "AbortError") return json(503, { message: "the request was cancelled" });
   const status = getStatus(error);
@@ -31,7 +31,7 @@ export function toErrorResponse(error: unknown, log: ApiLog, { isRepeatable = fa
 }
 
 /** Adds a Retry-After header. */
-function withRetry(response: ApiResponse): ApiResponse {
+function markRetryable(response: ApiResponse): ApiResponse {
   return { ...response, headers: { ...response.headers, "retry-after": "1" } };
 }
 

@@ -16,7 +16,7 @@ import { getEndToEndHeaders } from "../engine/engine.ts";
 import { createPassThrough, writeRawError } from "../engine/pass-through.ts";
 import type { EngineRouter } from "../engine/router.ts";
 import { callerHeader } from "../forwarding/forwarded-call.ts";
-import { isIdempotent, withDigest } from "../forwarding/idempotency.ts";
+import { addDigestHeader, isIdempotent } from "../forwarding/idempotency.ts";
 import { checkVersion, splitUrl, splitVersion } from "./api-version.ts";
 import { pageNotFound, toErrorResponse } from "./error-response.ts";
 import { createMatcher } from "./match-route.ts";
@@ -329,7 +329,7 @@ async function dispatchRequest(
     path: version.path,
     params: {},
     query: new URLSearchParams(query),
-    headers: withDigest({ method, url, headers, body }),
+    headers: addDigestHeader({ method, url, headers, body }),
     minor: version.minor,
     caller,
     signal,

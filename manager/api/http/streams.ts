@@ -1,4 +1,4 @@
-type Result<Item> = IteratorResult<Item> | { readonly error: unknown };
+type IteratorOutcome<Item> = IteratorResult<Item> | { readonly error: unknown };
 
 /**
  * Merges two streams as their items arrive. The result ends when `main` ends, or when either stream fails.
@@ -8,7 +8,7 @@ type Result<Item> = IteratorResult<Item> | { readonly error: unknown };
 export async function* mergeStreams<Item>(main: AsyncIterable<Item>, side: AsyncIterable<Item>): AsyncGenerator<Item> {
   const mainItems = main[Symbol.asyncIterator]();
   /** Holds at most one result per stream. */
-  const pendingResults: { readonly from: AsyncIterator<Item>; readonly result: Result<Item> }[] = [];
+  const pendingResults: { readonly from: AsyncIterator<Item>; readonly result: IteratorOutcome<Item> }[] = [];
   let wake = (): void => undefined;
   const request = async (from: AsyncIterator<Item>): Promise<void> => {
     const result = await from.next().catch((error: unknown) => ({ error }));

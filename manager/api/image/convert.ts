@@ -15,7 +15,7 @@ import { getHostname } from "../rows.ts";
 /** Lists the images, newest first. If `stack` is set, only the images of that stack are listed. */
 export function listImageSummaries(view: View, stack: string | undefined): readonly ImageSummary[] {
   const entries = [...view.images()].flatMap((image) =>
-    listShownOwners(image, stack).map((owner) => ({ image, owner })),
+    listOwnersToShow(image, stack).map((owner) => ({ image, owner })),
   );
   const references = entries.length === 0 ? undefined : listImageReferences(view);
   return entries
@@ -45,7 +45,7 @@ export function listImageSummaries(view: View, stack: string | undefined): reado
  * Returns the stacks under which the image is listed. If the image has a tag that belongs to no stack, a stack is
  * included only if it has its own tag for the image.
  */
-function listShownOwners({ owners }: StoredImage, stack: string | undefined): readonly ImageOwner[] {
+function listOwnersToShow({ owners }: StoredImage, stack: string | undefined): readonly ImageOwner[] {
   if (stack !== undefined) return owners.filter((owner) => owner.stack === stack);
   const isShared = owners.some((owner) => owner.stack === "" && owner.tags.length > 0);
   return isShared ? owners.filter(({ tags }) => tags.length > 0) : owners;

@@ -85,7 +85,7 @@ function isSameReference(left: string, right: string): boolean {
  * Returns a warning if the client resolved the image tag in a registry although the service's stack has a pushed image
  * with the same tag.
  */
-export function getUnusedPushWarnings(view: View, { Labels, TaskTemplate }: ServiceSpec): readonly string[] {
+export function getIgnoredPushedImageWarnings(view: View, { Labels, TaskTemplate }: ServiceSpec): readonly string[] {
   const { Image: reference } = TaskTemplate.ContainerSpec;
   const [stack, digest] = [getStackName(Labels), getReferenceDigest(reference)];
   if (digest === undefined || !hasTag(reference) || resolveStoredImage(view, stack, reference) !== undefined) return [];

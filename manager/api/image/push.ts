@@ -15,7 +15,7 @@ import { type ApiResponse, type Call, json } from "../call.ts";
 import { convertPlatform, getNodeName } from "./convert.ts";
 import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
 import { assembleImage, getDigest } from "./manifest.ts";
-import { type Push, parsePush, parseStack } from "./request.ts";
+import { type ImagePush, parsePush, parseStack } from "./request.ts";
 
 /**
  * How long a push waits for the nodes to retry, once the image copy has failed on every target node that still needs
@@ -34,7 +34,7 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
   const { name } = push;
   const stagedImage = findPushedImage(manager.view(), push) ?? (await storeDocuments(manager, push, stack, signal));
   const { digest } = stagedImage;
-  await manager.submit({ kind: "stageImage", stack, ...stagedImage, ...getPrivilege(caller) }, signal);
+  await manager.submit({ kind: "stageImage", stack, ...stagedImage, ...getPrivilegeFields(caller) }, signal);
   const { holders, failure } = await waitForCopies(manager, { stack, name, ...stagedImage }, signal);
   if (failure !== undefined) {
     // Discard the uploaded layers, because they may have caused the failure. The next push uploads them again.
@@ -77,7 +77,7 @@ export function listPushWarnings(view: View, name: string, [first, ...others]: r
   return warnings;
 }
 
-function getPrivilege({ role, privileged }: Caller): { readonly isUnprivileged?: true } {
+function getPrivilegeFields({ role, privileged }: Caller): { readonly isUnprivileged?: true } {
   return role === "admin" || privileged === true ? {} : { isUnprivileged: true };
 }
 
@@ -91,7 +91,7 @@ interface StagedImage {
  * Finds a stored image with the same configs. Reusing the stored image keeps the digest stable, even if the layers were
  * uploaded again with different compression.
  */
-function findPushedImage(view: View, { configs }: Push): StagedImage | undefined {
+function findPushedImage(view: View, { configs }: ImagePush): StagedImage | undefined {
   const configDigests = configs.map(({ bytes }) => getDigest(bytes)).join();
   for (const image of view.images()) {
     const { id, mediaType, blobs, platforms, owners } = image;
@@ -106,7 +106,7 @@ function findPushedImage(view: View, { configs }: Push): StagedImage | undefined
 /** Generates the manifests, and stores them on a node together with the configs. */
 async function storeDocuments(
   manager: ManagerBackend,
-  push: Push,
+  push: ImagePush,
   stack: string,
   signal: AbortSignal,
 ): Promise<StagedImage> {
@@ -161,9 +161,9 @@ async function waitForCopies(
       // that have the uploaded layers.
       const isReconnecting = seeds.some((id) => view.node(id)?.status.state === "unknown");
       const failure = isReconnecting ? undefined : describeStall(view, image);
-      const lostSeed = seeds.find((id) => !isImageStoreAvailable(view.node(id)));
-      if (failure !== undefined && lostSeed !== undefined && holders.length === 0) {
-        const reason = `failed to push image ${name}: node ${getNodeName(view, lostSeed)} failed during the push; push the image again`;
+      const unavailableSeedNodeId = seeds.find((id) => !isImageStoreAvailable(view.node(id)));
+      if (failure !== undefined && unavailableSeedNodeId !== undefined && holders.length === 0) {
+        const reason = `failed to push image ${name}: node ${getNodeName(view, unavailableSeedNodeId)} failed during the push; push the image again`;
         throw new SkeinError("CONFLICT", { reason });
       }
       if (!isWatching) return { holders, failure: failure ?? "the nodes did not store the image" };

@@ -61,7 +61,7 @@ export interface ImageConfig {
   readonly diffIds: readonly string[];
 }
 
-export interface Push {
+export interface ImagePush {
   /** Normalized, such as "app:latest". */
   readonly name: string;
   /** Sorted by platform, so that the order in the request does not change the digest. */
@@ -73,7 +73,7 @@ const pushRequest = objectSchema<PushImageRequest>(
   { defaults: { Name: "", Configs: [] } },
 );
 
-export function parsePush(call: Call): Push {
+export function parsePush(call: Call): ImagePush {
   const { Name, Configs } = readDocument(pushRequest, readJson(call));
   if (!isImageReference(Name) || Name.includes("@"))
     throw badRequest(`invalid Name ${quote(Name)}: use an image name in lower case without a digest, such as app:v2`);
@@ -83,8 +83,10 @@ export function parsePush(call: Call): Push {
   const [duplicate] = configsByPlatform.find(([, group]) => group.length > 1) ?? [];
   if (duplicate !== undefined)
     throw badRequest(`Configs lists platform ${duplicate} twice: send one config per platform`);
-  const sorted = configsByPlatform.sort(([left], [right]) => (left < right ? -1 : 1)).flatMap(([, group]) => group);
-  return { name: normalizeTag(Name), configs: sorted };
+  const sortedConfigs = configsByPlatform
+    .sort(([left], [right]) => (left < right ? -1 : 1))
+    .flatMap(([, group]) => group);
+  return { name: normalizeTag(Name), configs: sortedConfigs };
 }
 
 function formatPlatform({ os, architecture, variant }: ImagePlatform): string {

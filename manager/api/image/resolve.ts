@@ -87,7 +87,7 @@ export function readErrorMessage({ status, body }: BufferedResponse): string {
   }
 }
 
-type Resolution =
+type TagResolution =
   | { readonly digest: string; readonly platforms: NonNullable<Placement["Platforms"]> }
   | { readonly failure: string };
 
@@ -97,7 +97,7 @@ export async function resolveTag(
   call: Call,
   image: string,
   serviceId: string,
-): Promise<Resolution> {
+): Promise<TagResolution> {
   try {
     return parseDistribution(await inspectDistribution(context, call, image, serviceId));
   } catch (error) {
@@ -107,7 +107,7 @@ export async function resolveTag(
 }
 
 /** Parses the engine's response to `GET /distribution/{image}/json`. */
-export function parseDistribution(response: BufferedResponse): Resolution {
+export function parseDistribution(response: BufferedResponse): TagResolution {
   if (response.status !== 200) return { failure: readErrorMessage(response) };
   const found: unknown = JSON.parse(response.body.toString("utf8"));
   const digest = asString(getField(getField(found, "Descriptor"), "digest"));

@@ -51,7 +51,7 @@ async function removeImage(manager: ManagerBackend, call: Call): Promise<ApiResp
   return json(200, response);
 }
 
-interface Removal {
+interface ImageRemoval {
   readonly image: StoredImage;
   readonly owner: ImageOwner;
   readonly tags: readonly string[];
@@ -61,7 +61,7 @@ interface Removal {
  * Finds the image that the request names. Without the `stack` parameter, an image that belongs to no stack takes
  * precedence. Otherwise a stack's image is used, provided that only one stack has an image with this name.
  */
-function findImageToRemove(view: View, call: Call): Removal {
+function findImageToRemove(view: View, call: Call): ImageRemoval {
   const name = call.query.get("name") ?? "";
   if (name === "") throw new SkeinError("BAD_REQUEST", { reason: "name is missing: specify a tag or a digest" });
   const stack = parseOptionalStack(call);

@@ -68,11 +68,11 @@ function parseSecretCertificate({ spec }: Secret): SecretCertificate | undefined
 
 /** Caches the issuer name of each certificate chain, because the dashboard polls the route list. */
 const issuerNames = new Map<string, string | undefined>();
-const issuerNamesMax = 5_000;
+const maxCachedIssuerNames = 5_000;
 
 /** Returns the organization and common name of the CA that signed the first certificate of the chain. */
 export function getIssuerName(chain: string): string | undefined {
-  if (issuerNames.size > issuerNamesMax) issuerNames.clear();
+  if (issuerNames.size > maxCachedIssuerNames) issuerNames.clear();
   if (!issuerNames.has(chain)) issuerNames.set(chain, parseIssuerName(chain));
   return issuerNames.get(chain);
 }

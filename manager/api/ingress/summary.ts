@@ -17,14 +17,14 @@ import { ProxyReports } from "./proxies.ts";
  * The maximum number of proxy problems to report. Every route repeats these problems, so the response would become very
  * large if the proxy failed on many nodes.
  */
-const proxyProblemsMax = 5;
+const maxProxyProblems = 5;
 
 /** Describes the routes of these services. */
 export function summarizeRoutes(view: View, services: readonly Service[], now: Instant): readonly RouteSummary[] {
   const routedServices = services.filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
   if (routedServices.length === 0) return [];
   const reports = new ProxyReports(view);
-  const proxyProblems = checkProxies(reports, now).slice(0, proxyProblemsMax);
+  const proxyProblems = checkProxies(reports, now).slice(0, maxProxyProblems);
   return routedServices.flatMap((service) => {
     const { routes } = getServiceSettings(service.spec);
     const backends = countBackends(view, service);

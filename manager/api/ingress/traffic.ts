@@ -11,14 +11,14 @@ const sampleReuseMs = 2_000;
  * The maximum interval over which a rate is computed. An average over a longer interval would not reflect the current
  * traffic.
  */
-const intervalMaxMs = 60_000;
+const maxIntervalMs = 60_000;
 
 interface Sample {
   readonly at: Instant;
   readonly routes: ReadonlyMap<string, RouteStatistics>;
 }
 
-interface Samples {
+interface SamplePair {
   readonly latest: Sample;
   readonly previous: Sample | undefined;
 }
@@ -33,7 +33,7 @@ export async function fetchRouteStatistics(client: NodeClient, signal: AbortSign
  */
 export class TrafficSampler {
   /** A node's samples are discarded together with its session. */
-  readonly #samples = new WeakMap<NodeClient, Samples>();
+  readonly #samples = new WeakMap<NodeClient, SamplePair>();
 
   async read(manager: ManagerBackend, routeIds: readonly string[]): Promise<TrafficResponse> {
     if (routeIds.length === 0) return { Routes: [], Warnings: [] };
@@ -44,8 +44,8 @@ export class TrafficSampler {
     return { Routes: routeIds.flatMap((id) => sumTraffic(id, samples) ?? []), Warnings: warnings };
   }
 
-  async #sample(client: NodeClient, now: () => Instant, signal: AbortSignal): Promise<Samples> {
-    const getRecentSamples = (): Samples | undefined => {
+  async #sample(client: NodeClient, now: () => Instant, signal: AbortSignal): Promise<SamplePair> {
+    const getRecentSamples = (): SamplePair | undefined => {
       const cachedSamples = this.#samples.get(client);
       return cachedSamples !== undefined && Math.abs(now() - cachedSamples.latest.at) < sampleReuseMs
         ? cachedSamples
@@ -64,7 +64,7 @@ export class TrafficSampler {
   }
 }
 
-function sumTraffic(id: string, samples: readonly Samples[]): RouteTraffic | undefined {
+function sumTraffic(id: string, samples: readonly SamplePair[]): RouteTraffic | undefined {
   const rates = samples.flatMap((item) => getRates(id, item) ?? []);
   if (rates.length === 0) return undefined;
   const sum = (read: (rate: RouteStatistics) => number): number => rates.reduce((total, rate) => total + read(rate), 0);
@@ -79,10 +79,10 @@ function sumTraffic(id: string, samples: readonly Samples[]): RouteTraffic | und
 }
 
 /** Returns the per-second rates of a route's counters on one node. */
-function getRates(id: string, { latest, previous }: Samples): RouteStatistics | undefined {
+function getRates(id: string, { latest, previous }: SamplePair): RouteStatistics | undefined {
   const [after, before] = [latest.routes.get(id), previous?.routes.get(id)];
   const intervalMs = latest.at - (previous?.at ?? latest.at);
-  if (after === undefined || before === undefined || intervalMs <= 0 || intervalMs > intervalMaxMs) return undefined;
+  if (after === undefined || before === undefined || intervalMs <= 0 || intervalMs > maxIntervalMs) return undefined;
   const wasCounterReset = after.requests < before.requests;
   const getRate = (key: keyof RouteCounters): number =>
     (Math.max(0, after[key] - (wasCounterReset ? 0 : before[key])) * 1_000) / intervalMs;

@@ -92,7 +92,7 @@ interface ResumableLogStreamOptions {
 class ResumableLogStream {
   readonly #options: ResumableLogStreamOptions;
   readonly #positions = new Map<TaskId, LogPosition>();
-  readonly #finished = new Set<TaskId>();
+  readonly #finishedTaskIds = new Set<TaskId>();
   /**
    * The node, service and task IDs of the last log line. Warnings are sent with these IDs, because the docker CLI has
    * already cached their names. The CLI could not look up the names of other IDs while there is no leader.
@@ -107,7 +107,7 @@ class ResumableLogStream {
     const { call, info } = this.#options;
     for (let connection = first; ; ) {
       for await (const records of readRecords(connection)) yield* this.#render(records);
-      if (call.signal.aborted || [...this.#finished].some((id) => id === info.id)) return;
+      if (call.signal.aborted || [...this.#finishedTaskIds].some((id) => id === info.id)) return;
       yield* this.#warn("lost the connection to the leader; logs will resume when a leader is available");
       const next = await this.#reconnect();
       if (typeof next === "string") {
@@ -127,7 +127,7 @@ class ResumableLogStream {
       startedAt: info.startedAt,
       isReconnect: true,
       positions: this.#positions,
-      finished: this.#finished,
+      finished: this.#finishedTaskIds,
     };
     const request = toRecordRequest({ ...call, path, url: `/v1.${call.minor}${path}?${call.query}` }, resume);
     for (;;) {
@@ -154,7 +154,9 @@ class ResumableLogStream {
     // Skip the warning if no log line has been sent yet, because the warning would have no IDs. A client that requested
     // details rejects any line without valid node, service and task IDs.
     if (this.#origin === undefined && format.details) return this.#render([]);
-    return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message, isResumed }]);
+    return this.#render([
+      { kind: "warning", ...(this.#origin ?? emptyLogOrigin), at: clock.now(), message, isResumed },
+    ]);
   }
 
   *#render(records: readonly LogRecord[]): Generator<Uint8Array> {
@@ -170,10 +172,10 @@ class ResumableLogStream {
       this.#positions.set(taskId, advancePosition(this.#positions.get(taskId), record));
     } else if (record.kind === "finished" || record.kind === "removed") {
       this.#positions.delete(record.taskId);
-      if (record.kind === "finished") this.#finished.add(record.taskId);
-      else this.#finished.delete(record.taskId);
+      if (record.kind === "finished") this.#finishedTaskIds.add(record.taskId);
+      else this.#finishedTaskIds.delete(record.taskId);
     }
   }
 }
 
-const noOrigin: LogOrigin = { nodeId: asId(""), serviceId: asId(""), taskId: asId("") };
+const emptyLogOrigin: LogOrigin = { nodeId: asId(""), serviceId: asId(""), taskId: asId("") };

@@ -85,10 +85,10 @@ export class Metrics {
     if (leader !== undefined && view !== undefined) this.#readCluster(leader.manager, view);
     const own = await this.#registry.metrics();
     if (leader === undefined) return own;
-    const queriesNodes = parseLenientBoolean(query, "usage");
+    const shouldQueryNodes = parseLenientBoolean(query, "usage");
     const parts = await Promise.all([
-      queriesNodes ? renderUsageMetrics(leader.manager) : "",
-      renderRouteMetrics(leader.manager, queriesNodes),
+      shouldQueryNodes ? renderUsageMetrics(leader.manager) : "",
+      renderRouteMetrics(leader.manager, shouldQueryNodes),
     ]);
     return own + parts.join("") + renderBackupMetrics(leader.manager.view());
   }

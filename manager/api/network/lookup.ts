@@ -99,7 +99,7 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
     return toFoundNetwork(swarm.status === 404 ? await requestSwarmNetwork(context, call, key) : swarm, key);
   }
   const swarm = await requestSwarmNetwork(context, call, key);
-  if (local.status !== 200) return isKnownAbsent(swarm) ? notFound(local.status, key) : toFoundNetwork(swarm, key);
+  if (local.status !== 200) return isConfirmedMissing(swarm) ? notFound(local.status, key) : toFoundNetwork(swarm, key);
   if (swarm.status !== 200) return { kind: "engine" };
   if (isDockerSwarmNetwork(local.value)) return toFoundNetwork(swarm, key);
   return pickBestMatch(key, local.value, swarm);
@@ -136,7 +136,7 @@ export const predefinedNetworks: readonly string[] = ["bridge", "host", "none"];
  * is not a manager and therefore serves only its own engine. Returns false if the managers are merely unreachable,
  * because the network may still exist.
  */
-function isKnownAbsent({ status, unreachableError }: ClusterResult): boolean {
+function isConfirmedMissing({ status, unreachableError }: ClusterResult): boolean {
   return unreachableError === undefined
     ? status === 404
     : unreachableError.code === "NOT_MANAGER" || unreachableError.code === "WORKER_ONLY";

@@ -39,10 +39,13 @@ async function listImages({ engine }: LocalContext, call: Call): Promise<ApiResp
   if (!Array.isArray(images)) return response;
   const containers = await engine.get("/containers/json?all=1", call.signal);
   if (containers.status !== 200) return response;
-  const byImage = Map.groupBy(asArray(containers.value), (container) => getField(container, "ImageID"));
+  const containersByImage = Map.groupBy(asArray(containers.value), (container) => getField(container, "ImageID"));
   return json(
     200,
-    images.map((image) => ({ ...asObject(image), Containers: byImage.get(getField(image, "Id"))?.length ?? 0 })),
+    images.map((image) => ({
+      ...asObject(image),
+      Containers: containersByImage.get(getField(image, "Id"))?.length ?? 0,
+    })),
   );
 }
 

@@ -19,7 +19,7 @@ const twoManagersWarning =
   "         Swarm for fault-tolerance.";
 
 /** The maximum number of node warnings in `/info`. `skein doctor` shows all warnings. */
-const nodeWarningsMax = 20;
+const maxNodeWarnings = 20;
 
 const suspendedSchedulesWarning =
   'WARNING: Scheduled jobs, backups and certificate orders are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
@@ -29,17 +29,17 @@ async function getClusterInfo(manager: ReadBackend): Promise<ApiResponse> {
   const cluster = view.cluster();
   const nodes = [...view.nodes()];
   const managers = nodes.filter((node) => node.spec.Role === "manager").length;
-  const fullDisks = nodes.flatMap((node) => {
+  const fullDiskWarnings = nodes.flatMap((node) => {
     const message = formatFullDiskMessage(node);
     return message === undefined ? [] : [`WARNING: node ${getHostname(node)}: ${message}`];
   });
-  const controllers = nodes.flatMap((node) =>
+  const controllerWarnings = nodes.flatMap((node) =>
     getDisabledControllers(node).map(({ cause, fix }) => `WARNING: node ${getHostname(node)}: ${cause}; ${fix}`),
   );
   const warnings = [
     ...(managers === 2 ? [twoManagersWarning] : []),
     ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedulesWarning]),
-    ...[...fullDisks, ...controllers].slice(0, nodeWarningsMax),
+    ...[...fullDiskWarnings, ...controllerWarnings].slice(0, maxNodeWarnings),
   ];
   const info = buildResponse<answer.ClusterInfo>({
     Nodes: nodes.length,

@@ -74,7 +74,7 @@ async function listNetworks(manager: ReadBackend, { query }: Call): Promise<ApiR
   const filters = readFilters(query, ["driver", "id", "label", "name", "scope", "type", "dangling"]);
   const view = manager.view();
   const dangling = parseBooleanFilter(filters, "dangling");
-  const used = dangling === undefined ? new Set<string>() : findUsedNetworks(view);
+  const usedNetworkIds = dangling === undefined ? new Set<string>() : findUsedNetworks(view);
   const types = parseEnumFilter(filters, "type", ["builtin", "custom"]);
   // Only predefined engine networks are "builtin". All swarm networks, including ingress, are "custom".
   const isShown = types.length === 0 || types.includes("custom");
@@ -83,7 +83,7 @@ async function listNetworks(manager: ReadBackend, { query }: Call): Promise<ApiR
       network.removedAt === undefined &&
       network.kind !== "predefined" &&
       isShown &&
-      (dangling === undefined || used.has(network.id) !== dangling) &&
+      (dangling === undefined || usedNetworkIds.has(network.id) !== dangling) &&
       matches(network, filters),
   );
   return jsonList(rows, (network) => convertNetwork(network));
@@ -207,8 +207,8 @@ async function createLocalOrSwarmNetwork(context: LocalContext, call: Call): Pro
   if (requested.Name !== "") await rejectDuplicateName(context, call, requested.Name, isLocal ? "swarm" : "engine");
   if (isLocal) {
     // Since API 1.44, clients no longer send CheckDuplicate, so an older engine would allow duplicate names.
-    const bodyWithCheck = Buffer.from(JSON.stringify({ CheckDuplicate: true, ...asObject(body) }));
-    return context.engine.relay({ ...call, body: call.minor >= 44 ? bodyWithCheck : call.body });
+    const bodyWithCheckDuplicate = Buffer.from(JSON.stringify({ CheckDuplicate: true, ...asObject(body) }));
+    return context.engine.relay({ ...call, body: call.minor >= 44 ? bodyWithCheckDuplicate : call.body });
   }
   return context.cluster(call).catch((error: unknown) => {
     if (!(error instanceof SkeinError) || error.code !== "NOT_MANAGER") throw error;

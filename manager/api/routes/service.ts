@@ -18,7 +18,7 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
-import { getUnusedPushWarnings, pinStoredImage } from "../image/pin.ts";
+import { getIgnoredPushedImageWarnings, pinStoredImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { withLimitWarnings } from "./limit-warnings.ts";
 
@@ -72,7 +72,7 @@ async function createService(manager: ManagerBackend, call: Call, random: Random
 }
 
 function withSpecWarnings(manager: ReadBackend, spec: ServiceSpec, result: CommandResult): CommandResult {
-  const warnings = [...result.warnings, ...getUnusedPushWarnings(manager.view(), spec)];
+  const warnings = [...result.warnings, ...getIgnoredPushedImageWarnings(manager.view(), spec)];
   return withLimitWarnings(manager, spec, { ...result, warnings });
 }
 
@@ -92,7 +92,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   const registryAuth = parseRegistryAuth(call);
   const service = findService(manager.view(), call.params["id"] ?? "");
   const { id, meta, spec: before, updateStatus } = service;
-  const updated = await manager.submit(
+  const updateResult = await manager.submit(
     {
       kind: "updateService",
       id,
@@ -101,7 +101,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
       ...(registryAuth !== undefined && { registryAuth }),
       registryAuthFrom,
       rollback,
-      ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
+      ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: shouldRerunJob(call) }),
       // Retry a failed release command or canary only if the request has the `registryAuthFrom` parameter or the
       // X-Registry-Auth header. `service scale` sends neither, so scaling never runs the release command.
       ...(updateStatus?.hold !== undefined && {
@@ -112,7 +112,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
     call.signal,
   );
   const now = manager.view().service(id);
-  const { warnings } = withSpecWarnings(manager, now?.spec ?? spec, updated);
+  const { warnings } = withSpecWarnings(manager, now?.spec ?? spec, updateResult);
   // The update is a no-op if the version or the spec is unchanged. The spec must be checked too, because rerunning a
   // job creates a new version with the same spec.
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))
@@ -162,7 +162,7 @@ function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
  * Swarm. The `skein` CLI expects a rerun only if it sends the `rerun` parameter. Requests from the `skein` CLI are
  * recognized by their idempotency key.
  */
-function rerunsJob(call: Call): boolean {
+function shouldRerunJob(call: Call): boolean {
   return call.query.has("rerun") ? parseStrictBoolean(call.query, "rerun") : !hasIdempotencyKey(call);
 }
 

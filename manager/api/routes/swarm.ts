@@ -60,21 +60,21 @@ async function getSwarm(manager: ReadBackend): Promise<ApiResponse> {
 
 async function updateSwarm(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const version = parseObjectVersion(call.query, "swarm");
-  const rotateWorker = parseStrictBoolean(call.query, "rotateWorkerToken");
-  const rotateManager = parseStrictBoolean(call.query, "rotateManagerToken");
+  const shouldRotateWorkerToken = parseStrictBoolean(call.query, "rotateWorkerToken");
+  const shouldRotateManagerToken = parseStrictBoolean(call.query, "rotateManagerToken");
   const rotatesUnlockKey = parseStrictBoolean(call.query, "rotateManagerUnlockKey");
   const requested = parseSwarmSpec(readJson(call));
   validateSwarmSpec(requested, getCluster(manager.view()).spec);
   const { config, root } = await manager.prepareCa(requested.CAConfig);
   const spec = { ...requested, CAConfig: config };
   const newTokens = {
-    ...(rotateWorker && { worker: manager.mintToken() }),
-    ...(rotateManager && { manager: manager.mintToken() }),
+    ...(shouldRotateWorkerToken && { worker: manager.mintToken() }),
+    ...(shouldRotateManagerToken && { manager: manager.mintToken() }),
   };
-  const hasTokens = rotateWorker || rotateManager;
+  const hasNewTokens = shouldRotateWorkerToken || shouldRotateManagerToken;
   const unlock = { newUnlockKey: manager.mintUnlockKey(), rotatesUnlockKey };
   await manager.submit(
-    { kind: "updateCluster", version, spec, ...(hasTokens && { newTokens }), ...unlock, ...(root && { root }) },
+    { kind: "updateCluster", version, spec, ...(hasNewTokens && { newTokens }), ...unlock, ...(root && { root }) },
     call.signal,
   );
   return empty(200);

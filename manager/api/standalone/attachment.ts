@@ -65,9 +65,11 @@ async function updateAttachment(
   const view = manager.view();
   const [task] = view.tasksOfService(id);
   const assignedNetworks = view.service(id)?.spec.TaskTemplate.Networks ?? [];
-  const exhausted = networks.find(({ Target }) => !assignedNetworks.some((candidate) => candidate.Target === Target));
-  if (task !== undefined && exhausted === undefined) return { id, taskId: task.id };
-  const name = view.network(asId(exhausted?.Target ?? ""))?.spec.Name ?? "";
+  const unassignedNetwork = networks.find(
+    ({ Target }) => !assignedNetworks.some((candidate) => candidate.Target === Target),
+  );
+  if (task !== undefined && unassignedNetwork === undefined) return { id, taskId: task.id };
+  const name = view.network(asId(unassignedNetwork?.Target ?? ""))?.spec.Name ?? "";
   throw new SkeinError("BAD_REQUEST", { reason: `no free address on network ${name}` });
 }
 

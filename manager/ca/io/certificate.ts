@@ -30,10 +30,13 @@ export function createRoot(now: Instant, random: Random, commonName = "swarm-ca"
   const publicKey = getPublicKey(signer);
   const name = encodeName([[oids.commonName, commonName]], printable);
   const body = { issuer: name, subject: name, publicKey, validity: getRootValidity(now) };
-  return { certificate: issueX509Certificate({ ...body, extensions: rootExtensions(publicKey) }, signer, random), key };
+  return {
+    certificate: issueX509Certificate({ ...body, extensions: buildRootExtensions(publicKey) }, signer, random),
+    key,
+  };
 }
 
-export function rootExtensions(publicKey: Buffer): readonly Asn1[] {
+export function buildRootExtensions(publicKey: Buffer): readonly Asn1[] {
   return [
     extension(oids.keyUsage, bits(Buffer.of(0b0000_0110), 1), true), // Key usage: certificate signing and CRL signing.
     extension(oids.basicConstraints, sequence(boolean(true)), true),
@@ -62,13 +65,13 @@ export class Issuer {
   readonly root: Root;
   readonly #key: KeyObject;
   readonly #name: Asn1;
-  readonly #authority: readonly Asn1[];
+  readonly #authorityKeyExtensions: readonly Asn1[];
 
   constructor(root: Root) {
     this.root = root;
     this.#key = createPrivateKey(root.key);
     this.#name = getSubject(root.certificate);
-    this.#authority = [getAuthorityKey(root.certificate) ?? []].flat();
+    this.#authorityKeyExtensions = [getAuthorityKey(root.certificate) ?? []].flat();
   }
 
   /**
@@ -83,13 +86,13 @@ export class Issuer {
       [oids.commonName, nodeId],
     ]);
     const names = { names: [commonServerName, nodeId, unit], addresses: [] };
-    return this.#issue({ subject, publicKey, validity }, [nodeUsage, alternativeNames(names)], random);
+    return this.#issue({ subject, publicKey, validity }, [nodeKeyUsage, buildAlternativeNames(names)], random);
   }
 
   /** Signs a server certificate (PEM) for these names and addresses. It is not valid as a node certificate. */
   signServer({ publicKey, validity, ...names }: ServerSubject, random: Random, commonName = serverCommonName): string {
     const subject = encodeName([[oids.commonName, commonName]]);
-    return this.#issue({ subject, publicKey, validity }, [serverUsage, alternativeNames(names)], random);
+    return this.#issue({ subject, publicKey, validity }, [serverKeyUsage, buildAlternativeNames(names)], random);
   }
 
   /** Cross-signs another root certificate (PEM), so that clients that trust this root also trust the other root. */
@@ -101,10 +104,14 @@ export class Issuer {
       notAfter: Math.min(parsed.validToDate.getTime(), own.validToDate.getTime()),
     };
     const publicKey = parsed.publicKey.export({ type: "spki", format: "der" });
-    const kept = [oids.keyUsage, oids.basicConstraints, oids.subjectKeyIdentifier];
-    const extensions = kept.flatMap((identifier) => getExtension(certificate, identifier) ?? []);
+    const copiedExtensionIds = [oids.keyUsage, oids.basicConstraints, oids.subjectKeyIdentifier];
+    const extensions = copiedExtensionIds.flatMap((identifier) => getExtension(certificate, identifier) ?? []);
     const body = { issuer: this.#name, subject: getSubject(certificate), publicKey, validity };
-    return issueX509Certificate({ ...body, extensions: [...extensions, ...this.#authority] }, this.#key, random);
+    return issueX509Certificate(
+      { ...body, extensions: [...extensions, ...this.#authorityKeyExtensions] },
+      this.#key,
+      random,
+    );
   }
 
   #issue(
@@ -112,7 +119,11 @@ export class Issuer {
     extensions: readonly Asn1[],
     random: Random,
   ): string {
-    const body = { ...subject, issuer: this.#name, extensions: [...leafExtensions, ...this.#authority, ...extensions] };
+    const body = {
+      ...subject,
+      issuer: this.#name,
+      extensions: [...leafExtensions, ...this.#authorityKeyExtensions, ...extensions],
+    };
     return issueX509Certificate(body, this.#key, random);
   }
 }
@@ -124,10 +135,10 @@ const leafExtensions = [
   extension(oids.keyUsage, bits(Buffer.of(0b1000_0000), 7), true), // Key usage: digital signature, which is all that TLS 1.3 needs.
   extension(oids.basicConstraints, sequence(), true),
 ];
-const nodeUsage = extension(oids.extendedKeyUsage, sequence(oid(oids.serverAuth), oid(oids.clientAuth)), false);
-const serverUsage = extension(oids.extendedKeyUsage, sequence(oid(oids.serverAuth)), false);
+const nodeKeyUsage = extension(oids.extendedKeyUsage, sequence(oid(oids.serverAuth), oid(oids.clientAuth)), false);
+const serverKeyUsage = extension(oids.extendedKeyUsage, sequence(oid(oids.serverAuth)), false);
 
-function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "addresses">): Asn1 {
+function buildAlternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "addresses">): Asn1 {
   const items = [
     ...names.map((name) => tagged(2, name)),
     ...addresses.map((address) => tagged(7, encodeIpAddress(address).toString("latin1"))),
@@ -151,7 +162,7 @@ export function createNoticeCertificate(
     [oids.commonName, message],
   ]);
   const subject = encodeName([[oids.commonName, serverCommonName]]);
-  const extensions = [...leafExtensions, serverUsage, alternativeNames(names)];
+  const extensions = [...leafExtensions, serverKeyUsage, buildAlternativeNames(names)];
   const chain = [
     { issuer, subject, publicKey: getPublicKey(key), validity, extensions },
     { issuer, subject: issuer, publicKey: getPublicKey(signer), validity, extensions: leafExtensions },

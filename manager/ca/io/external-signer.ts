@@ -21,7 +21,7 @@ interface SignRequest {
 const requestTimeoutMs = 10_000;
 
 /** Nodes act as both TLS clients and servers. The keys are cfssl's usage names. */
-const nodeUsages = Object.entries({ "server auth": "1.3.6.1.5.5.7.3.1", "client auth": "1.3.6.1.5.5.7.3.2" });
+const nodeKeyUsages = Object.entries({ "server auth": "1.3.6.1.5.5.7.3.1", "client auth": "1.3.6.1.5.5.7.3.2" });
 
 /** Signs certificates through external CAs that implement cfssl's protocol. Tries each CA until one succeeds. */
 export class ExternalSigner implements Signer {
@@ -38,7 +38,7 @@ export class ExternalSigner implements Signer {
   /** Fetches an external CA's root certificate (PEM). */
   static async fetchRoot(service: ExternalCa, options: SignerOptions): Promise<string> {
     try {
-      const response = await postJson(service.URL.replace(/[^/]*$/, "info"), { label: "" }, postOptions(options));
+      const response = await postJson(service.URL.replace(/[^/]*$/, "info"), { label: "" }, buildPostOptions(options));
       return extractCertificate(response);
     } catch (error) {
       const cause = `external CA: failed to fetch the root certificate from ${service.URL}: ${getErrorMessage(error)}`;
@@ -52,7 +52,7 @@ export class ExternalSigner implements Signer {
     const signRequest = { certificate_request: request, hosts: [commonServerName, nodeId, OU], subject };
     return await this.#signAndVerify(signRequest, (leaf) => {
       // A certificate without listed usages is valid for all usages.
-      const [missingUsage] = nodeUsages.find(([, id]) => leaf.keyUsage?.includes(id) === false) ?? [];
+      const [missingUsage] = nodeKeyUsages.find(([, id]) => leaf.keyUsage?.includes(id) === false) ?? [];
       if (missingUsage !== undefined) return `add "${missingUsage}" to the usages of the CA's signing profile`;
       const found = parseWorkerIdentity(leaf.toLegacyObject().subject);
       const isExpected = found?.nodeId === nodeId && found.clusterId === clusterId && found.role === role;
@@ -130,13 +130,13 @@ export class ExternalSigner implements Signer {
     const response = await postJson(
       url,
       { ...Options, ...signRequest },
-      postOptions(this.#options, this.#root.toString()),
+      buildPostOptions(this.#options, this.#root.toString()),
     );
     return extractCertificate(response);
   }
 }
 
-function postOptions({ credentials }: SignerOptions, root?: string): Parameters<typeof postJson>[2] {
+function buildPostOptions({ credentials }: SignerOptions, root?: string): Parameters<typeof postJson>[2] {
   return { ...credentials(), ...(root !== undefined && { root }), timeoutMs: requestTimeoutMs };
 }
 

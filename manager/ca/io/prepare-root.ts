@@ -55,14 +55,14 @@ export async function prepareFirstRoot(
   options: SignerOptions,
 ): Promise<{ readonly config: CaConfig; readonly root: RootCa }> {
   const { SigningCACert, SigningCAKey = "", ...rest } = requested;
-  const external = rest.ExternalCAs?.[0];
-  if (SigningCACert === undefined && external === undefined) {
+  const externalCa = rest.ExternalCAs?.[0];
+  if (SigningCACert === undefined && externalCa === undefined) {
     return { config: rest, root: createRoot(options.clock.now(), options.random) };
   }
   const certificate =
     SigningCACert ??
-    external?.CACert ??
-    (external && (await ExternalSigner.fetchRoot(external, options).catch(rethrowAsInvalid)));
+    externalCa?.CACert ??
+    (externalCa && (await ExternalSigner.fetchRoot(externalCa, options).catch(rethrowAsInvalid)));
   const root = parseRoot(certificate ?? "", SigningCAKey, options);
   const config = withRootCertificates(rest, root.certificate);
   await requireSigner(root, config, options);

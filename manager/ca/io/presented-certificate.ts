@@ -40,22 +40,22 @@ export function verifyPresentedCertificate(
   if (!getSpki(leaf).equals(publicKey)) throw createRejectedError("the request is signed with another key");
   const { rootCa, nextRoot, formerRoots = [] } = cluster;
   const current = [rootCa, ...(nextRoot === undefined ? [] : [nextRoot])].map(({ certificate }) => certificate);
-  const isIssuedByAny = (roots: readonly string[]): boolean => isIssuedBy(chain, roots);
+  const isIssuedByAnyRoot = (roots: readonly string[]): boolean => isIssuedBy(chain, roots);
   const previousRoots = formerRoots.map(({ certificate }) => certificate);
-  if (!isIssuedByAny([...current, ...previousRoots]))
+  if (!isIssuedByAnyRoot([...current, ...previousRoots]))
     throw createRejectedError("it is not signed by any root CA of this swarm");
   const key = hashPublicKey(publicKey);
   return {
     identity,
     key,
     validity: { notBefore: leaf.validFromDate.getTime(), notAfter: leaf.validToDate.getTime() },
-    isFormer: !isIssuedByAny(current),
+    isFormer: !isIssuedByAnyRoot(current),
     requireLatest(record) {
       if (record === undefined || record.keys.includes(key)) return;
       // Also accept a certificate that is newer than the stored record. A leader that runs an older version issues
       // certificates without recording them.
-      const isNewer = getSigningTime(leaf.validFromDate.getTime()) > record.issuedAt;
-      if (!isNewer || !isIssuedByAny(current))
+      const isNewerThanRecord = getSigningTime(leaf.validFromDate.getTime()) > record.issuedAt;
+      if (!isNewerThanRecord || !isIssuedByAnyRoot(current))
         throw createRejectedError("a newer certificate has been issued to this node");
     },
   };

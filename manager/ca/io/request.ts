@@ -51,12 +51,12 @@ export function readRequestKey(requestPem: string): Buffer {
   try {
     const request = decode(fromPem("CERTIFICATE REQUEST", requestPem));
     const [info, , signature] = readItems(request);
-    const publicItem = readItems(info)[2];
-    if (info === undefined || publicItem === undefined) throw new Error("it is incomplete");
-    const [algorithm] = readItems(publicItem);
+    const publicKeyInfo = readItems(info)[2];
+    if (info === undefined || publicKeyInfo === undefined) throw new Error("it is incomplete");
+    const [algorithm] = readItems(publicKeyInfo);
     if (algorithm === undefined || !encode(algorithm).equals(p256Algorithm))
       throw new Error("its key is not ECDSA P-256");
-    const key = encode(publicItem);
+    const key = encode(publicKeyInfo);
     const isSigned = verify("sha256", encode(info), { key, type: "spki", format: "der" }, readBitString(signature));
     if (!isSigned) throw new Error("its signature is invalid");
     return key;

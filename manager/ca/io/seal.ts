@@ -13,7 +13,7 @@ import { parseUnlockKey } from "../unlock-key.ts";
  * The purpose is mixed into the key derivation, so data sealed for one purpose cannot be used for another. These
  * strings must never change.
  */
-type Purpose = "a manager's disk" | "a former unlock key";
+type KeyPurpose = "a manager's disk" | "a former unlock key";
 
 const cipherName = "aes-256-gcm";
 const saltBytes = 16;
@@ -21,7 +21,7 @@ const ivBytes = 12;
 const tagBytes = 16;
 
 /** Encrypts a string with an unlock key. */
-export function seal(text: string, unlockKey: string, purpose: Purpose): string {
+export function seal(text: string, unlockKey: string, purpose: KeyPurpose): string {
   const [salt, iv] = [randomBytes(saltBytes), randomBytes(ivBytes)];
   const cipher = createCipheriv(cipherName, deriveKey(unlockKey, salt, purpose), iv);
   const encrypted = Buffer.concat([cipher.update(text, "utf8"), cipher.final()]);
@@ -29,7 +29,7 @@ export function seal(text: string, unlockKey: string, purpose: Purpose): string 
 }
 
 /** Decrypts a sealed string. Returns undefined if the key is wrong or the data was tampered with. */
-export function unseal(sealed: string, unlockKey: string, purpose: Purpose): string | undefined {
+export function unseal(sealed: string, unlockKey: string, purpose: KeyPurpose): string | undefined {
   const bytes = Buffer.from(sealed, "base64");
   const [ivAt, tagAt, textAt] = [saltBytes, saltBytes + ivBytes, saltBytes + ivBytes + tagBytes];
   if (bytes.length < textAt) return undefined;
@@ -73,6 +73,6 @@ export function verifyProof(proof: Uint8Array, unlockKey: string, request: KeyRe
 }
 
 /** An unlock key is 32 random bytes, so no slow key derivation is needed. */
-function deriveKey(unlockKey: string, salt: Uint8Array, purpose: Purpose): Buffer {
+function deriveKey(unlockKey: string, salt: Uint8Array, purpose: KeyPurpose): Buffer {
   return Buffer.from(hkdfSync("sha256", parseUnlockKey(unlockKey), salt, `skein seals ${purpose}`, 32));
 }

@@ -113,14 +113,14 @@ function getSignatureAlgorithm(signer: KeyObject): { readonly hash: string; read
     return { hash: "sha256", algorithm: sequence(oid(oids.sha256WithRsa), nullValue()) };
   }
   const curve = signer.asymmetricKeyDetails?.namedCurve ?? "";
-  const [hash, identifier] = ecdsa[curve] ?? [];
+  const [hash, identifier] = ecdsaAlgorithmsByCurve[curve] ?? [];
   if (hash === undefined || identifier === undefined) {
     throw new Error("a CA key must be RSA, or ECDSA with curve P-256, P-384 or P-521");
   }
   return { hash, algorithm: sequence(oid(identifier)) };
 }
 
-const ecdsa: Readonly<Record<string, readonly [hash: string, identifier: string]>> = {
+const ecdsaAlgorithmsByCurve: Readonly<Record<string, readonly [hash: string, identifier: string]>> = {
   prime256v1: ["sha256", oids.ecdsaWithSha256],
   secp384r1: ["sha384", oids.ecdsaWithSha384],
   secp521r1: ["sha512", oids.ecdsaWithSha512],

@@ -13,7 +13,7 @@ import type { skein } from "../../../proto/gen/skein.js";
 import { getCallerIdentity } from "../../authz/node-rpc.ts";
 import { getApiChain } from "../../ca/api-chain.ts";
 import type { Identity } from "../../ca/identity.ts";
-import { createUnauthenticatedError, decideIssue, type IssueDecision, requireNotRemoved } from "../../ca/issue.ts";
+import { createUnauthenticatedError, decideIssuance, type IssueDecision, requireNotRemoved } from "../../ca/issue.ts";
 import { getNodeValidity } from "../../ca/renewal.ts";
 import { getAddress } from "../dispatcher/session.ts";
 import type { Leader } from "../leader/leader.ts";
@@ -147,7 +147,7 @@ function decideRequest(
   caller: Identity | undefined,
 ): IssueDecision {
   const node = caller === undefined ? undefined : port.leader().view().node(caller.nodeId);
-  return decideIssue({
+  return decideIssuance({
     cluster,
     now: port.clock.now(),
     token: request.expiredCertificate ? "" : (request.token ?? ""),

@@ -84,11 +84,12 @@ export class JoinConnection {
     const stream = this.#session.request({ ":method": "POST", ":path": path, ...callHeaders });
     const status = collectMetadata(stream);
     const body = readBody(stream);
-    const createTimeoutError = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `request to ${path} timed out`);
+    const createTimeoutError = (): Error =>
+      createServiceError(grpc.status.DEADLINE_EXCEEDED, `request to ${path} timed out`);
     await waitOrDestroy(stream, { ...wait, createTimeoutError }, (resolve, reject) => {
       stream.once("end", resolve);
-      stream.once("error", (error) => reject(serviceError(grpc.status.UNAVAILABLE, getErrorMessage(error))));
-      stream.once("close", () => reject(serviceError(grpc.status.UNAVAILABLE, "the connection was closed")));
+      stream.once("error", (error) => reject(createServiceError(grpc.status.UNAVAILABLE, getErrorMessage(error))));
+      stream.once("close", () => reject(createServiceError(grpc.status.UNAVAILABLE, "the connection was closed")));
       stream.end(encodeFrame(requestSerialize(request)));
     });
     const time = Date.parse(String(status()["date"]));
@@ -189,23 +190,23 @@ function encodeFrame(message: Buffer): Buffer {
  */
 function decodeFrame(body: Buffer): Buffer {
   const isComplete = body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
-  if (!isComplete) throw serviceError(grpc.status.INTERNAL, "the response does not contain exactly one message");
+  if (!isComplete) throw createServiceError(grpc.status.INTERNAL, "the response does not contain exactly one message");
   return body.subarray(prefixBytes);
 }
 
 function findFailure(headers: http2.IncomingHttpHeaders): Error | undefined {
   const code = Number(headers["grpc-status"] ?? Number.NaN);
   if (code === grpc.status.OK) return undefined;
-  if (Number.isNaN(code)) return serviceError(grpc.status.UNAVAILABLE, "the response has no gRPC status");
+  if (Number.isNaN(code)) return createServiceError(grpc.status.UNAVAILABLE, "the response has no gRPC status");
   const { ":status": _, ...rest } = headers;
-  return serviceError(
+  return createServiceError(
     code,
     decodeURIComponent(String(headers["grpc-message"] ?? "")),
     grpc.Metadata.fromHttp2Headers(rest),
   );
 }
 
-function serviceError(code: grpc.status, details: string, metadata = new grpc.Metadata()): Error {
+function createServiceError(code: grpc.status, details: string, metadata = new grpc.Metadata()): Error {
   return Object.assign(new Error(details), { code, details, metadata });
 }
 

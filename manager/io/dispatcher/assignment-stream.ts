@@ -8,7 +8,7 @@ import { getBuckets } from "./buckets.ts";
 import { getSharedDelta, maxGroupBytes, type SharedGroup } from "./shared-groups.ts";
 
 /** An AssignmentSet with all its fields set. */
-export interface AssignmentPart extends SetContent {
+export interface AssignmentPart extends AssignmentChanges {
   readonly complete: boolean;
   readonly last: boolean;
   readonly kept: string[];
@@ -16,7 +16,7 @@ export interface AssignmentPart extends SetContent {
 }
 
 /** The lists are mutable, because the generated code requires mutable arrays. */
-interface SetContent {
+interface AssignmentChanges {
   readonly put: Put[];
   readonly drop: string[];
   readonly shared: Uint8Array[];
@@ -55,7 +55,7 @@ export class AssignmentStream {
   /** For each set of shared assignments, the version that was last sent to the worker. */
   #sentSharedVersions = new Map<SharedPart, number>();
   readonly #isIncremental: boolean;
-  #payloadsFollow = false;
+  #hasDeferredPayloads = false;
 
   /** `isIncremental` comes from the `incremental` field of the worker's Hello message. */
   constructor(
@@ -71,7 +71,7 @@ export class AssignmentStream {
    * returns more messages even if the assignments have not changed.
    */
   get payloadsFollow(): boolean {
-    return this.#payloadsFollow;
+    return this.#hasDeferredPayloads;
   }
 
   /**
@@ -85,18 +85,19 @@ export class AssignmentStream {
     const difference =
       this.#sentNodeAssignments === undefined ? undefined : this.#computeDelta(this.#sentNodeAssignments, desired);
     const { groups, keys, kept } = difference ?? this.#buildFullSet(desired);
-    const isSameState = payloadsFollow === this.#payloadsFollow;
+    const isPayloadFlagUnchanged = payloadsFollow === this.#hasDeferredPayloads;
     this.#sentNodeAssignments = own;
     this.#sentSharedVersions = new Map(shared.map((part) => [part, part.version]));
-    this.#payloadsFollow = payloadsFollow;
+    this.#hasDeferredPayloads = payloadsFollow;
     const put: Put[] = [];
     const drop: string[] = [];
     for (const key of keys) {
-      const item = getBytes(desired, key);
+      const item = getEncodedItem(desired, key);
       if (item === undefined) drop.push(key);
       else put.push({ key, item });
     }
-    const isEmpty = difference !== undefined && isSameState && groups.length + put.length + drop.length === 0;
+    const isEmpty =
+      difference !== undefined && isPayloadFlagUnchanged && groups.length + put.length + drop.length === 0;
     if (isEmpty) return [];
     const messages = splitIntoMessages(groups, { put, drop });
     const last = messages.length - 1;
@@ -204,7 +205,7 @@ function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
   return fields.every((field) => before[field] === after[field]);
 }
 
-function getBytes({ own, shared }: DesiredAssignments, key: string): Uint8Array | undefined {
+function getEncodedItem({ own, shared }: DesiredAssignments, key: string): Uint8Array | undefined {
   const item = own.get(key);
   if (item !== undefined) return Buffer.from(JSON.stringify(item));
   for (const part of shared) {
@@ -218,13 +219,13 @@ function getBytes({ own, shared }: DesiredAssignments, key: string): Uint8Array 
 function splitIntoMessages(
   groups: readonly SharedGroup[],
   { put, drop }: { readonly put: readonly Put[]; readonly drop: readonly string[] },
-): readonly SetContent[] {
-  const empty = (): SetContent => ({ shared: [], put: [], drop: [] });
+): readonly AssignmentChanges[] {
+  const empty = (): AssignmentChanges => ({ shared: [], put: [], drop: [] });
   let last = empty();
   const all = [last];
   let [count, bytes] = [0, 0];
   /** Returns a message with enough space, starting a new message if necessary. */
-  const reserveSpace = (more: { readonly count: number; readonly bytes: number }): SetContent => {
+  const reserveSpace = (more: { readonly count: number; readonly bytes: number }): AssignmentChanges => {
     const isFull = count + more.count > limits.assignmentsPerMessageMax || bytes + more.bytes > maxGroupBytes;
     if (isFull && bytes > 0) {
       last = empty();

@@ -20,9 +20,9 @@ export class Broadcast {
    * already updated have missed the new change.
    */
   #queuedUrgency: Urgency | undefined;
-  #spentMs = 0;
+  #roundWorkMs = 0;
   /** The time at which the last round ended, on the monotonic clock. */
-  #endedAt = 0;
+  #lastRoundEndedAt = 0;
 
   constructor(listNodes: () => readonly NodeId[], update: (node: NodeId) => void) {
     this.#listNodes = listNodes;
@@ -35,7 +35,7 @@ export class Broadcast {
       if (this.#queuedUrgency !== "soon") this.#queuedUrgency = urgency;
       return;
     }
-    const at = this.#endedAt + Math.min(this.#spentMs * delayFactor[urgency], maxDelayMs);
+    const at = this.#lastRoundEndedAt + Math.min(this.#roundWorkMs * delayFactor[urgency], maxDelayMs);
     if (this.#due !== undefined && this.#due.at <= at) return;
     clearTimeout(this.#due?.timer);
     this.#due = { at, timer: setTimeout(() => this.#beginRound(), Math.max(0, at - performance.now())) };
@@ -49,7 +49,7 @@ export class Broadcast {
   #beginRound(): void {
     this.#due = undefined;
     this.#remainingNodes = this.#listNodes();
-    this.#spentMs = 0;
+    this.#roundWorkMs = 0;
     this.#sendNextBatch();
   }
 
@@ -59,13 +59,13 @@ export class Broadcast {
     for (const node of this.#remainingNodes.slice(0, batchSize)) this.#update(node);
     this.#remainingNodes = this.#remainingNodes.slice(batchSize);
     const endedAt = performance.now();
-    this.#spentMs += endedAt - startedAt;
+    this.#roundWorkMs += endedAt - startedAt;
     if (this.#remainingNodes.length > 0) this.#nextBatch = setImmediate(() => this.#sendNextBatch());
     else this.#endRound(endedAt);
   }
 
   #endRound(now: number): void {
-    this.#endedAt = now;
+    this.#lastRoundEndedAt = now;
     const queuedUrgency = this.#queuedUrgency;
     this.#queuedUrgency = undefined;
     if (queuedUrgency !== undefined) this.request(queuedUrgency);

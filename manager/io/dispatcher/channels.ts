@@ -71,7 +71,7 @@ export class ChannelRelay {
       authorizeChannel(this.#port.view(), from, to, header);
       const open = [...this.#sockets.values()].filter(({ node, role }) => node === from && role === "opened");
       if (open.length >= maxChannelsPerNode) {
-        const reason = `node ${this.#nameOf(from)} already has ${maxChannelsPerNode} open channels: retry in a moment`;
+        const reason = `node ${this.#getNodeName(from)} already has ${maxChannelsPerNode} open channels: retry in a moment`;
         throw new SkeinError("UNAVAILABLE", { reason });
       }
     }
@@ -105,7 +105,7 @@ export class ChannelRelay {
 
   async #connectTarget(to: NodeId, kind: string, request: IncomingChannel, signal: AbortSignal): Promise<Socket> {
     const client = this.#port.queryClientOf(to);
-    const name = this.#nameOf(to);
+    const name = this.#getNodeName(to);
     if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: `node ${name} is not reachable` });
     if (!client.supports(channelTopic(kind))) {
       const reason = `node ${name} does not support ${kind} channels: upgrade skeind on that node`;
@@ -139,7 +139,7 @@ export class ChannelRelay {
     socket.once("close", () => this.#sockets.delete(socket));
   }
 
-  #nameOf(id: NodeId): string {
+  #getNodeName(id: NodeId): string {
     const node = this.#port.view().node(id);
     return (node && getHostname(node)) || id;
   }

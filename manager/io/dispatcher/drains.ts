@@ -97,23 +97,23 @@ export class DrainCoordinator {
 
   #request(node: NodeId): void {
     const waitingDrains = this.#getDrainsWaitingFor(node);
-    const queries = this.#options.queryClientOf(node);
+    const queryClient = this.#options.queryClientOf(node);
     if (this.#options.assigner.isDown(node)) this.#confirm(node, waitingDrains);
-    else if (queries?.supports(drainRequestTopic) === true)
-      void this.#sendRequest(node, queries, takeFirstBatch(waitingDrains));
-    else if (queries !== undefined) this.#confirm(node, waitingDrains.filter(hasLegacyDelayElapsed));
+    else if (queryClient?.supports(drainRequestTopic) === true)
+      void this.#sendRequest(node, queryClient, takeFirstBatch(waitingDrains));
+    else if (queryClient !== undefined) this.#confirm(node, waitingDrains.filter(hasLegacyDelayElapsed));
   }
 
   async #sendRequest(
     node: NodeId,
-    queries: Pick<NodeQueryClient, "sendQuery">,
+    queryClient: Pick<NodeQueryClient, "sendQuery">,
     batch: readonly PendingDrain[],
   ): Promise<void> {
     if (batch.length === 0 || this.#nodesWithPendingRequest.has(node)) return;
     const request: DrainRequest = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
     this.#nodesWithPendingRequest.add(node);
     try {
-      await queries.sendQuery(drainRequestTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      await queryClient.sendQuery(drainRequestTopic, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
       return; // Ignore the error. The request is sent again at the next retry.
     } finally {

@@ -38,8 +38,8 @@ const tasksPerRequest = 2_000;
 export class ProxyDrainCoordinator {
   readonly #options: ProxyDrainOptions;
   readonly #pending = new Set<PendingDrain>();
-  readonly #inFlight = new Set<NodeId>();
-  readonly #rounds = new Broadcast(
+  readonly #nodesWithPendingRequest = new Set<NodeId>();
+  readonly #broadcast = new Broadcast(
     () => [...new Set([...this.#pending].flatMap(({ unconfirmed }) => [...unconfirmed.keys()]))],
     (node) => void this.#poll(node),
   );
@@ -58,13 +58,13 @@ export class ProxyDrainCoordinator {
         startedAt,
         unconfirmed: new Map([...drain.callers].map((node) => [node, startedAt])),
       });
-    this.#rounds.request("soon");
+    this.#broadcast.request("soon");
     this.#timer ??= setInterval(() => this.#checkTimeouts(), pollMs);
   }
 
   close(): void {
     this.#pending.clear();
-    this.#rounds.stop();
+    this.#broadcast.stop();
     clearInterval(this.#timer);
   }
 
@@ -76,7 +76,7 @@ export class ProxyDrainCoordinator {
       for (const [node, repliedAt] of pending.unconfirmed)
         if (isOverdue || now - repliedAt >= drainTimeoutMs) this.#confirm(node, pending);
     }
-    if (this.#pending.size > 0) this.#rounds.request("soon");
+    if (this.#pending.size > 0) this.#broadcast.request("soon");
     else {
       clearInterval(this.#timer);
       this.#timer = undefined;
@@ -84,15 +84,16 @@ export class ProxyDrainCoordinator {
   }
 
   async #poll(node: NodeId): Promise<void> {
-    const waiting = [...this.#pending].filter(({ unconfirmed }) => unconfirmed.has(node));
+    const waitingDrains = [...this.#pending].filter(({ unconfirmed }) => unconfirmed.has(node));
     if (this.#options.isDown(node)) {
-      for (const pending of waiting) this.#confirm(node, pending);
+      for (const pending of waitingDrains) this.#confirm(node, pending);
       return;
     }
-    const batch = waiting.slice(0, tasksPerRequest);
+    const batch = waitingDrains.slice(0, tasksPerRequest);
     const busyTaskIds = batch.length === 0 ? undefined : await this.#queryBusyTasks(node, batch);
     if (busyTaskIds === undefined) return;
-    for (const pending of waiting) if (pending.unconfirmed.has(node)) pending.unconfirmed.set(node, performance.now());
+    for (const pending of waitingDrains)
+      if (pending.unconfirmed.has(node)) pending.unconfirmed.set(node, performance.now());
     for (const pending of batch)
       if (!pending.drain.tasks.some(({ id }) => busyTaskIds.has(id))) this.#confirm(node, pending);
   }
@@ -102,21 +103,21 @@ export class ProxyDrainCoordinator {
    * which case the next round repeats the query.
    */
   async #queryBusyTasks(node: NodeId, batch: readonly PendingDrain[]): Promise<ReadonlySet<unknown> | undefined> {
-    const queries = this.#options.queryClientOf(node);
-    if (queries === undefined || this.#inFlight.has(node)) return undefined;
+    const queryClient = this.#options.queryClientOf(node);
+    if (queryClient === undefined || this.#nodesWithPendingRequest.has(node)) return undefined;
     const request: ProxyDrainRequest = {
       tasks: batch.flatMap(({ drain }) =>
         drain.tasks.map(({ id, gatewayAddress = "" }) => ({ id, address: gatewayAddress })),
       ),
     };
-    this.#inFlight.add(node);
+    this.#nodesWithPendingRequest.add(node);
     try {
-      const reply = await queries.sendQuery(proxyDrainTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      const reply = await queryClient.sendQuery(proxyDrainTopic, request, AbortSignal.timeout(drainTimeoutMs));
       return Array.isArray(reply) ? new Set(reply) : undefined;
     } catch {
       return undefined;
     } finally {
-      this.#inFlight.delete(node);
+      this.#nodesWithPendingRequest.delete(node);
     }
   }
 

@@ -175,11 +175,11 @@ export class Session {
     if (hello != null) this.#handleHello(hello);
     else if (!this.#isHelloAccepted)
       this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
-    else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));
+    else if (describe != null) this.#observe(this.#buildNodeStatus({ description: describe.description ?? undefined }));
     else if (reports != null) this.#handleReports(reports);
     else if (reply != null) this.queryClient.handleReply(reply);
-    else if (unable != null) this.#observe(this.#disconnectStatus("down", sanitizeText(unable.reason ?? "")));
-    else if (restarting != null) this.#observe(this.#disconnectStatus("unknown", "skeind is restarting"));
+    else if (unable != null) this.#observe(this.#buildDisconnectStatus("down", sanitizeText(unable.reason ?? "")));
+    else if (restarting != null) this.#observe(this.#buildDisconnectStatus("unknown", "skeind is restarting"));
     else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
     else if (fragment == null)
       this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
@@ -199,7 +199,7 @@ export class Session {
     const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
     const description = hello.description ?? undefined;
     const address = getAddress(this.#call.getPeer());
-    this.#observe(this.#nodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
+    this.#observe(this.#buildNodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     const spreadMs = this.#port.spreadMs();
     this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
     this.queryClient.open(hello.topics ?? []);
@@ -230,11 +230,11 @@ export class Session {
   }
 
   /** Builds the status of a node that is about to disconnect. */
-  #disconnectStatus(state: "down" | "unknown", message: string): Observation {
+  #buildDisconnectStatus(state: "down" | "unknown", message: string): Observation {
     return { kind: "nodeStatus", nodeId: this.node, state, message };
   }
 
-  #nodeStatus(report: {
+  #buildNodeStatus(report: {
     readonly description?: Uint8Array | undefined;
     readonly dataPathAddress?: string;
     readonly address?: string;

@@ -7,8 +7,8 @@ import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
 import type { Session } from "./session.ts";
 
-type Part = skein.v1.TunnelPart.$Properties;
-export type TunnelCall = grpc.ServerDuplexStream<Part, Part>;
+type TunnelPart = skein.v1.TunnelPart.$Properties;
+export type TunnelCall = grpc.ServerDuplexStream<TunnelPart, TunnelPart>;
 
 export interface TunnelsPort {
   readonly sessionOf: (node: NodeId) => Pick<Session, "send"> | undefined;
@@ -63,7 +63,7 @@ export class Tunnels {
   /** Fails the node's pending tunnels after its session has closed. */
   onSessionClosed(node: NodeId): void {
     for (const [id, pending] of this.#pending)
-      if (pending.node === node) this.#failPending(id, "is no longer reachable");
+      if (pending.node === node) this.#failPendingTunnel(id, "is no longer reachable");
   }
 
   close(error: unknown): void {
@@ -72,13 +72,13 @@ export class Tunnels {
     for (const call of this.#calls) failCall(call, error);
   }
 
-  #onFirstMessage(call: TunnelCall, take: (part: Part) => void): void {
+  #onFirstMessage(call: TunnelCall, take: (part: TunnelPart) => void): void {
     this.#calls.add(call);
     for (const event of ["close", "cancelled"]) call.on(event, () => this.#calls.delete(call));
     // Send the response headers immediately. Until the headers arrive, grpc-js on the caller's side keeps a copy of all
     // sent data for a possible retry.
     call.sendMetadata(new grpc.Metadata());
-    call.once("data", (part: Part) => {
+    call.once("data", (part: TunnelPart) => {
       call.pause();
       take(part);
     });
@@ -92,7 +92,10 @@ export class Tunnels {
       return;
     }
     const id = this.#port.mint();
-    const timer = setTimeout(() => this.#failPending(id, "timed out connecting to its Docker Engine"), times.requestMs);
+    const timer = setTimeout(
+      () => this.#failPendingTunnel(id, "timed out connecting to its Docker Engine"),
+      times.requestMs,
+    );
     this.#pending.set(id, { node, call, timer });
     call.on("cancelled", () => this.#takePending(id, node));
     session.send({ tunnelRequest: { id } });
@@ -106,7 +109,7 @@ export class Tunnels {
     return pending;
   }
 
-  #failPending(id: string, cause: string): void {
+  #failPendingTunnel(id: string, cause: string): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
     this.#takePending(id, pending.node);
@@ -122,7 +125,7 @@ function join(manager: TunnelCall, node: TunnelCall): void {
     [manager, node],
     [node, manager],
   ] as const) {
-    from.on("data", (part: Part) => {
+    from.on("data", (part: TunnelPart) => {
       if (to.write(part)) return;
       from.pause();
       to.once("drain", () => from.resume());

@@ -39,7 +39,7 @@ export const leaderTimeoutMs = 15_000;
  * How long a write waits for a response from a manager that has just lost leadership. That manager needs this time to
  * find out from the new leader which entries were committed.
  */
-const deposedGraceMs = 2_000;
+const leaderChangeGraceMs = 2_000;
 
 /** Sends a manager's requests to the current leader: forwarded client requests, read index requests and tunnels. */
 export class RequestForwarder {
@@ -139,7 +139,7 @@ export class RequestForwarder {
    * briefly for its outcome.
    */
   #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<ForwardResult> {
-    return this.#runWhileLeader(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
+    return this.#runWhileLeader(address, isRead(request) ? 0 : leaderChangeGraceMs, (deposed) =>
       forwardOnce(this.#getClient(address), request, { signal, deposed }),
     );
   }

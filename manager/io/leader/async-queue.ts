@@ -9,17 +9,17 @@ interface AsyncQueueHooks<Item> {
 /** A queue between a writer that calls `push` and a reader that uses `for await`. It closes when the reader leaves the loop. */
 export class AsyncQueue<Item> implements AsyncIterable<Item> {
   readonly #onClosed: () => void;
-  readonly #onTaken: (left: number) => void;
+  readonly #onDequeued: (left: number) => void;
   readonly #weightOf: (item: Item) => number;
   #items: Item[] = [];
   #weight = 0;
   #end: { readonly error?: unknown } | undefined;
   #wake: (() => void) | undefined;
-  #hasReaderLeft = false;
+  #hasReaderStopped = false;
 
   constructor(hooks: AsyncQueueHooks<Item> = {}) {
     this.#onClosed = hooks.onClosed ?? (() => undefined);
-    this.#onTaken = hooks.onTaken ?? (() => undefined);
+    this.#onDequeued = hooks.onTaken ?? (() => undefined);
     this.#weightOf = hooks.weightOf ?? (() => 1);
   }
 
@@ -29,7 +29,7 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
   }
 
   push(item: Item): void {
-    if (this.#end !== undefined || this.#hasReaderLeft) return;
+    if (this.#end !== undefined || this.#hasReaderStopped) return;
     this.#items.push(item);
     this.#weight += this.#weightOf(item);
     this.#wake?.();
@@ -50,7 +50,7 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
         const item = this.#items.shift();
         if (item !== undefined) {
           this.#weight -= this.#weightOf(item);
-          this.#onTaken(this.#weight);
+          this.#onDequeued(this.#weight);
           yield item;
         } else if (this.#end !== undefined) {
           if ("error" in this.#end) throw this.#end.error;
@@ -63,7 +63,7 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
         }
       }
     } finally {
-      this.#hasReaderLeft = true;
+      this.#hasReaderStopped = true;
       this.#items = [];
       this.#onClosed();
     }

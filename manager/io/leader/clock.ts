@@ -4,9 +4,9 @@ import type { Clock, Instant } from "../../../base/clock.ts";
  * How far the wall clock may be behind the leader's last recorded time. Beyond this limit, the recorded time is assumed
  * to be wrong, and the wall clock is used instead.
  */
-const maxBehindMs = 24 * 3_600_000;
+const maxClockLagMs = 24 * 3_600_000;
 /** A warning is logged if the wall clock is behind by more than this. */
-const behindWarningMs = 1_000;
+const clockLagWarningMs = 1_000;
 
 /**
  * The clock that the leader uses for its decisions. It never runs backwards. If the wall clock is set back, or if a new
@@ -15,7 +15,7 @@ const behindWarningMs = 1_000;
  */
 export class LeaderClock {
   readonly #clock: Clock;
-  readonly #onBehind: (ms: number) => void;
+  readonly #onWallClockBehind: (ms: number) => void;
   #time: Instant;
   #monotonicAt: number;
   #isWallClockBehind = false;
@@ -25,17 +25,17 @@ export class LeaderClock {
     this.#clock = clock;
     this.#time = atLeast;
     this.#monotonicAt = clock.monotonic();
-    this.#onBehind = onBehind;
+    this.#onWallClockBehind = onBehind;
   }
 
   now(): Instant {
     const at = this.#clock.monotonic();
     const halfSpeedTime = this.#time + (at - this.#monotonicAt) / 2;
     const wallTime = this.#clock.now();
-    const behindMs = halfSpeedTime - wallTime;
-    if (behindMs > behindWarningMs && !this.#isWallClockBehind) this.#onBehind(Math.round(behindMs));
-    this.#isWallClockBehind = behindMs > behindWarningMs;
-    this.#time = behindMs > 0 && behindMs <= maxBehindMs ? halfSpeedTime : wallTime;
+    const clockLagMs = halfSpeedTime - wallTime;
+    if (clockLagMs > clockLagWarningMs && !this.#isWallClockBehind) this.#onWallClockBehind(Math.round(clockLagMs));
+    this.#isWallClockBehind = clockLagMs > clockLagWarningMs;
+    this.#time = clockLagMs > 0 && clockLagMs <= maxClockLagMs ? halfSpeedTime : wallTime;
     this.#monotonicAt = at;
     return Math.floor(this.#time);
   }

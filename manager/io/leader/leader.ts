@@ -51,7 +51,7 @@ import { Sessions } from "../dispatcher/sessions.ts";
 import { Tunnels } from "../dispatcher/tunnels.ts";
 import { LogRelay } from "../logs/relay.ts";
 import { getManagerAddresses, type ManagerAddresses } from "../membership/addresses.ts";
-import { FullDiskGuard, getLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
+import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
 import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
 import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.ts";
@@ -530,7 +530,7 @@ export class Leader implements ManagerBackend {
   async #recordFullDisks(): Promise<void> {
     const { raft, store } = this.#options;
     if (!this.loop.isCaughtUp) return;
-    await Promise.all(getLogDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
+    await Promise.all(getRaftLogDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
   }
 
   async #reconcileMembers(): Promise<void> {
@@ -577,8 +577,13 @@ export class Leader implements ManagerBackend {
     const { signal } = this.#shutdown;
     if (action.kind === "takeOver") {
       const { id: raftId, address } = action.manager;
-      const takeOver = { kind: "takeOver", nodeId: self, manager: { raftId, address }, lost: action.lost } as const;
-      await this.submit({ ...takeOver, by: "an admin of that node" }, signal);
+      const takeOverCommand = {
+        kind: "takeOver",
+        nodeId: self,
+        manager: { raftId, address },
+        lost: action.lost,
+      } as const;
+      await this.submit({ ...takeOverCommand, by: "an admin of that node" }, signal);
       return;
     }
     if (action.kind === "handOver") return await raft.transferLeadership(undefined, { signal });

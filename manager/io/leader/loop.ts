@@ -58,7 +58,7 @@ interface QueuedInput {
  */
 export class LeaderLoop {
   readonly #options: LoopOptions;
-  readonly #planning = new IncrementalPlanner();
+  readonly #planner = new IncrementalPlanner();
   readonly #leases = new Leases();
   /**
    * Tracks the nodes that have not yet reconnected after the leader change. Empty until this leader has applied all
@@ -190,13 +190,13 @@ export class LeaderLoop {
       unknownStatusInputs.push(createInternalInput({ kind: "nodeStatus", nodeId: id, state: "unknown", message }));
     }
     const timeoutMs = this.heartbeatMs * times.heartbeatGrace * (needsLongerGrace ? times.lateLeaderGraceFactor : 1);
-    const timeoutMsMax = timeoutMs * times.reconnectGraceFactorMax;
+    const maxTimeoutMs = timeoutMs * times.reconnectGraceFactorMax;
     const now = clock.monotonic();
     const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
     this.#reconnectGrace = new ReconnectGrace(expectedNodeIds, {
       now,
       timeoutMs,
-      timeoutMsMax,
+      timeoutMsMax: maxTimeoutMs,
       quietMs,
       graceMs,
     });
@@ -223,8 +223,8 @@ export class LeaderLoop {
   #expireNodes(): void {
     if (this.#options.clock.monotonic() - this.#stallCheckAt > 2 * stallCheckMs) this.#detectStall();
     const now = this.#options.clock.monotonic();
-    const expired = now < this.#reconnectGrace.suppressExpiryUntil ? [] : this.#leases.takeExpired(now);
-    for (const node of [...expired, ...this.#reconnectGrace.takeMissing(now)]) {
+    const expiredNodeIds = now < this.#reconnectGrace.suppressExpiryUntil ? [] : this.#leases.takeExpired(now);
+    for (const node of [...expiredNodeIds, ...this.#reconnectGrace.takeMissing(now)]) {
       const row = this.#options.store.state.node(node);
       if (row === undefined || row.status?.state === "down") continue;
       const stateSuffix = row.status?.state === "unknown" ? ' for node in "unknown" state' : "";
@@ -253,13 +253,18 @@ export class LeaderLoop {
     const { store, log } = this.#options;
     const now = this.#time.now();
     const inputs = dequeuedInputs.map(({ input }) => input);
-    const plan = (draft: Draft): Instant => this.#planning.plan(draft, { now, mint: this.#mint });
-    const context = { now, mint: this.#mint, voters: getVoters(this.#options.raft.status()), findCertificateProblem };
+    const plan = (draft: Draft): Instant => this.#planner.plan(draft, { now, mint: this.#generateId });
+    const context = {
+      now,
+      mint: this.#generateId,
+      voters: getVoters(this.#options.raft.status()),
+      findCertificateProblem,
+    };
     const cycle = runPlanningCycle(store.state, inputs, {
       context,
       plan,
       quarantine: (error) => {
-        for (const message of this.#planning.quarantine(error, now)) log(message, { stack: getStack(error) }, "error");
+        for (const message of this.#planner.quarantine(error, now)) log(message, { stack: getStack(error) }, "error");
       },
       onInternalError: (error) => log(error.message, { stack: getStack(error) }, "error"),
     });
@@ -269,10 +274,10 @@ export class LeaderLoop {
     this.#wakeAt = cycle.entry === undefined ? Math.max(cycle.wakeAt, now + 10) : cycle.wakeAt;
     try {
       await this.#commit(cycle.entry, inputs);
-      this.#planning.markCommitted();
+      this.#planner.markCommitted();
       for (const [at, queued] of processedInputs.entries()) respond(queued, cycle.outcomes[at]);
     } catch (error) {
-      this.#planning.markLost();
+      this.#planner.markLost();
       const failure = toProposalError(error);
       // Requeue the events that the leader generated itself, such as heartbeat timeouts, because no node will send them
       // again.
@@ -357,7 +362,7 @@ export class LeaderLoop {
     );
   }
 
-  readonly #mint = <Kind extends string>(): Id<Kind> => idFromBytes<Kind>(this.#options.random.bytes(25));
+  readonly #generateId = <Kind extends string>(): Id<Kind> => idFromBytes<Kind>(this.#options.random.bytes(25));
 }
 
 const stallCheckMs = 250;

@@ -54,7 +54,7 @@ export interface CycleOptions {
  * remaining inputs and unfinished planning are left for the next cycle.
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
-  for (let inputCount = countFittingInputs(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
+  for (let inputCount = countInputsThatFit(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
     const cycle = attemptPlannableCycle(state, inputs.slice(0, inputCount), options);
     if (cycle === undefined) continue;
     const bytes = cycle.entry?.bytes.byteLength ?? 0;
@@ -74,11 +74,11 @@ function attemptPlannableCycle(
 ): PlanningCycle | undefined {
   const { quarantine, onInternalError } = options;
   for (;;) {
-    const cycle = tryAttemptCycle(state, inputs, options);
+    const cycle = attemptCycleOrReturnError(state, inputs, options);
     if (!(cycle instanceof UnplannableError)) return cycle;
     // If planning also fails without the inputs, the cause is in the stored state. Each iteration quarantines at least
     // one more object, so the loop terminates.
-    const before = cycle.isOld || inputs.length === 0 ? cycle : tryAttemptCycle(state, [], options);
+    const before = cycle.isOld || inputs.length === 0 ? cycle : attemptCycleOrReturnError(state, [], options);
     if (before instanceof UnplannableError) {
       quarantine(before);
       continue;
@@ -102,7 +102,7 @@ function attemptPlannableCycle(
   }
 }
 
-function tryAttemptCycle(
+function attemptCycleOrReturnError(
   state: State,
   inputs: readonly Input[],
   options: CycleOptions,
@@ -119,7 +119,7 @@ function tryAttemptCycle(
  * Estimates how many inputs fit into one Raft entry, based on the number of task reports in each input. An estimate
  * that is too high is expensive, because a discarded planning cycle takes as long as a committed cycle.
  */
-function countFittingInputs(inputs: readonly Input[]): number {
+function countInputsThatFit(inputs: readonly Input[]): number {
   let reports = 0;
   const firstExcessIndex = inputs.findIndex((input) => {
     if (input.kind === "observation" && input.observation.kind === "reports")
@@ -206,12 +206,12 @@ type ApplyOptions = Pick<CycleOptions, "context" | "onInternalError"> & { readon
 
 /** Applies one input. If a user's command is rejected, the only change is an audit log entry for the rejection. */
 function applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): Outcome {
-  const outcome = tryInput(draft, input, options);
+  const outcome = tryApplyInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
   const { by, askedFrom } = input.command;
   const author = { by, ...(askedFrom !== undefined && { askedFrom }) };
   const reason = outcome.error.message;
-  tryInput(
+  tryApplyInput(
     draft,
     { kind: "command", command: { kind: "noteRefusal", refused: input.command, reason, ...author } },
     options,
@@ -219,7 +219,7 @@ function applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): 
   return outcome;
 }
 
-function tryInput(draft: Draft, input: Input, { context, onInternalError, size }: ApplyOptions): Outcome {
+function tryApplyInput(draft: Draft, input: Input, { context, onInternalError, size }: ApplyOptions): Outcome {
   const subDraft = createDraft(draft);
   try {
     const result = input.kind === "command" ? execute(subDraft, input.command, context) : noResult;

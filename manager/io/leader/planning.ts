@@ -60,9 +60,9 @@ export class IncrementalPlanner {
     const messages = this.#draft === undefined ? undefined : this.#quarantine.add(culprits, this.#draft, now);
     this.#resetCache();
     if (messages !== undefined) return messages;
-    const isLogged = this.#suspension?.reason === message;
+    const isAlreadyLogged = this.#suspension?.reason === message;
     this.#suspension = { until: now + suspensionMs, reason: message };
-    return isLogged ? [] : [`${message}; scheduling is suspended and will be retried`];
+    return isAlreadyLogged ? [] : [`${message}; scheduling is suspended and will be retried`];
   }
 
   /** Call when the last plan was committed or was empty. */

@@ -28,15 +28,18 @@ export class ReconnectGrace {
   readonly #graceMs: number;
   #suppressExpiryUntil = Number.NEGATIVE_INFINITY;
   #endsAt: number;
-  #latestEnd: number;
+  #hardDeadline: number;
 
-  constructor(nodes: Iterable<NodeId>, { now, timeoutMs, quietMs, graceMs, timeoutMsMax }: ReconnectGraceTimes) {
+  constructor(
+    nodes: Iterable<NodeId>,
+    { now, timeoutMs, quietMs, graceMs, timeoutMsMax: maxTimeoutMs }: ReconnectGraceTimes,
+  ) {
     this.#missingNodes = new Set(nodes);
     this.#maxPlausibleFailures = Math.max(minPlausibleFailures, this.#missingNodes.size / 2);
     this.#quietMs = quietMs;
     this.#graceMs = graceMs;
     this.#endsAt = now + timeoutMs;
-    this.#latestEnd = now + Math.max(timeoutMs, timeoutMsMax);
+    this.#hardDeadline = now + Math.max(timeoutMs, maxTimeoutMs);
   }
 
   /** Records a heartbeat from the node. */
@@ -70,20 +73,20 @@ export class ReconnectGrace {
    */
   takeMissing(now: number): readonly NodeId[] {
     if (now < this.next) return [];
-    const missing = [...this.#missingNodes];
+    const missingNodeIds = [...this.#missingNodes];
     this.#missingNodes.clear();
-    return missing;
+    return missingNodeIds;
   }
 
   /** Extends the grace period after this process was stalled for `ms` and could not receive heartbeats. */
   postpone(ms: number): void {
     this.#endsAt += ms;
-    this.#latestEnd += ms;
+    this.#hardDeadline += ms;
   }
 
   #extendGrace(now: number): void {
     const quietMs = this.#missingNodes.size > this.#maxPlausibleFailures ? this.#graceMs : this.#quietMs;
-    this.#endsAt = Math.min(Math.max(this.#endsAt, now + quietMs), this.#latestEnd);
+    this.#endsAt = Math.min(Math.max(this.#endsAt, now + quietMs), this.#hardDeadline);
   }
 }
 

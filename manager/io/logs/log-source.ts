@@ -19,9 +19,9 @@ export interface RelayPort {
 /** The maximum bytes buffered for a slow client. Above this limit, the workers' streams are paused. */
 const maxBufferBytes = 4 * 1024 * 1024;
 /** The estimated size of a log record in bytes, excluding its text. */
-const recordBytes = 400;
+const recordOverheadBytes = 400;
 
-export type SourceEnd =
+export type LogStreamOutcome =
   | { readonly kind: "complete" }
   /** The connection to the node was lost. */
   | { readonly kind: "disconnected"; readonly message: string }
@@ -30,7 +30,7 @@ export type SourceEnd =
 
 export interface SourceListener {
   onLine(line: TimestampedLogLine): void;
-  onEnd(end: SourceEnd): void;
+  onEnd(end: LogStreamOutcome): void;
 }
 
 /** One request to a worker for the log of one task. */
@@ -81,7 +81,7 @@ export class LogReader {
         if (left < maxBufferBytes / 2) this.#resume();
       },
       onClosed: () => this.close(),
-      weightOf: (record) => recordBytes + (record.kind === "line" ? record.text.length : 0),
+      weightOf: (record) => recordOverheadBytes + (record.kind === "line" ? record.text.length : 0),
     });
   }
 

@@ -1,6 +1,13 @@
 import { parseSince, parseTimestampNanos, type TimestampedLogLine } from "../../../base/log-position.ts";
 import type { LogsRequest } from "../../api/backend.ts";
-import { getNodeName, getTargetTasks, hasLog, type LogReader, type RelayPort, type SourceEnd } from "./log-source.ts";
+import {
+  getNodeName,
+  getTargetTasks,
+  hasLog,
+  type LogReader,
+  type LogStreamOutcome,
+  type RelayPort,
+} from "./log-source.ts";
 
 /** Docker's message. */
 const incompleteLogWarning =
@@ -10,11 +17,11 @@ const incompleteLogWarning =
 const reorderMarginNanos = 1_000_000_000n;
 
 /** Reads the logs without `follow`. As in Swarm, all problems are reported together at the end, as an error. */
-export function readOnce(reader: LogReader, request: LogsRequest, port: RelayPort): void {
+export function readLogsOnce(reader: LogReader, request: LogsRequest, port: RelayPort): void {
   const tasks = getTargetTasks(port.view(), request).filter(hasLog);
   const problems: string[] = [];
   let open = tasks.length;
-  const onEnd = (end: SourceEnd): void => {
+  const onEnd = (end: LogStreamOutcome): void => {
     if (end.kind !== "complete") problems.push(end.message);
     open -= 1;
     if (open > 0) return;

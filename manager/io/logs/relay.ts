@@ -8,7 +8,7 @@ import type { dispatcher } from "../../../proto/rpc.ts";
 import type { LogRecord, LogsRequest } from "../../api/backend.ts";
 import { LogFollower } from "./log-follower.ts";
 import { getNodeName, LogReader, type LogSource, type RelayPort } from "./log-source.ts";
-import { readOnce } from "./read-once.ts";
+import { readLogsOnce } from "./read-once.ts";
 
 type PublishCall = grpc.ServerReadableStream<
   ReturnType<typeof dispatcher.publishLog.requestDeserialize>,
@@ -44,7 +44,7 @@ export class LogRelay {
     });
     if (signal.aborted) abort();
     else if (request.follow) new LogFollower(reader, request, this.#port).start();
-    else readOnce(reader, request, this.#port);
+    else readLogsOnce(reader, request, this.#port);
     return reader.records;
   }
 

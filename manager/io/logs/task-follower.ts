@@ -13,7 +13,7 @@ import {
 } from "../../../base/log-position.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import type { LogsRequest } from "../../api/backend.ts";
-import type { LogReader, LogSource, PlacedTask, RelayPort, SourceEnd } from "./log-source.ts";
+import type { LogReader, LogSource, LogStreamOutcome, PlacedTask, RelayPort } from "./log-source.ts";
 
 export interface FollowContext {
   readonly reader: LogReader;
@@ -97,7 +97,8 @@ export class TaskFollower {
       const text = replayFilter === undefined ? line.text : replayFilter.filter(line);
       if (text !== undefined) this.#deliver({ ...line, text });
     };
-    const onEnd = (end: SourceEnd): void => this.#handleStreamEnd(end, wasTerminal && this.#position === position);
+    const onEnd = (end: LogStreamOutcome): void =>
+      this.#handleStreamEnd(end, wasTerminal && this.#position === position);
     this.#source = reader.open(this.task, { ...request, ...range }, { onLine, onEnd });
   }
 
@@ -134,7 +135,7 @@ export class TaskFollower {
    * the engine or the worker restarts. The log is therefore requested again after the task has terminated, and is
    * considered complete if that request returns no new lines.
    */
-  #handleStreamEnd(end: SourceEnd, isDrained: boolean): void {
+  #handleStreamEnd(end: LogStreamOutcome, isDrained: boolean): void {
     this.#source = undefined;
     if (end.kind === "failed") this.#recordFailure(end.message);
     const isAbandoned = this.#failures >= maxFailures && this.#isTerminal();

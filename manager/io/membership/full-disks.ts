@@ -17,10 +17,10 @@ export function isHealthy({ reachable, fullDirectory }: RaftStatus["members"][nu
  * Describes the managers with full disks, including the directories and the fix. Returns undefined if there are none.
  */
 export function describeFullManagers({ members }: Members, view: View): string | undefined {
-  const fullMembers = members.filter(({ fullDirectory }) => fullDirectory !== undefined);
-  if (fullMembers.length === 0) return undefined;
+  const membersWithFullDisk = members.filter(({ fullDirectory }) => fullDirectory !== undefined);
+  if (membersWithFullDisk.length === 0) return undefined;
   const nodes = [...view.nodes()];
-  const disks = fullMembers.map(({ id, address, fullDirectory }) => {
+  const disks = membersWithFullDisk.map(({ id, address, fullDirectory }) => {
     const node = nodes.find(({ manager }) => manager?.raftId === id);
     return `${fullDirectory} on manager ${(node && getHostname(node)) || address}`;
   });
@@ -31,7 +31,7 @@ export function describeFullManagers({ members }: Members, view: View): string |
  * Whether full disks prevent a quorum. Unreachable members are taken into account only on the leader, because followers
  * do not track reachability.
  */
-export function lacksQuorumForSpace({ members }: Members): boolean {
+export function isQuorumBlockedByFullDisks({ members }: Members): boolean {
   const voters = members.filter(({ learner }) => !learner);
   const votersWithSpace = voters.filter(({ fullDirectory }) => fullDirectory === undefined);
   const usableVoters = votersWithSpace.filter(({ reachable }) => reachable !== false);
@@ -39,7 +39,7 @@ export function lacksQuorumForSpace({ members }: Members): boolean {
 }
 
 /** Returns the status updates for the stored nodes whose `fullLogDirectory` field is out of date. */
-export function getLogDiskChanges({ members }: Members, view: View): readonly Observation[] {
+export function getRaftLogDiskChanges({ members }: Members, view: View): readonly Observation[] {
   return [...view.nodes()].flatMap(({ id: nodeId, manager, fullLogDirectory }) => {
     const member = manager && members.find(({ id }) => id === manager.raftId);
     // Keep the last reported value for an unreachable manager.
@@ -84,6 +84,6 @@ export class FullDiskGuard {
 
   #describeBlockingDisks(): string | undefined {
     const status = this.#status();
-    return lacksQuorumForSpace(status) ? describeFullManagers(status, this.#view()) : undefined;
+    return isQuorumBlockedByFullDisks(status) ? describeFullManagers(status, this.#view()) : undefined;
   }
 }

@@ -51,8 +51,8 @@ export function getNextMembershipAction(state: MembershipState): MembershipActio
     registeredRaftId !== raftId &&
     !isMember(registeredRaftId)
   ) {
-    const lost = managers.filter(({ id, manager }) => id !== self && !isMember(manager?.raftId));
-    return { kind: "takeOver", manager: ownMember, lost: lost.map(({ id }) => id) };
+    const lostManagers = managers.filter(({ id, manager }) => id !== self && !isMember(manager?.raftId));
+    return { kind: "takeOver", manager: ownMember, lost: lostManagers.map(({ id }) => id) };
   }
   for (const { id, spec, manager } of managers) {
     if (manager === undefined || spec.Role === "manager") continue;
@@ -90,9 +90,9 @@ export class UnknownMembers {
     now: number,
   ): ReadonlySet<number> {
     const knownRaftIds = new Set([...nodes].map((node) => node.manager?.raftId));
-    const unknown = members.map(({ id }) => id).filter((id) => !knownRaftIds.has(id) && !joiningRaftIds.has(id));
-    for (const id of this.#unknownSince.keys()) if (!unknown.includes(id)) this.#unknownSince.delete(id);
-    for (const id of unknown) if (!this.#unknownSince.has(id)) this.#unknownSince.set(id, now);
-    return new Set(unknown.filter((id) => now - (this.#unknownSince.get(id) ?? now) >= unknownMemberTimeoutMs));
+    const unknownRaftIds = members.map(({ id }) => id).filter((id) => !knownRaftIds.has(id) && !joiningRaftIds.has(id));
+    for (const id of this.#unknownSince.keys()) if (!unknownRaftIds.includes(id)) this.#unknownSince.delete(id);
+    for (const id of unknownRaftIds) if (!this.#unknownSince.has(id)) this.#unknownSince.set(id, now);
+    return new Set(unknownRaftIds.filter((id) => now - (this.#unknownSince.get(id) ?? now) >= unknownMemberTimeoutMs));
   }
 }

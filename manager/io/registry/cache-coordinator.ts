@@ -49,7 +49,7 @@ interface ImageRequester {
   readonly wanted: RequiredImage;
 }
 
-const useEngineResponse: CacheResponse = { action: "useEngine" };
+const engineFallbackResponse: CacheResponse = { action: "useEngine" };
 
 /**
  * For each image, selects one task that downloads the image from its external registry. Then adds the downloaded image
@@ -67,7 +67,7 @@ export class ImageCacheCoordinator {
    * The time at which each failed download may be retried. The key includes the stack, because another stack may have
    * valid credentials.
    */
-  readonly #failedUntil = new Map<string, MonotonicTime>();
+  readonly #failureExpiryTimes = new Map<string, MonotonicTime>();
 
   constructor(port: CachePort) {
     this.#port = port;
@@ -77,7 +77,7 @@ export class ImageCacheCoordinator {
   async handle(nodeId: NodeId, json: Uint8Array, signal: AbortSignal): Promise<CacheResponse> {
     const request = parseRequest(json);
     const requester = this.#findRequester(nodeId, request.taskId);
-    if (requester === undefined) return useEngineResponse;
+    if (requester === undefined) return engineFallbackResponse;
     this.#removeExpired();
     switch (request.step) {
       case "claim":
@@ -91,7 +91,7 @@ export class ImageCacheCoordinator {
       case "plan": {
         const { plan, documents } = this.#plan(requester, request.manifests);
         const blobs = plan?.missing.filter(({ digest }) => !documents.some((document) => document.digest === digest));
-        return blobs === undefined ? useEngineResponse : { action: "getBlobs", blobs };
+        return blobs === undefined ? engineFallbackResponse : { action: "getBlobs", blobs };
       }
       case "finish":
         return await this.#finish(requester, request, signal);
@@ -128,9 +128,9 @@ export class ImageCacheCoordinator {
     const view = this.#port.view();
     const copy = findUsableCopy(view, wanted, node);
     if (copy !== undefined) return { action: "useStore", blobCount: copy.blobs.length };
-    if (this.#failedUntil.has(getFailureKey(wanted)) || !hasSeveralNodes(view)) return useEngineResponse;
+    if (this.#failureExpiryTimes.has(getFailureKey(wanted)) || !hasSeveralNodes(view)) return engineFallbackResponse;
     const hasSpace = (node.description?.fullDisks ?? []).length === 0;
-    if (!hasSpace && !this.#leases.has(getLeaseKey(wanted))) return useEngineResponse;
+    if (!hasSpace && !this.#leases.has(getLeaseKey(wanted))) return engineFallbackResponse;
     const lease = this.#acquire(requester);
     if (lease.taskId === requester.taskId) return { action: "getManifests", platforms: listClusterPlatforms(view) };
     const downloader = view.node(lease.nodeId);
@@ -151,14 +151,14 @@ export class ImageCacheCoordinator {
     const lease = this.#leases.get(getLeaseKey(wanted));
     if (lease?.taskId !== taskId) return;
     if (hasFailed)
-      this.#failedUntil.set(getFailureKey(wanted), this.#port.clock.monotonic() + imageCacheTimeouts.failureMs);
+      this.#failureExpiryTimes.set(getFailureKey(wanted), this.#port.clock.monotonic() + imageCacheTimeouts.failureMs);
     this.#leases.delete(getLeaseKey(wanted));
     lease.ended.resolve();
   }
 
   #removeExpired(): void {
     const now = this.#port.clock.monotonic();
-    for (const [key, until] of this.#failedUntil) if (until <= now) this.#failedUntil.delete(key);
+    for (const [key, until] of this.#failureExpiryTimes) if (until <= now) this.#failureExpiryTimes.delete(key);
     for (const [key, { until, nodeId, ended }] of this.#leases) {
       if (until > now && this.#port.view().node(nodeId)?.status.state !== "down") continue;
       this.#leases.delete(key);
@@ -179,7 +179,8 @@ export class ImageCacheCoordinator {
   ): Promise<CacheResponse> {
     // Plan the download again. The first plan may reuse the blobs of an image that has been removed in the meantime.
     const { content, plan } = this.#plan(requester, manifests);
-    if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngineResponse;
+    if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest)))
+      return engineFallbackResponse;
     const seeds = [requester.node.id, ...plan.seeds];
     // Mark the image as unprivileged, because any deployer can trigger a download. Otherwise an image that is later
     // pushed with the same digest would be trusted because of the cached copy.

@@ -30,10 +30,10 @@ export interface FollowPort {
 }
 
 /** The first check runs at a random time within this period, so that a new leader does not send a burst of requests. */
-const firstCheckMs = 30_000;
+const firstCheckDelayMs = 30_000;
 /** The retry delay while a service update is in progress. It is also the initial retry delay after a network error. */
 const retryMs = 10_000;
-const backoffMaxMs = 3_600_000;
+const maxBackoffMs = 3_600_000;
 /**
  * The number of consecutive network errors to tolerate before reporting a failure, so that a brief outage causes no
  * alert.
@@ -88,7 +88,7 @@ function getScheduleKey({ spec, registryAuth }: Service, intervalMs: number): st
 }
 
 async function followService(port: FollowPort, id: ServiceId, intervalMs: number, signal: AbortSignal): Promise<void> {
-  let delayMs = Math.min(intervalMs, firstCheckMs) * port.random.fraction();
+  let delayMs = Math.min(intervalMs, firstCheckDelayMs) * port.random.fraction();
   for (let failures = 0; ; ) {
     await wait(delayMs, signal);
     const service = port.view().service(id);
@@ -138,7 +138,7 @@ async function submitCheck(port: FollowPort, service: Service, check: TagCheck, 
 function getDelay(intervalMs: number, failures: number, reason: string | undefined): number {
   if (reason === undefined) return intervalMs;
   if (!isRejection(reason)) return Math.min(intervalMs, backoffDelay({ first: retryMs, max: intervalMs }, failures));
-  return backoffDelay({ first: intervalMs, max: Math.max(intervalMs, backoffMaxMs) }, failures);
+  return backoffDelay({ first: intervalMs, max: Math.max(intervalMs, maxBackoffMs) }, failures);
 }
 
 /**

@@ -43,8 +43,8 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
   // A shared tag is a tag that belongs to no stack. Follow a shared tag only if the current image had that tag when
   // this stack deployed it. Otherwise a deployer could gain access to another image by writing its tag in front of the
   // current digest.
-  const shared = owner.sharedTags?.includes(tag) === true ? resolveStoredTag(view, "", tag) : undefined;
-  const image = resolveStoredTag(view, stack, tag) ?? shared;
+  const sharedImage = owner.sharedTags?.includes(tag) === true ? resolveStoredTag(view, "", tag) : undefined;
+  const image = resolveStoredTag(view, stack, tag) ?? sharedImage;
   if (image === undefined) {
     const reason = `tag ${tag} not found in the image store: push it${stack === "" ? "" : ` with --stack ${stack}`}`;
     return { kind: "failed", reason };
@@ -63,7 +63,7 @@ export async function checkRegistryTag(engine: Engine, service: Service, signal:
   const image = getTaggedName(service.spec.TaskTemplate.ContainerSpec.Image);
   const { registryAuth } = withRegistryBoundAuth(service);
   const auth = registryAuth && getAuthForImage(registryAuth, image);
-  const digest = await withTimeout(timeoutMs.head, signal, (limited) => sendHead(engine, image, auth, limited));
+  const digest = await withTimeout(timeoutMs.head, signal, (limited) => sendHeadRequest(engine, image, auth, limited));
   if (digest !== undefined && !isNewDigest(service, digest)) return { kind: "known", digest };
   const request = {
     method: "GET",
@@ -89,7 +89,7 @@ export async function checkRegistryTag(engine: Engine, service: Service, signal:
  * Resolves the tag with a HEAD request. Returns undefined if Docker Engine must resolve the tag instead. Throws if the
  * registry rejects the request.
  */
-async function sendHead(
+async function sendHeadRequest(
   engine: Engine,
   image: string,
   auth: string | undefined,

@@ -173,7 +173,7 @@ export function unary<Request, Response>(
     runHandler().then(
       (response) => reply(null, response),
       (error: unknown) =>
-        reply(error instanceof InProgressError ? inProgressStatus(error) : toServiceError(error), null),
+        reply(error instanceof InProgressError ? toInProgressStatus(error) : toServiceError(error), null),
     );
   };
 }
@@ -182,7 +182,7 @@ export function unary<Request, Response>(
  * Converts the error to the status UNAVAILABLE, with a marker that the operation is still in progress. Callers that run
  * an older version ignore the marker, but still retry until they time out.
  */
-function inProgressStatus({ message: reason }: InProgressError): grpc.ServerErrorResponse {
+function toInProgressStatus({ message: reason }: InProgressError): grpc.ServerErrorResponse {
   const status = toServiceError(new SkeinError("UNAVAILABLE", { reason }));
   status.metadata?.set(inProgressKey, "1");
   return status;

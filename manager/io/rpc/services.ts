@@ -40,7 +40,7 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
   server.addService(authority, {
     getRoot: unary(() => Promise.resolve({ certificate: getRootCertificate(manager()) })),
     issue: unary((request: Parameters<typeof issueCertificate>[1], call, signal) =>
-      issueCertificate(authorityPort(manager()), request, call, signal),
+      issueCertificate(createAuthorityPort(manager()), request, call, signal),
     ),
     formerKey: unary((request: Parameters<PreviousKeyHandler["handle"]>[0], call) =>
       previousKeys.handle(request, call),
@@ -48,10 +48,10 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
   });
   server.addService(managers, {
     join: unary((request: Parameters<typeof addManager>[1], call, signal) =>
-      addManager(memberChangePort(manager()), request, call, signal),
+      addManager(createMemberChangePort(manager()), request, call, signal),
     ),
     leave: unary(async (request: Parameters<typeof removeManager>[1], call, signal) => {
-      await removeManager(memberChangePort(manager()), request, call, signal);
+      await removeManager(createMemberChangePort(manager()), request, call, signal);
       return {};
     }),
     ping: unary(() => Promise.resolve(buildPingResponse(manager()))),
@@ -130,7 +130,7 @@ function getRootCertificate({ store, options }: Manager): string {
   return store.state.cluster()?.rootCa.certificate ?? options.trust.credentials.root;
 }
 
-function authorityPort(manager: Manager): Parameters<typeof issueCertificate>[0] {
+function createAuthorityPort(manager: Manager): Parameters<typeof issueCertificate>[0] {
   const { clock, random, trust } = manager.options;
   const signer = async (cluster: Cluster): Promise<Signer> => {
     const { createSigner } = await import("../../ca/io/signer.ts");
@@ -140,7 +140,7 @@ function authorityPort(manager: Manager): Parameters<typeof issueCertificate>[0]
   return { self: manager.self, leader: () => manager.leading(), leaderless, clock };
 }
 
-function memberChangePort(manager: Manager): Parameters<typeof addManager>[0] {
+function createMemberChangePort(manager: Manager): Parameters<typeof addManager>[0] {
   const { trust } = manager.options;
   const { self, raft } = manager;
   return { leader: () => manager.leading(), raft: () => raft, self, credentials: () => trust.channel() };

@@ -81,7 +81,7 @@ export class MoveLoop {
     const now = clock.now();
     const movingServices = view().find("service", "trait", "moving");
     const wakeTimes: Instant[] = [];
-    const guard = (id: string, work: () => Instant): void => {
+    const runGuarded = (id: string, work: () => Instant): void => {
       try {
         wakeTimes.push(work());
       } catch (error) {
@@ -93,9 +93,9 @@ export class MoveLoop {
     }
     const movableServices = view().find("service", "trait", "movable");
     if (movableServices.length > 0 && [...view().nodes()].some(({ spec }) => spec.Availability === "drain"))
-      for (const service of movableServices) guard(service.id, () => this.#drain(service, movingServices, now));
+      for (const service of movableServices) runGuarded(service.id, () => this.#drain(service, movingServices, now));
     for (const copy of view().find("volume", "superseded", "yes"))
-      guard(copy.id, () => this.#cleanUp(copy, movingServices, now));
+      runGuarded(copy.id, () => this.#cleanUp(copy, movingServices, now));
     const wakeAt = getMinimum(wakeTimes);
     if (wakeAt < never) this.#timer = setTimeout(() => this.#reconcile(), Math.min(wakeAt - now, maxSleepMs));
   }

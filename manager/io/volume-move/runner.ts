@@ -26,7 +26,7 @@ import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./por
  * end when a pass takes less than `shortMs`, when a pass is not much faster than the previous pass, or after `max`
  * passes.
  */
-const passLimits = { shortMs: 1_000, minGain: 0.75, max: 6 } as const;
+const copyPassLimits = { shortMs: 1_000, minGain: 0.75, max: 6 } as const;
 /**
  * The retry count and delay for resuming a copy after a node or connection failure. The destination keeps the data that
  * it has already received.
@@ -50,7 +50,7 @@ export class MoveRunner {
   readonly #move: ActiveMove;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
-  #committed = Promise.withResolvers<void>();
+  #nextCommit = Promise.withResolvers<void>();
 
   constructor(port: MovePort, serviceId: ServiceId, move: ActiveMove) {
     this.#port = port;
@@ -113,7 +113,8 @@ export class MoveRunner {
       await this.#run(this.#move.from, { kind: "copy", to: this.#move.to, isFinal: false });
       const ms = this.#port.clock.monotonic() - startedAt;
       const hasConverged =
-        pass > 1 && (ms < passLimits.shortMs || ms > previousMs * passLimits.minGain || pass >= passLimits.max);
+        pass > 1 &&
+        (ms < copyPassLimits.shortMs || ms > previousMs * copyPassLimits.minGain || pass >= copyPassLimits.max);
       previousMs = ms;
       if (!hasConverged) continue;
       if (mayStop()) return;
@@ -152,8 +153,8 @@ export class MoveRunner {
     } catch (error) {
       this.#stop.abort(error); // Abort instead of throwing, because this method runs while a Raft entry is being applied.
     }
-    this.#committed.resolve();
-    this.#committed = Promise.withResolvers();
+    this.#nextCommit.resolve();
+    this.#nextCommit = Promise.withResolvers();
   }
 
   /** Throws unless the scheduler would place the task on the target now. */
@@ -169,7 +170,7 @@ export class MoveRunner {
       if (timeout !== undefined && this.#port.clock.monotonic() - startedAt > timeout.ms)
         throw new Error(timeout.error);
       const timer = setTimeout(() => this.#checkConditions(), sessionCheckMs);
-      await abortable(this.#committed.promise, this.#signal).finally(() => clearTimeout(timer));
+      await abortable(this.#nextCommit.promise, this.#signal).finally(() => clearTimeout(timer));
     }
   }
 

@@ -187,7 +187,7 @@ async function createOnSwarm(
     if (!isCreated) return response;
     const id = asString(getField(JSON.parse(response.body.toString("utf8")), "Id"));
     await context.node.reportContainer({ id, taskId: attachment.taskId });
-    return withWarnings(response, getMacWarnings(requestedEndpoints, endpoints));
+    return withWarnings(response, getMacAddressWarnings(requestedEndpoints, endpoints));
   } finally {
     if (!isCreated) await context.node.detach(attachment.id);
   }
@@ -197,7 +197,10 @@ async function createOnSwarm(
  * Returns warnings for requested MAC addresses that have no effect. Such requests are not rejected, because tools that
  * recreate a container send the MAC addresses of the previous container.
  */
-function getMacWarnings(requestedEndpoints: readonly Endpoint[], endpoints: readonly Endpoint[]): readonly string[] {
+function getMacAddressWarnings(
+  requestedEndpoints: readonly Endpoint[],
+  endpoints: readonly Endpoint[],
+): readonly string[] {
   const getMacAddress = ({ endpoint }: Endpoint): string => asString(endpoint["MacAddress"]);
   return requestedEndpoints
     .filter(

@@ -25,8 +25,8 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
   const isTask = parseBooleanFilter(filters, "is-task");
   const hostPorts = node.hostPorts();
   // Docker Engine has no record of the ports that Skein publishes, so port filters are applied here.
-  const hasPort = hostPorts.size === 0 ? undefined : parsePortFilter(filters);
-  const url = buildEngineUrl(call, networks, { isTask, filtersPorts: hasPort !== undefined });
+  const portFilter = hostPorts.size === 0 ? undefined : parsePortFilter(filters);
+  const url = buildEngineUrl(call, networks, { isTask, filtersPorts: portFilter !== undefined });
   const response = await bufferResponse(engine.relay(call, url));
   const hasStoredImages = response.body.includes(`"${specImageLabel}"`);
   if (hostPorts.size === 0 && isTask !== false && !hasStoredImages) return withSwarmIds(response, networks);
@@ -36,7 +36,7 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
       .map((container) => withListedPorts(withListedImage(asObject(container)), hostPorts))
       // Apply the `is-task` filter here. The engine cannot apply it, because the engine's own swarm mode is inactive.
       .filter((container) => isTask !== false || !(taskLabel in asObject(container["Labels"])))
-      .filter((container) => hasPort?.(container) ?? true)
+      .filter((container) => portFilter?.(container) ?? true)
       .slice(0, limit > 0 ? limit : undefined);
   return withSwarmIds(transformBody(response, filterList), networks);
 }

@@ -27,7 +27,7 @@ const optionalReservationTimeoutMs = 5_000;
  * before the user runs the next command, such as `docker network rm`.
  */
 export function lifecycleRoutes(): readonly LocalRoute[] {
-  const startRoutes = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
+  const startRoutes = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserveAttachment));
   const otherRoutes = ["stop", "kill", "rename"].map((verb) => route("POST", `/containers/:id/${verb}`));
   return [...startRoutes, ...otherRoutes, route("DELETE", "/containers/:id")];
 }
@@ -63,7 +63,11 @@ function toContainerKey({ id, labels }: Container): StandaloneContainer {
  * Reserves the container's addresses and published ports before it starts. If its addresses were released while it was
  * stopped, attaches the container again.
  */
-async function reserve(context: LocalContext, call: Call, container: Container): Promise<ApiResponse | undefined> {
+async function reserveAttachment(
+  context: LocalContext,
+  call: Call,
+  container: Container,
+): Promise<ApiResponse | undefined> {
   if (container.isRunning) return undefined;
   const hostConfig = parsePortsLabel(container.labels);
   const Bindings = hostConfig && parseBindings(hostConfig, container.exposedPorts);

@@ -13,7 +13,7 @@ import type { LocalContext, LocalRoute } from "../../local-route.ts";
  * The maximum delay between the two requests of `docker stats`: the event subscription and the container list. In
  * practice the list request follows immediately.
  */
-const listWindowMs = 2_000;
+const maxListRequestDelayMs = 2_000;
 /**
  * The maximum number of containers on other nodes that `docker stats` shows. The CLI opens one connection per
  * container, and all of these connections pass through the leader.
@@ -55,7 +55,7 @@ export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): L
   const list = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
     const matchingSubscription = [...subscriptions].findLast(
       (subscription) =>
-        clock.monotonic() - subscription.at <= listWindowMs && isListForSubscription(subscription.call, call),
+        clock.monotonic() - subscription.at <= maxListRequestDelayMs && isListForSubscription(subscription.call, call),
     );
     if (matchingSubscription === undefined) return await route.handle(context, call);
     subscriptions.delete(matchingSubscription);
@@ -104,7 +104,9 @@ function streamRemoteContainerEvents(
   listed: readonly Task[],
 ): void {
   if (call.signal.aborted) return;
-  const shown = new Map<string, string | undefined>(listed.map(({ id, status }) => [id, status.containerId]));
+  const reportedContainerIds = new Map<string, string | undefined>(
+    listed.map(({ id, status }) => [id, status.containerId]),
+  );
   const emit = (Action: "start" | "die", id: string | undefined): void => {
     events.write(`${JSON.stringify({ Type: "container", Action, id, Actor: { ID: id } })}\n`);
   };
@@ -113,10 +115,14 @@ function streamRemoteContainerEvents(
       if (change.table !== "task") continue;
       const { id, row } = change;
       if (row === undefined || !runsOnOtherNode(row, context, call.caller)) {
-        if (shown.has(id)) emit("die", shown.get(id));
-        shown.delete(id);
-      } else if (!shown.has(id) && shown.size < maxRemoteContainers && !events.writableNeedDrain) {
-        shown.set(id, row.status.containerId);
+        if (reportedContainerIds.has(id)) emit("die", reportedContainerIds.get(id));
+        reportedContainerIds.delete(id);
+      } else if (
+        !reportedContainerIds.has(id) &&
+        reportedContainerIds.size < maxRemoteContainers &&
+        !events.writableNeedDrain
+      ) {
+        reportedContainerIds.set(id, row.status.containerId);
         emit("start", row.status.containerId);
       }
     }

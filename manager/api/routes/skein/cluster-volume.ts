@@ -18,7 +18,7 @@ export function clusterVolumeRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/volumes", handle: listVolumes },
     { method: "GET", path: "/skein/v1/volumes/:id", handle: inspectVolume },
-    { method: "POST", path: "/skein/v1/volumes/:id/use", handle: useVolume },
+    { method: "POST", path: "/skein/v1/volumes/:id/use", handle: selectVolumeCopy },
     { method: "POST", path: "/skein/v1/volumes/:id/forget", handle: forgetVolume },
   ];
 }
@@ -49,7 +49,7 @@ async function inspectVolume(manager: ManagerBackend, { params, caller, signal }
   return json(200, details);
 }
 
-async function useVolume(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
+async function selectVolumeCopy(manager: ManagerBackend, { params, query, signal }: Call): Promise<ApiResponse> {
   const allowEmpty = parseStrictBoolean(query, "empty");
   const { id: nodeId } = findNode(manager.view(), requireNode(query));
   const { warnings } = await manager.submit(
@@ -95,10 +95,10 @@ function requireCopies(manager: ManagerBackend, name: string): readonly Volume[]
  * earlier nodes with the same hostname are omitted.
  */
 function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
-  const members = new Set(findNodesByHostname(view.nodes(), node).map(({ id }) => id));
-  return members.size === 0
+  const nodeIds = new Set(findNodesByHostname(view.nodes(), node).map(({ id }) => id));
+  return nodeIds.size === 0
     ? filterCopiesOnNode(view, copies, node)
-    : copies.filter(({ nodeId }) => members.has(nodeId));
+    : copies.filter(({ nodeId }) => nodeIds.has(nodeId));
 }
 
 /**

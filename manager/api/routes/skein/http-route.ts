@@ -16,7 +16,7 @@ import { findService, listVisibleServices } from "../../rows.ts";
 const defaultTail = 100;
 
 /** API routes for the state, traffic and access logs of the services' HTTP routes. */
-export function httpRouteRoutes(): readonly ClusterRoute[] {
+export function httpRoutingRoutes(): readonly ClusterRoute[] {
   const sampler = new TrafficSampler();
   const getTraffic = async (manager: ManagerBackend): Promise<ApiResponse> => {
     const ids = listVisibleServices(manager.view()).flatMap(({ id, spec }) =>

@@ -20,7 +20,7 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
   const view = manager.view();
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
-  const remaining = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
+  const remainingManagerCount = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
   const unhealthyManagers = [...view.nodes()]
     .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
     .map((other) => `${getHostname(other)}: ${formatStatusMessage(other) || "unreachable"}`);
@@ -28,7 +28,7 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
     NodeID: node.id,
     Hostname: getHostname(node),
     ...(isDrain && { Drain: true }),
-    KeepsMajority: isDrain || !states.has(node.id) || remaining * 2 > states.size,
+    KeepsMajority: isDrain || !states.has(node.id) || remainingManagerCount * 2 > states.size,
     ...(unhealthyManagers.length > 0 && { UnhealthyManagers: unhealthyManagers }),
     Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
   };
@@ -45,7 +45,7 @@ function convertOutage({ serviceId, tasks, moves, reasons }: ServiceOutage, view
         const node = view.node(id);
         return { NodeID: id, Hostname: node === undefined ? "" : getHostname(node), Tasks: moved };
       })
-      .sort((remaining, right) => (remaining.Hostname < right.Hostname ? -1 : 1)),
+      .sort((left, right) => (left.Hostname < right.Hostname ? -1 : 1)),
     Reasons: reasons,
   };
 }

@@ -9,18 +9,22 @@ import { findService } from "../../rows.ts";
 /** Actions on a service that Docker's API does not have. */
 export function serviceActionRoutes(): readonly ClusterRoute[] {
   return [
-    action("stop", (id) => ({ kind: "stopService", id, stopped: true })),
-    action("start", (id) => ({ kind: "stopService", id, stopped: false })),
-    action("restart", (id) => ({ kind: "restartService", id })),
-    action("dismiss", (id) => ({ kind: "dismissRollback", id })),
-    action("promote", (id, { query }) => ({ kind: "promoteService", id, force: parseStrictBoolean(query, "force") })),
+    createActionRoute("stop", (id) => ({ kind: "stopService", id, stopped: true })),
+    createActionRoute("start", (id) => ({ kind: "stopService", id, stopped: false })),
+    createActionRoute("restart", (id) => ({ kind: "restartService", id })),
+    createActionRoute("dismiss", (id) => ({ kind: "dismissRollback", id })),
+    createActionRoute("promote", (id, { query }) => ({
+      kind: "promoteService",
+      id,
+      force: parseStrictBoolean(query, "force"),
+    })),
   ];
 }
 
 /**
  * Creates the route `POST /skein/v1/services/{id}/{verb}`. It takes no body and returns warnings like an update does.
  */
-function action(verb: string, command: (id: ServiceId, call: Call) => Command): ClusterRoute {
+function createActionRoute(verb: string, command: (id: ServiceId, call: Call) => Command): ClusterRoute {
   const handle = async (manager: ManagerBackend, call: Call): Promise<ApiResponse> => {
     const { id } = findService(manager.view(), call.params["id"] ?? "");
     const { warnings } = await manager.submit(command(id, call), call.signal);

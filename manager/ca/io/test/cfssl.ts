@@ -6,7 +6,7 @@ import { json } from "node:stream/consumers";
 import { asId } from "../../../../base/id.ts";
 import { realClock, realRandom } from "../../../../base/io/real.ts";
 import { getNodeValidity, getRootValidity } from "../../renewal.ts";
-import { Issuer, type Root, rootExtensions } from "../certificate.ts";
+import { buildRootExtensions, Issuer, type Root } from "../certificate.ts";
 import { oids, printable } from "../der.ts";
 import { generateKey } from "../key.ts";
 import { readRequestKey } from "../request.ts";
@@ -89,7 +89,7 @@ function signCertificate(issuer: Issuer, { certificate_request, hosts, subject, 
  */
 function rebuildRoot(name: string, publicKey: Buffer): string {
   const subject = encodeName([[oids.commonName, name]], printable);
-  const extensions = rootExtensions(publicKey);
+  const extensions = buildRootExtensions(publicKey);
   const body = { issuer: subject, subject, publicKey, validity: getRootValidity(realClock.now()), extensions };
   return issueX509Certificate(body, createPrivateKey(generateKey()), realRandom); // The signing key is irrelevant, because the signature is replaced.
 }
