@@ -91,7 +91,7 @@ export type ErrorCode = keyof typeof errorDefinitions;
 type Placeholders<Text extends string> = Text extends `${string}{${infer Name}}${infer Rest}`
   ? Name | Placeholders<Rest>
   : never;
-export type Details<Code extends ErrorCode> = Readonly<
+export type ErrorDetails<Code extends ErrorCode> = Readonly<
   Record<Placeholders<(typeof errorDefinitions)[Code]["text"]>, string>
 >;
 
@@ -99,8 +99,8 @@ export type Details<Code extends ErrorCode> = Readonly<
 export class SkeinError<Code extends ErrorCode = ErrorCode> extends Error {
   override readonly name = "SkeinError";
   readonly code: Code;
-  constructor(code: Code, details: Details<Code>, cause?: unknown) {
-    super(render(errorDefinitions[code].text, details), cause === undefined ? undefined : { cause });
+  constructor(code: Code, details: ErrorDetails<Code>, cause?: unknown) {
+    super(fillPlaceholders(errorDefinitions[code].text, details), cause === undefined ? undefined : { cause });
     this.code = code;
   }
   get http(): number {
@@ -123,6 +123,6 @@ export function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function render(text: string, details: Readonly<Record<string, string>>): string {
+function fillPlaceholders(text: string, details: Readonly<Record<string, string>>): string {
   return text.replace(/\{(\w+)\}/g, (_, name: string) => details[name] ?? `{${name}}`);
 }

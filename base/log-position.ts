@@ -91,15 +91,15 @@ export class ReplayFilter {
 
   /** Returns the bytes of the line that have not been received yet, or undefined if there are none. */
   filter({ stream, timestamp, text }: TimestampedLogLine): Uint8Array | undefined {
-    const pending = this.#pendingPositions.get(stream);
-    if (pending === undefined) return text;
+    const pendingPosition = this.#pendingPositions.get(stream);
+    if (pendingPosition === undefined) return text;
     const nanos = parseTimestampNanos(timestamp);
-    if (nanos < pending.nanos) return undefined;
-    const skippedBytes = nanos === pending.nanos ? Math.min(pending.bytes, text.length) : 0;
-    pending.bytes -= skippedBytes;
+    if (nanos < pendingPosition.nanos) return undefined;
+    const skippedBytes = nanos === pendingPosition.nanos ? Math.min(pendingPosition.bytes, text.length) : 0;
+    pendingPosition.bytes -= skippedBytes;
     // Stop filtering a stream once it has caught up. Otherwise, if the node's clock were set back, new lines would look
     // old and be dropped.
-    if (nanos > pending.nanos || pending.bytes === 0) this.#pendingPositions.delete(stream);
+    if (nanos > pendingPosition.nanos || pendingPosition.bytes === 0) this.#pendingPositions.delete(stream);
     return skippedBytes === text.length ? undefined : text.subarray(skippedBytes);
   }
 }

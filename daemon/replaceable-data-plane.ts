@@ -1,7 +1,7 @@
 import type { ContainerNetworking } from "../model/network/container-networking.ts";
 import type { DoctorStep, ProbeResult } from "../model/network/doctor.ts";
 import type { NodeEncryption } from "../model/network/encryption.ts";
-import { type NodeDescription, pathMtuMax } from "../model/node/node.ts";
+import { maxPathMtu, type NodeDescription } from "../model/node/node.ts";
 import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overlay-net/io/data-plane.ts";
@@ -42,7 +42,7 @@ export class ReplaceableDataPlane {
    */
   underlay(address: string | undefined): Pick<NodeDescription, "pathMtu" | "localAddress" | "meshReach"> {
     const meshReach = this.#dataplane.meshReach.reach;
-    if (address === undefined) return { pathMtu: pathMtuMax, meshReach };
+    if (address === undefined) return { pathMtu: maxPathMtu, meshReach };
     const localAddress = getAddressBehindNat(address);
     return { pathMtu: this.#dataplane.underlay.ownMtu(address), meshReach, ...(localAddress && { localAddress }) };
   }

@@ -1,7 +1,7 @@
 import type { NetworkId, TaskId } from "../base/id.ts";
 import { getFamily } from "../base/ip/address.ts";
 import { stripPrefixLength } from "../base/ip/ipv4.ts";
-import type { Addressing } from "../model/network/addressing.ts";
+import type { NetworkAddressing } from "../model/network/addressing.ts";
 import { getVni, isEncrypted } from "../model/network/encryption.ts";
 import type {
   AssignmentItem,
@@ -45,7 +45,7 @@ export interface DesiredNetwork {
   readonly remotes: readonly RemoteEndpoint[];
   readonly services: readonly ServiceItem[];
   /** Set for a dual-stack network. The host routes the network's IPv6 traffic unless the network is internal. */
-  readonly ipv6?: { readonly addressing: Addressing; readonly isRouted: boolean };
+  readonly ipv6?: { readonly addressing: NetworkAddressing; readonly isRouted: boolean };
 }
 
 /** A task on another node, and the underlay address that receives the frames for that task. */

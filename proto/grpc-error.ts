@@ -1,5 +1,5 @@
 import * as grpc from "@grpc/grpc-js";
-import { type Details, type ErrorCode, errorDefinitions, getErrorMessage, SkeinError } from "../base/error.ts";
+import { type ErrorCode, type ErrorDetails, errorDefinitions, getErrorMessage, SkeinError } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 
 const errorCodeMetadataKey = "skein-code";
@@ -102,7 +102,7 @@ function rebuildError(code: ErrorCode, message: string, cause: unknown): SkeinEr
   const slots = new RegExp(`^${pattern}$`, "s").exec(message);
   if (slots === null) return new SkeinError("UNKNOWN", { reason: message }, cause);
   // The pattern has one named group for each placeholder in the template.
-  return new SkeinError(code, { ...slots.groups } as Details<ErrorCode>, cause);
+  return new SkeinError(code, { ...slots.groups } as ErrorDetails<ErrorCode>, cause);
 }
 
 function escapeRegExp(text: string): string {

@@ -22,7 +22,7 @@ export interface BlobReceipt {
   readonly compression?: "none" | "gzip" | "zstd";
 }
 
-const receiptBytesMax = 1_024;
+const maxReceiptBytes = 1_024;
 
 /**
  * Sends a blob on an upload channel, and resolves when the node has stored it. If the source fails, the channel is
@@ -65,7 +65,7 @@ async function readReceipt(stream: Duplex): Promise<BlobReceipt> {
   let text = "";
   for await (const chunk of stream) {
     text += String(chunk);
-    if (text.length > receiptBytesMax) break;
+    if (text.length > maxReceiptBytes) break;
   }
   const receipt = parseReceipt(text);
   if (receipt === undefined) throw new Error("the node sent an invalid response to a blob upload");

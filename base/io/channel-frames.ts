@@ -23,7 +23,8 @@ export function encodeFrameHeader(type: number, length: number): Buffer {
 
 export function encodeControlFrame(type: number, value: unknown = null): Buffer {
   const payload = Buffer.from(JSON.stringify(value));
-  if (payload.length > maxControlBytes) throw protocolError(`the request is larger than ${maxControlBytes} bytes`);
+  if (payload.length > maxControlBytes)
+    throw createProtocolError(`the request is larger than ${maxControlBytes} bytes`);
   return Buffer.concat([encodeFrameHeader(type, payload.length), payload]);
 }
 
@@ -66,18 +67,18 @@ export function decodeError(payload: Buffer): SkeinError {
 export async function readControlFrame(socket: Socket, type: number, signal: AbortSignal): Promise<object | undefined> {
   const head = await readExactly(socket, frameHeaderBytes, signal);
   const length = head.readUInt32BE(1);
-  if (length === 0 || length > maxControlBytes) throw protocolError("a frame has an invalid length");
+  if (length === 0 || length > maxControlBytes) throw createProtocolError("a frame has an invalid length");
   const payload = await readExactly(socket, length, signal);
   if (head[0] === frameTypes.error) throw decodeError(payload);
-  if (head[0] !== type) throw protocolError("a frame has an unexpected type");
+  if (head[0] !== type) throw createProtocolError("a frame has an unexpected type");
   return parseObject(payload);
 }
 
-export function protocolError(cause: string): SkeinError {
+export function createProtocolError(cause: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason: `invalid channel message: ${cause}` });
 }
 
-export function disconnectedError(cause?: unknown): SkeinError {
+export function createDisconnectedError(cause?: unknown): SkeinError {
   const detail = cause === undefined ? "" : `: ${getErrorMessage(cause)}`;
   return new SkeinError("UNAVAILABLE", { reason: `the connection to the other node was interrupted${detail}` }, cause);
 }
@@ -101,7 +102,7 @@ export function closeGracefully(socket: Socket, lastFrame: Buffer = Buffer.alloc
 
 async function readExactly(socket: Socket, length: number, signal: AbortSignal): Promise<Buffer> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
-  const onClose = (): void => reject(disconnectedError(socket.errored ?? undefined));
+  const onClose = (): void => reject(createDisconnectedError(socket.errored ?? undefined));
   const onAbort = (): void => reject(signal.reason);
   const onReadable = (): void => {
     const bytes: Buffer | null = socket.read(length);

@@ -4,15 +4,15 @@ import { SkeinError } from "../error.ts";
 import { times } from "../limit.ts";
 import {
   closeGracefully,
+  createDisconnectedError,
+  createProtocolError,
   decodeError,
-  disconnectedError,
   encodeControlFrame,
   encodeErrorFrame,
   encodeFrameHeader,
   frameHeaderBytes,
   frameTypes,
   maxControlBytes,
-  protocolError,
   readControlFrame,
 } from "./channel-frames.ts";
 import { countStreamedBytes } from "./streamed-bytes.ts";
@@ -37,7 +37,7 @@ export async function sendChannelHeader(socket: Socket, header: object, signal: 
       const reason = "the leader runs an older version of Skein that cannot connect nodes: upgrade the managers";
       throw new SkeinError("NOT_IMPLEMENTED", { reason });
     }
-    throw error instanceof SkeinError || signal.aborted ? error : disconnectedError(error);
+    throw error instanceof SkeinError || signal.aborted ? error : createDisconnectedError(error);
   }
 }
 
@@ -77,7 +77,7 @@ export class ChannelStream extends Duplex {
     };
     const onClose = (): void => {
       signal.removeEventListener("abort", abort);
-      if (!this.#hasPeerEnded) this.destroy(disconnectedError(socket.errored ?? undefined));
+      if (!this.#hasPeerEnded) this.destroy(createDisconnectedError(socket.errored ?? undefined));
     };
     signal.addEventListener("abort", abort);
     socket.on("data", (chunk: Buffer) => this.#receive(chunk)).once("close", onClose);
@@ -95,9 +95,9 @@ export class ChannelStream extends Duplex {
       // Discard unread data. Otherwise the peer could block on a write, and never read the response.
       this.resume();
       if (!this.writableFinished) await new Promise((resolve) => this.end(resolve));
-      if (!this.writableFinished) failure = this.errored ?? disconnectedError();
+      if (!this.writableFinished) failure = this.errored ?? createDisconnectedError();
     } catch (error) {
-      failure = error ?? disconnectedError();
+      failure = error ?? createDisconnectedError();
     }
     this.destroy();
     closeGracefully(this.#socket, failure === undefined ? undefined : encodeErrorFrame(failure));
@@ -113,7 +113,7 @@ export class ChannelStream extends Duplex {
     const length = chunks.reduce((sum, { chunk }) => sum + chunk.length, 0);
     countStreamedBytes(length);
     const onWritten: Callback = (error) => {
-      if (error != null) this.destroy(disconnectedError());
+      if (error != null) this.destroy(createDisconnectedError());
       done(error == null ? null : this.errored);
     };
     socket.cork();
@@ -164,7 +164,7 @@ export class ChannelStream extends Duplex {
     }
     const isValid = type === frameTypes.error || (type === frameTypes.end && !this.#hasPeerEnded);
     if (!isValid || length > maxControlBytes) {
-      this.destroy(protocolError("a frame has an unexpected type or length"));
+      this.destroy(createProtocolError("a frame has an unexpected type or length"));
       return 0;
     }
     const size = frameHeaderBytes + length;

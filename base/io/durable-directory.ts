@@ -6,9 +6,13 @@ import { dirname, resolve } from "node:path";
  * power loss.
  */
 export async function createDurableDirectory(path: string): Promise<void> {
-  const firstCreated = await mkdir(resolve(path), { recursive: true, mode: 0o700 });
-  if (firstCreated === undefined) return;
-  for (let createdPath = resolve(path); createdPath.length >= firstCreated.length; createdPath = dirname(createdPath)) {
+  const firstCreatedPath = await mkdir(resolve(path), { recursive: true, mode: 0o700 });
+  if (firstCreatedPath === undefined) return;
+  for (
+    let createdPath = resolve(path);
+    createdPath.length >= firstCreatedPath.length;
+    createdPath = dirname(createdPath)
+  ) {
     await syncDirectory(dirname(createdPath));
   }
 }

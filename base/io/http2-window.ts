@@ -17,7 +17,7 @@ export function enableWindowScaling(): void {
   }
 }
 
-const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
+const windowSizeLimits = { first: 65_535, most: 2 * 1024 * 1024 } as const;
 /**
  * The receive window size is the measured throughput multiplied by this duration. This also limits how long data can
  * wait in the queues of the network link.
@@ -42,7 +42,7 @@ interface WindowSample {
 function computeNextWindow(current: number, { bytes, rttMs }: WindowSample): number {
   if (rttMs < lowLatencySettings.rttMs) return current;
   const targetSize = Math.floor((bytes / rttMs) * windowDurationMs);
-  return targetSize < current * 1.25 ? current : Math.min(targetSize, current * 2, windowBytes.most);
+  return targetSize < current * 1.25 ? current : Math.min(targetSize, current * 2, windowSizeLimits.most);
 }
 
 const windows = new WeakMap<Http2Session, ReceiveWindow>();
@@ -64,7 +64,7 @@ function watchStream(message: unknown): void {
  */
 class ReceiveWindow {
   readonly #session: Http2Session;
-  #size: number = windowBytes.first;
+  #size: number = windowSizeLimits.first;
   /** The number of bytes received since the last ping was sent or acknowledged. */
   #bytes = 0;
   #nextPingAt = 0;
@@ -75,7 +75,7 @@ class ReceiveWindow {
 
   count(bytes: number): void {
     this.#bytes += bytes;
-    if (this.#bytes < windowBytes.first / 2 || this.#size === windowBytes.most) return;
+    if (this.#bytes < windowSizeLimits.first / 2 || this.#size === windowSizeLimits.most) return;
     if (performance.now() < this.#nextPingAt || !this.#isOpen) return;
     this.#nextPingAt = Number.POSITIVE_INFINITY;
     const { socket } = this.#session;

@@ -2,10 +2,10 @@
  * Returns a function that measures event loop utilization. Each call reports the utilization since the previous call.
  */
 export function createLoadMeter(): () => number {
-  let before = performance.eventLoopUtilization();
+  let previousUtilization = performance.eventLoopUtilization();
   return () => {
-    const { utilization } = performance.eventLoopUtilization(before);
-    before = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(previousUtilization);
+    previousUtilization = performance.eventLoopUtilization();
     return utilization;
   };
 }

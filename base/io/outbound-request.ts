@@ -24,29 +24,29 @@ export interface OutboundRequestOptions {
  * Sends a POST request to a server outside the cluster, on a dedicated connection. Uses the proxy set in the
  * environment variables, and trusts the host's CA store. The caller must consume the response.
  */
-export function postOutbound(url: string, post: OutboundRequestOptions): Promise<http.IncomingMessage> {
-  return requestOutbound("POST", url, post);
+export function postOutbound(url: string, requestOptions: OutboundRequestOptions): Promise<http.IncomingMessage> {
+  return sendOutboundRequest("POST", url, requestOptions);
 }
 
 /** Like `postOutbound`, but with any HTTP method. */
-export async function requestOutbound(
+export async function sendOutboundRequest(
   method: string,
   url: string,
-  post: OutboundRequestOptions,
+  requestOptions: OutboundRequestOptions,
 ): Promise<http.IncomingMessage> {
-  const { body, timeoutMs, certificate: cert, key, extraCa, trust } = post;
+  const { body, timeoutMs, certificate: cert, key, extraCa, trust } = requestOptions;
   const target = new URL(url);
   const proxy = selectProxy(target, process.env);
   const deadline = AbortSignal.timeout(timeoutMs);
-  const signal = post.signal === undefined ? deadline : AbortSignal.any([post.signal, deadline]);
+  const signal = requestOptions.signal === undefined ? deadline : AbortSignal.any([requestOptions.signal, deadline]);
   const length = method === "POST" || body !== "" ? { "content-length": Buffer.byteLength(body) } : {};
-  const headers = { "user-agent": `Skein/${version}`, ...post.headers, ...length };
+  const headers = { "user-agent": `Skein/${version}`, ...requestOptions.headers, ...length };
   // Node.js ignores the signal while it waits for a proxy to respond to CONNECT. Set `timeout` as well, so that the
   // socket is closed if the proxy never responds.
   const options = { method, headers, signal, timeout: timeoutMs };
   const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
   const getTlsOptions = (): tls.ConnectionOptions =>
-    trust === undefined ? { ca: listTrustedCas(extraCa), cert, key } : { secureContext: trust };
+    trust === undefined ? { ca: listTrustedCaCertificates(extraCa), cert, key } : { secureContext: trust };
   const request =
     target.protocol === "https:"
       ? https.request(target, { ...options, agent: new https.Agent(agent), ...getTlsOptions() })
@@ -70,14 +70,14 @@ export async function requestOutbound(
  * requests should create the context once.
  */
 export function createTrustContext(extraCa: string | undefined): tls.SecureContext {
-  return tls.createSecureContext({ ca: listTrustedCas(extraCa) });
+  return tls.createSecureContext({ ca: listTrustedCaCertificates(extraCa) });
 }
 
 /**
  * Returns Node's bundled root CAs, the CAs in `NODE_EXTRA_CA_CERTS`, the host's CA store and `extraCa`. Node.js reads
  * each store only once per process.
  */
-function listTrustedCas(extraCa: string | undefined): string[] {
-  const trustedCas = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
-  return extraCa === undefined ? [...trustedCas] : [...trustedCas, extraCa];
+function listTrustedCaCertificates(extraCa: string | undefined): string[] {
+  const trustedCertificates = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
+  return extraCa === undefined ? [...trustedCertificates] : [...trustedCertificates, extraCa];
 }

@@ -45,9 +45,9 @@ function matchesExclusion(target: URL, entry: string): boolean {
  */
 function containsAddress(range: string, address: string): boolean {
   const [, network = "", prefix] = /^([^/]+)(?:\/(\d+))?$/.exec(range) ?? [];
-  const [family, bitsMax] = isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
-  const bits = Number(prefix ?? bitsMax);
-  if (isIP(network) !== isIP(address) || bits > bitsMax) return false;
+  const [family, maxPrefixLength] = isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
+  const bits = Number(prefix ?? maxPrefixLength);
+  if (isIP(network) !== isIP(address) || bits > maxPrefixLength) return false;
   const list = new BlockList();
   list.addSubnet(network, bits, family);
   return list.check(address, family);

@@ -3,7 +3,7 @@ import type { Clock, Random } from "../clock.ts";
 
 export const realClock: Clock = { now: () => Date.now(), monotonic: () => performance.now() };
 
-export const realRandom: Random = { bytes: takeBytes, fraction: () => Math.random() };
+export const realRandom: Random = { bytes: takeRandomBytes, fraction: () => Math.random() };
 
 /**
  * Random bytes are generated in bulk, because the leader may need IDs for ten thousand new tasks at once. Generating
@@ -13,7 +13,7 @@ const poolBytes = 4096;
 let pool = randomBytes(poolBytes);
 
 /** Takes bytes from the pool. No byte is returned twice. */
-function takeBytes(count: number): Uint8Array {
+function takeRandomBytes(count: number): Uint8Array {
   if (count > pool.length) pool = randomBytes(Math.max(count, poolBytes));
   const takenBytes = pool.subarray(0, count);
   pool = pool.subarray(count);

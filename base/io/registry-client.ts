@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { SecureContext } from "node:tls";
 import { getErrorMessage } from "../error.ts";
-import { createTrustContext, requestOutbound } from "./outbound-request.ts";
+import { createTrustContext, sendOutboundRequest } from "./outbound-request.ts";
 
 /** An error response from a registry or its token server. */
 export class RegistryError extends Error {
@@ -43,7 +43,7 @@ const manifestTypes = [
  * support this size.
  */
 const maxJsonResponseBytes = 4 * 1024 * 1024;
-const redirectsMax = 5;
+const maxRedirects = 5;
 /**
  * This timeout is very long, because a large layer on a slow link can take hours. Callers use their abort signal to set
  * a shorter limit.
@@ -104,7 +104,7 @@ export class RegistryClient {
       ({ response, url } = await this.#sendToRegistry(method, resource, signal));
     }
     const { origin } = url;
-    for (let redirects = 0; isRedirect(response) && redirects < redirectsMax; redirects += 1) {
+    for (let redirects = 0; isRedirect(response) && redirects < maxRedirects; redirects += 1) {
       response.destroy();
       url = resolveUrl(response.headers.location ?? "", url);
       // Registries redirect downloads to object storage, which must not receive the credentials.
@@ -181,7 +181,7 @@ async function send(method: string, url: URL, { headers, body = "", signal }: Re
     ...(trustContext !== undefined && { trust: trustContext }),
   };
   try {
-    return await requestOutbound(method, url.href, options);
+    return await sendOutboundRequest(method, url.href, options);
   } catch (error) {
     signal.throwIfAborted();
     throw new Error(`failed to reach ${url.host}: ${getErrorMessage(error)}`, { cause: error });

@@ -30,7 +30,7 @@ interface Argument<Value> {
 }
 
 type Literal = string | number | boolean;
-type Block = Extract<Part, { kind: "if" | "with" | "range" }>;
+type BlockPart = Extract<Part, { kind: "if" | "with" | "range" }>;
 
 interface Scope<Value> {
   readonly dot: Value;
@@ -82,7 +82,7 @@ class Evaluator<Data> {
     }
   }
 
-  #renderRange({ pipe, body, otherwise }: Block, scope: Scope<Data | Literal>): string {
+  #renderRange({ pipe, body, otherwise }: BlockPart, scope: Scope<Data | Literal>): string {
     const entries = this.#dialect.getEntries(this.#evaluatePipe({ ...pipe, variables: [] }, scope));
     if (entries.length === 0) return this.render(otherwise, this.#enterBlock(scope));
     this.#dialect.countSteps(entries.length);

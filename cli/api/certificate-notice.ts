@@ -1,4 +1,4 @@
-import { noticeOrganization } from "../../base/certificate-notice.ts";
+import { noticeCertificateOrganization } from "../../base/certificate-notice.ts";
 
 const handshakeTimeoutMs = 5_000;
 
@@ -18,7 +18,7 @@ export function readCertificateNotice({
   return new Promise((resolve) => {
     const socket = connect({ host, port, rejectUnauthorized: false, timeout: handshakeTimeoutMs }, () => {
       const { issuer } = socket.getPeerCertificate();
-      resolve(issuer?.O === noticeOrganization ? String(issuer.CN) : undefined);
+      resolve(issuer?.O === noticeCertificateOrganization ? String(issuer.CN) : undefined);
       socket.destroy();
     });
     for (const event of ["error", "timeout"]) socket.on(event, () => socket.destroy());

@@ -1,4 +1,4 @@
-import type { Attempt, AttemptKind } from "../../model/http/certificate.ts";
+import type { AttemptKind, CertificateAttempt } from "../../model/http/certificate.ts";
 import { defaultAcmeDirectory, stagingAcmeDirectory } from "../../model/http/ingress.ts";
 import { type CertificateState, dayMs, getValidatedName, hourMs, isFromFuture } from "./state.ts";
 
@@ -135,8 +135,11 @@ export function getIssuanceKind({ issued }: CertificateState, directory: string)
 const maxAttempts = 200;
 
 /** Appends an attempt, and drops old attempts that are outside the time window of every rate limit. */
-export function addAttempt({ attempts = [] }: CertificateState, attempt: Attempt): readonly Attempt[] {
-  const isRelevant = ({ kind, at }: Attempt): boolean =>
+export function addAttempt(
+  { attempts = [] }: CertificateState,
+  attempt: CertificateAttempt,
+): readonly CertificateAttempt[] {
+  const isRelevant = ({ kind, at }: CertificateAttempt): boolean =>
     limits.some(({ kinds, windowMs }) => kinds.includes(kind) && at + windowMs > attempt.at);
   return [...attempts.filter(isRelevant), attempt].slice(-maxAttempts);
 }

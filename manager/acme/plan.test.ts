@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { never } from "../../base/clock.ts";
-import type { Attempt, AttemptKind } from "../../model/http/certificate.ts";
+import type { AttemptKind, CertificateAttempt } from "../../model/http/certificate.ts";
 import { defaultAcmeDirectory as directory, stagingAcmeDirectory } from "../../model/http/ingress.ts";
 import { type OrderFailure, recordOrderFailure } from "./backoff.ts";
 import { addAttempt, getIssuanceKind, getRegisteredDomain } from "./budget.ts";
@@ -28,7 +28,7 @@ function createIssued(notBefore: number, days = 90): NonNullable<CertificateStat
   return { chain: "", key: "", notBefore, notAfter: notBefore + days * dayMs, directory, obtainedAt: notBefore };
 }
 
-const createAttempts = (kind: AttemptKind, count: number, at: number): readonly Attempt[] =>
+const createAttempts = (kind: AttemptKind, count: number, at: number): readonly CertificateAttempt[] =>
   Array.from({ length: count }, () => ({ kind, directory, at }));
 const createRows = (count: number, prefix: string, fields: Partial<CertificateState> = {}): CertificateState[] =>
   Array.from({ length: count }, (_, index) => createRow(`${prefix}${index}.shop.com`, fields));
@@ -200,7 +200,7 @@ describe("budgets", () => {
       fc.property(fc.array(step, { minLength: 60, maxLength: 80 }), (steps) => {
         const hosts = createRows(72, "host");
         const rows = new Map<string, CertificateState>();
-        const sent: (Attempt & { host: string })[] = [];
+        const sent: (CertificateAttempt & { host: string })[] = [];
         let time = now;
         for (const { first, count, delayMs, succeeds } of steps) {
           time += delayMs;

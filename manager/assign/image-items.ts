@@ -1,5 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
-import { listSources } from "../../model/image/copies.ts";
+import { listImageSourceNodes } from "../../model/image/copies.ts";
 import type { StoredImage } from "../../model/image/image.ts";
 import type { BlobItem, ImageItem } from "../../model/image/items.ts";
 import { findTaskImage, getSpecDigest, needsImageStore } from "../../model/image/lookup.ts";
@@ -41,7 +41,7 @@ function imageItem(image: StoredImage, nodeId: NodeId): ImageItem {
     digest: image.id,
     mediaType: image.mediaType,
     blobs: image.blobs,
-    sources: listSources(image).filter((id) => id !== nodeId),
+    sources: listImageSourceNodes(image).filter((id) => id !== nodeId),
     ...(image.targets.includes(nodeId) && { isTarget: true }),
   };
 }
@@ -51,7 +51,7 @@ function imageItem(image: StoredImage, nodeId: NodeId): ImageItem {
  * index. An index would waste memory in clusters that do not use the image store.
  */
 export function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): ReadonlySet<NodeId> {
-  const nodes = new Set(changed.flatMap(listSources));
+  const nodes = new Set(changed.flatMap(listImageSourceNodes));
   const digests = new Set<string | undefined>(changed.map(({ id }) => id));
   for (const { spec, nodeId } of view.tasks()) {
     if (nodeId !== undefined && digests.has(getSpecDigest(spec))) nodes.add(nodeId);

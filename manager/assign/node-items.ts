@@ -1,7 +1,7 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { withHttpRoutePorts } from "../../model/http/route-ports.ts";
-import { withoutSecret } from "../../model/network/encryption.ts";
+import { withoutEncryptionSecret } from "../../model/network/encryption.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
 import { getTaskRegistryAuth } from "../../model/release/hold.ts";
@@ -124,7 +124,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
   const { meshPool, dataPathPort, rootMoveMs } = cluster;
   // Do not send the encryption secret to a node that runs an older version, because that version would write the secret
   // to disk.
-  const { encryption } = node.description?.encryption === undefined ? withoutSecret(cluster) : cluster;
+  const { encryption } = node.description?.encryption === undefined ? withoutEncryptionSecret(cluster) : cluster;
   const { id, slice, dataPathAddress, role } = node;
   const hostname = getHostname(node);
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;

@@ -1,6 +1,6 @@
 import { isUnfinished } from "../../model/backup/run.ts";
 import { getScratchTask } from "../../model/backup/scratch-task.ts";
-import { listSources } from "../../model/image/copies.ts";
+import { listImageSourceNodes } from "../../model/image/copies.ts";
 import { findTaskImage } from "../../model/image/lookup.ts";
 import type { GetBlobRequest } from "../../model/image/node-protocol.ts";
 import type { ChannelAuthorizer } from "../../model/node/channel.ts";
@@ -15,7 +15,7 @@ export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body 
   const request: Partial<Record<keyof GetBlobRequest, unknown>> = typeof body === "object" && body !== null ? body : {};
   const image = typeof request.image === "string" ? view.image(request.image) : undefined;
   if (image === undefined || !image.blobs.some(({ digest }) => digest === request.digest)) return false;
-  if (!listSources(image).includes(to)) return false;
+  if (!listImageSourceNodes(image).includes(to)) return false;
   return (
     image.targets.includes(from) ||
     [...view.tasksOfNode(from)].some((task) => findTaskImage(view, task) === image && !isTerminal(task)) ||

@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { getBlobChannel } from "../../model/image/node-protocol.ts";
+import { blobDownloadChannel } from "../../model/image/node-protocol.ts";
 import type { ChannelAuthorizer, ChannelRequest } from "../../model/node/channel.ts";
 import { moveDataChannel } from "../../model/volume/move-protocol.ts";
 import { authorizeBlobDownload } from "./blob-channel.ts";
@@ -9,7 +9,7 @@ import { authorizeMoveData } from "./move-channel.ts";
 
 /** The kinds of channel that one node may open to another node. Unlisted kinds are denied. */
 export const channelAuthorizers: Record<string, ChannelAuthorizer> = {
-  [getBlobChannel]: authorizeBlobDownload,
+  [blobDownloadChannel]: authorizeBlobDownload,
   [moveDataChannel]: authorizeMoveData,
 };
 

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { listSources } from "../../model/image/copies.ts";
+import { listImageSourceNodes } from "../../model/image/copies.ts";
 import { type ImageOwner, isCacheOnlyImage, type StoredImage } from "../../model/image/image.ts";
 import { unusedImageGraceMs, uploadGraceMs } from "../../model/image/limits.ts";
 import { listImageReferences } from "../../model/image/references.ts";
@@ -35,7 +35,8 @@ export function findGarbage(view: View, now: Instant): Garbage {
   const images = candidates.flatMap((image) => {
     // If a disk is nearly full, evict a cached image even if a rollback might need it. The image can be downloaded from
     // the registry again.
-    const isEvictable = isCacheOnlyImage(image) && listSources(image).some((id) => hasNearlyFullDisk(view.node(id)));
+    const isEvictable =
+      isCacheOnlyImage(image) && listImageSourceNodes(image).some((id) => hasNearlyFullDisk(view.node(id)));
     const users = references.get(image.id)?.filter(({ isCurrent, hasTask }) => !isEvictable || isCurrent || hasTask);
     const stacks = new Set(users?.map(({ stack }) => stack));
     const owners = image.owners.filter(

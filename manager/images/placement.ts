@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { ImageReports } from "../../model/image/command.ts";
-import { copyCount, getRequiredImageCopyCount, isImageStoreAvailable } from "../../model/image/copies.ts";
+import { getRequiredImageCopyCount, isImageStoreAvailable, targetImageCopyCount } from "../../model/image/copies.ts";
 import { type CopyFailure, isCacheOnlyImage, type StoredImage } from "../../model/image/image.ts";
 import { getExhaustedDirectories, hasNearlyFullDisk } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -16,7 +16,7 @@ export interface PlacementInputs {
  * The maximum number of available nodes to which one image is assigned. If the source nodes are faulty, every copy
  * fails and another node is chosen. Without this limit, the image would eventually be assigned to all nodes.
  */
-const availableTargetsMax = 2 * copyCount;
+const availableTargetsMax = 2 * targetImageCopyCount;
 
 /** Yields an updated record for each image whose `targets`, `holders`, `seeds` or `failures` must change. */
 export function* planPlacements(view: View, inputs: PlacementInputs): Generator<StoredImage> {
@@ -50,8 +50,8 @@ class PlacementPlanner {
     const oldTargets = image.targets.filter(nodeExists);
     const nodesWithCompleteCopy = this.#sortSources(oldTargets.filter((id) => this.#isComplete(image, id)));
     const available = nodesWithCompleteCopy.filter(this.#isAvailable);
-    if (available.length >= copyCount) {
-      const keptHolders = available.slice(0, copyCount);
+    if (available.length >= targetImageCopyCount) {
+      const keptHolders = available.slice(0, targetImageCopyCount);
       // Drop surplus copies only if all nodes that keep a copy are ready. A node that has not reconnected since a
       // leader change may have failed at the same time as the previous leader.
       const areKeptHoldersReady = keptHolders.every((id) => this.#view.node(id)?.status.state === "ready");
@@ -66,7 +66,9 @@ class PlacementPlanner {
     const seeds = available.length >= this.#requiredCopies ? [] : oldSeeds.filter(nodeExists);
     const active = oldTargets.filter(this.#isAvailable).length;
     const hasSource = available.length > 0 || seeds.some(this.#isAvailable);
-    const missing = hasSource ? Math.min(copyCount - (active - failures.length), availableTargetsMax - active) : 0;
+    const missing = hasSource
+      ? Math.min(targetImageCopyCount - (active - failures.length), availableTargetsMax - active)
+      : 0;
     return {
       ...rest,
       targets: [...oldTargets, ...this.#selectTargets(image, oldTargets, missing)],

@@ -10,7 +10,7 @@ import type { Network } from "../../model/network/network.ts";
 import { isCanaryPhase, isHeld, isReplica } from "../../model/release/hold.ts";
 import { withUpdateStatus } from "../../model/release/transitions.ts";
 import { withRollbackAuth } from "../../model/service/registry-auth.ts";
-import { getCurrentRevision, reviseForRollback } from "../../model/service/revision.ts";
+import { getCurrentRevision, getRevisionsAfterRollback } from "../../model/service/revision.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
@@ -229,7 +229,7 @@ function rollBack(
   }
   draft.put("service", {
     ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
-    ...reviseForRollback(failed, { spec: target, specVersion: previousSpecVersion }, { now }),
+    ...getRevisionsAfterRollback(failed, { spec: target, specVersion: previousSpecVersion }, { now }),
     ...getStartedAt(service.spec, target, now),
     automaticRollback: {
       ...failure,

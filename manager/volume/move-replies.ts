@@ -1,6 +1,6 @@
 import { choice, count, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import type { RemovalOutcome } from "../../model/volume/move.ts";
-import { type MoveProgress, noProgress, type SourceReport } from "../../model/volume/move-protocol.ts";
+import { initialMoveProgress, type MoveProgress, type SourceReport } from "../../model/volume/move-protocol.ts";
 
 /* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
 
@@ -28,5 +28,5 @@ export function parseRemovalOutcome(json: unknown): RemovalOutcome {
 
 export function parseMoveProgress(json: unknown): MoveProgress {
   const fields = { bytes: count, pass: count, passBytes: count, passDoneBytes: count, deltaMs: count };
-  return readDocument(objectSchema<MoveProgress>(fields, { defaults: noProgress }), json);
+  return readDocument(objectSchema<MoveProgress>(fields, { defaults: initialMoveProgress }), json);
 }

@@ -56,7 +56,7 @@ const maxDurationMs = 7 * 24 * hourMs;
 /**
  * The replica count is limited because each replica has its own backup runs, which take up space in the cluster state.
  */
-const replicasMax = 100;
+const maxReplicas = 100;
 const backupModes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
 
 /** Whether the name is safe to use both as a directory name in a repository path and as an unquoted shell argument. */
@@ -129,16 +129,16 @@ export function getBackupOverdueTime(
 ): Instant | undefined {
   if (maxAgeMs !== undefined) return lastGoodAt + maxAgeMs;
   const first = schedule && getNextRun(schedule, lastGoodAt);
-  const second = schedule && first !== undefined ? getNextRun(schedule, first) : undefined;
-  return second === undefined ? undefined : second + hourMs;
+  const secondRunTime = schedule && first !== undefined ? getNextRun(schedule, first) : undefined;
+  return secondRunTime === undefined ? undefined : secondRunTime + hourMs;
 }
 
 function requireEligibleService(spec: ServiceSpec): void {
   const subject = `label ${backupLabel.to}`;
   const mode = getMode(spec.Mode);
   if (mode.kind !== "replicated") throw invalid(`${subject}: only replicated services can be backed up`);
-  if (mode.replicas > replicasMax)
-    throw invalid(`${subject}: a service with backups can have at most ${replicasMax} replicas`);
+  if (mode.replicas > maxReplicas)
+    throw invalid(`${subject}: a service with backups can have at most ${maxReplicas} replicas`);
   if (getNodeVolumeSources(spec.TaskTemplate).length === 0)
     throw invalid(`${subject}: the service has no named local volume to back up`);
   if (!keepsVolumes(spec)) throw invalid(`${subject} cannot be combined with ${volumeAffinityLabel}=off`);

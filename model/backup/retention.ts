@@ -47,11 +47,13 @@ export function selectRetainedBackups<Backup extends { readonly time: Instant }>
   backups: readonly Backup[],
   retention: Retention,
 ): ReadonlySet<Backup> {
-  const newestFirst = backups.toSorted((left, right) => right.time - left.time);
+  const backupsNewestFirst = backups.toSorted((left, right) => right.time - left.time);
   return new Set(
     retention.flatMap(({ unit, count }) => {
-      const byPeriod = Map.groupBy(newestFirst, ({ time }, position) => periodFunctionsByUnit[unit](time, position));
-      return [...byPeriod.values()].slice(0, count).flatMap((inPeriod) => inPeriod.slice(0, 1));
+      const backupsByPeriod = Map.groupBy(backupsNewestFirst, ({ time }, position) =>
+        periodFunctionsByUnit[unit](time, position),
+      );
+      return [...backupsByPeriod.values()].slice(0, count).flatMap((inPeriod) => inPeriod.slice(0, 1));
     }),
   );
 }

@@ -110,14 +110,14 @@ export function getOldestReplicaTime(
   field: "lastGoodAt" | "lastVerifiedAt",
 ): Instant | undefined {
   const times = Object.values(slots).map((status) => status[field] ?? Number.NEGATIVE_INFINITY);
-  const oldest = Math.min(...times);
-  return Number.isFinite(oldest) ? oldest : undefined;
+  const oldestTime = Math.min(...times);
+  return Number.isFinite(oldestTime) ? oldestTime : undefined;
 }
 
 export type RunSubject = Pick<BackupRun, "target" | "repository" | "service">;
 
 /** Returns the fields that identify what is backed up: the service, or the cluster state if `service` is undefined. */
-export function getSubject(target: string, service: Service | undefined): RunSubject {
+export function getRunSubject(target: string, service: Service | undefined): RunSubject {
   if (service === undefined) return { target, repository: clusterRepositoryPath };
   const { Name: name, Labels } = service.spec;
   const stack = Labels[stackLabel];

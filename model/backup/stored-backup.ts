@@ -92,10 +92,10 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
   const [time, slot] = [Date.parse(readTag(first, "time") ?? ""), Number(readTag(first, "slot"))];
   const mode = modes.find((candidate) => candidate === readTag(first, "mode"));
   // An interrupted `restic tag` can leave two committed copies of a snapshot.
-  const byVolume = new Map(snapshots.map((snapshot) => [readTag(snapshot, "volume"), snapshot]));
-  const isComplete = byVolume.size === Number(readTag(first, "parts"));
+  const snapshotsByVolume = new Map(snapshots.map((snapshot) => [readTag(snapshot, "volume"), snapshot]));
+  const isComplete = snapshotsByVolume.size === Number(readTag(first, "parts"));
   if (id === undefined || Number.isNaN(time) || !Number.isSafeInteger(slot) || !isComplete) return undefined;
-  const parts = [...byVolume].map(([volume, snapshot]): BackupPart => {
+  const parts = [...snapshotsByVolume].map(([volume, snapshot]): BackupPart => {
     return volume === undefined ? { snapshot } : { snapshot, volume, path: readTag(snapshot, "path") ?? "" };
   });
   const clusterId = readTag(first, "cluster") ?? "";
@@ -149,24 +149,24 @@ interface PruneOptions {
  */
 export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
   const { clusterId, service, keep, inUse, now } = options;
-  const ownSnapshots = snapshots.filter(
+  const clusterSnapshots = snapshots.filter(
     (snapshot) => readTag(snapshot, "cluster") === clusterId && readTag(snapshot, "service") === service,
   );
-  const backups = findBackups(ownSnapshots, service);
+  const backups = findBackups(clusterSnapshots, service);
   const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
   const expiredBackups = [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
     const retainedBackups = keep === undefined ? new Set(slotBackups) : selectRetainedBackups(slotBackups, keep);
     return slotBackups.filter((backup) => !retainedBackups.has(backup));
   });
   const completeIds = new Set(backups.map(({ id }) => id));
-  const uncommittedIds = ownSnapshots.flatMap((snapshot) =>
+  const uncommittedIds = clusterSnapshots.flatMap((snapshot) =>
     isCommitted(snapshot) ? [] : (readTag(snapshot, "backup") ?? []),
   );
   const removedIds = new Set([
     ...expiredBackups.map(({ id }) => id),
     ...uncommittedIds.filter((id) => !completeIds.has(id)),
   ]);
-  return ownSnapshots
+  return clusterSnapshots
     .filter((snapshot) => {
       const id = readTag(snapshot, "backup");
       return id !== undefined && !inUse.has(id) && (removedIds.has(id) || !isCommitted(snapshot));

@@ -1,14 +1,14 @@
 import type { CaConfig, Cluster, ExternalCa, NextRoot, RootCa } from "./cluster.ts";
 
-type Roots = Pick<Cluster, "rootCa" | "nextRoot">;
+type RootCaFields = Pick<Cluster, "rootCa" | "nextRoot">;
 
 /** Returns the root CA that currently signs certificates. During a CA rotation, this is the new root CA. */
-export function getSigningRoot({ rootCa, nextRoot }: Roots): RootCa {
+export function getSigningRoot({ rootCa, nextRoot }: RootCaFields): RootCa {
   return nextRoot ?? rootCa;
 }
 
 /** Returns the root certificates (PEM) that nodes trust. The first root is the issuer of the node certificates. */
-export function getTrustedRoots({ rootCa, nextRoot }: Roots): string {
+export function getTrustedRoots({ rootCa, nextRoot }: RootCaFields): string {
   return nextRoot === undefined ? rootCa.certificate : joinPem([nextRoot.certificate, rootCa.certificate]);
 }
 
@@ -29,7 +29,7 @@ export interface PreparedCa {
 }
 
 /** Returns the external CAs that issue certificates under the given root certificate (PEM). */
-export function findExternalCas(all: readonly ExternalCa[] = [], root: string): readonly ExternalCa[] {
+export function findExternalCasForRoot(all: readonly ExternalCa[] = [], root: string): readonly ExternalCa[] {
   return all.filter(({ CACert = "" }) => isSamePem(CACert, root));
 }
 

@@ -22,7 +22,7 @@ export interface SiteCertificate {
    * The requests in the past week that count towards the CA's rate limits. Each request is recorded in the cluster
    * state before it is sent.
    */
-  readonly attempts?: readonly Attempt[];
+  readonly attempts?: readonly CertificateAttempt[];
   readonly backoff?: OrderBackoff;
   /** The CA's renewal information (RFC 9773) for `issued`. */
   readonly renewal?: RenewalSchedule;
@@ -52,7 +52,7 @@ export interface PendingOrder {
  */
 export type AttemptKind = "order" | "validation" | "issuance" | "renewal";
 
-export interface Attempt {
+export interface CertificateAttempt {
   readonly kind: AttemptKind;
   readonly directory: string;
   readonly at: number;

@@ -4,7 +4,7 @@ import type { RouteReference } from "./claims.ts";
 /** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
 const maxMaintenancePageBytes = 14_000;
 /** Limits the size of a secret, because every ingress node has to store it. */
-const secretBytesMax = 64 * 1024;
+const maxSecretBytes = 64 * 1024;
 
 /** Returns the text of a secret or config. */
 export function decodeContent({ Data = "" }: SecretOrConfigSpec): string {
@@ -27,9 +27,9 @@ export function findContentProblem(use: RouteReference["use"], spec: SecretOrCon
   if (spec.Templating !== undefined || spec.Driver !== undefined)
     return "uses a template or a driver, which routes do not support; create it from a plain file";
   const content = decodeContent(spec);
-  const bytesMax = use === "maintenance" ? maxMaintenancePageBytes : secretBytesMax;
-  if (new TextEncoder().encode(content).length > bytesMax)
-    return `is larger than ${bytesMax} bytes; use a smaller file`;
+  const maxBytes = use === "maintenance" ? maxMaintenancePageBytes : maxSecretBytes;
+  if (new TextEncoder().encode(content).length > maxBytes)
+    return `is larger than ${maxBytes} bytes; use a smaller file`;
   if (use === "maintenance") return undefined;
   return use === "auth" ? findPasswordFileProblem(content) : findPemProblem(content);
 }

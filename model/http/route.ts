@@ -109,7 +109,7 @@ function parseRouteName(label: string): string {
 }
 
 function parseRoute(name: string, labels: Labels): HttpRoute {
-  const read = <Value>(
+  const readLabel = <Value>(
     key: RouteKey,
     expected: string,
     parse: (text: string) => Value | undefined,
@@ -121,14 +121,14 @@ function parseRoute(name: string, labels: Labels): HttpRoute {
       throw invalid(`label ${label}: ${JSON.stringify(text)} is not ${expected}`);
     return value;
   };
-  const readFlag = (key: RouteKey): boolean => read(key, "true or false", parseBoolean) ?? false;
-  const hosts = read("host", "a list of host names such as shop.example.com,*.example.org", parseHosts);
+  const readFlag = (key: RouteKey): boolean => readLabel(key, "true or false", parseBoolean) ?? false;
+  const hosts = readLabel("host", "a list of host names such as shop.example.com,*.example.org", parseHosts);
   if (hosts === undefined)
     throw invalid(`label ${getRouteLabel(name, "host")} is missing: set it to the route's host name`);
-  const port = read("port", "a port number from 1 to 65535", parsePort);
+  const port = readLabel("port", "a port number from 1 to 65535", parsePort);
   if (port === undefined)
     throw invalid(`label ${getRouteLabel(name, "port")} is missing: set it to the port that the container listens on`);
-  const redirectFrom = read("redirect-from", "a list of host names such as www.example.com", parseHosts) ?? [];
+  const redirectFrom = readLabel("redirect-from", "a list of host names such as www.example.com", parseHosts) ?? [];
   if (
     redirectFrom.length > 0 &&
     (hosts[0]?.startsWith("*") === true || redirectFrom.some((host) => hosts.includes(host)))
@@ -137,21 +137,24 @@ function parseRoute(name: string, labels: Labels): HttpRoute {
       `label ${getRouteLabel(name, "redirect-from")}: these hosts redirect to the first host of the route, which must be a different host and not a wildcard`,
     );
   }
-  const allow = read("allow", "a list of addresses or subnets such as 203.0.113.7,10.0.0.0/8", (text) =>
+  const allow = readLabel("allow", "a list of addresses or subnets such as 203.0.113.7,10.0.0.0/8", (text) =>
     parseList(text, (block) => isIpv4Block(block) || isIpv6Block(block)),
   );
-  const authSecretName = read("auth", "secret:NAME", (text) => parseReference("secret", text));
+  const authSecretName = readLabel("auth", "secret:NAME", (text) => parseReference("secret", text));
   const maintenance =
-    read("maintenance", "true, false or config:NAME", (text) => parseBoolean(text) ?? parseReference("config", text)) ??
-    false;
+    readLabel(
+      "maintenance",
+      "true, false or config:NAME",
+      (text) => parseBoolean(text) ?? parseReference("config", text),
+    ) ?? false;
   return {
     name,
     hosts,
     port,
-    path: read("path", "a path prefix such as /api, made of letters, digits and . _ ~ @ + = -", parsePath) ?? "/",
+    path: readLabel("path", "a path prefix such as /api, made of letters, digits and . _ ~ @ + = -", parsePath) ?? "/",
     stripPath: readFlag("strip-path"),
-    isHttp2: read("protocol", "one of http, http2, grpc", (text) => protocols.get(text)) ?? false,
-    tls: read("tls", "one of auto, internal, off, secret:NAME", parseTls) ?? { kind: "auto" },
+    isHttp2: readLabel("protocol", "one of http, http2, grpc", (text) => protocols.get(text)) ?? false,
+    tls: readLabel("tls", "one of auto, internal, off, secret:NAME", parseTls) ?? { kind: "auto" },
     redirectFrom,
     isSticky: readFlag("sticky"),
     ...(allow !== undefined && { allow }),
@@ -175,8 +178,8 @@ function parsePort(text: string): number | undefined {
 }
 
 function parseHosts(text: string): readonly string[] | undefined {
-  const lowercase = text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
-  return parseList(lowercase, (host) => hostPattern.test(host) && !isIpAddress(host));
+  const lowercaseText = text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+  return parseList(lowercaseText, (host) => hostPattern.test(host) && !isIpAddress(host));
 }
 
 function parseList(text: string, isValid: (item: string) => boolean): readonly string[] | undefined {

@@ -4,7 +4,7 @@ import type { Node } from "../node/node.ts";
 import type { StoredImage } from "./image.ts";
 
 /** The number of available nodes that must have each image. */
-export const copyCount = 2;
+export const targetImageCopyCount = 2;
 
 /**
  * Whether the images on this node are considered available. A node in the `unknown` state qualifies, because all nodes
@@ -21,16 +21,17 @@ export function listAvailableImageHolders(view: View, { holders }: StoredImage):
 }
 
 /**
- * Returns the number of nodes that must store an image before a push completes. It is less than `copyCount` only if too
+ * Returns the number of nodes that must store an image before a push completes. It is less than `targetImageCopyCount` only if too
  * few nodes are available.
  */
 export function getRequiredImageCopyCount(view: View): number {
   let availableNodeCount = 0;
-  for (const node of view.nodes()) if (isImageStoreAvailable(node) && ++availableNodeCount === copyCount) break;
+  for (const node of view.nodes())
+    if (isImageStoreAvailable(node) && ++availableNodeCount === targetImageCopyCount) break;
   return Math.max(availableNodeCount, 1);
 }
 
 /** Returns the nodes that may have blobs of the image. Nodes with a complete copy come first. */
-export function listSources({ holders, seeds = [], targets }: StoredImage): readonly NodeId[] {
+export function listImageSourceNodes({ holders, seeds = [], targets }: StoredImage): readonly NodeId[] {
   return [...new Set([...holders, ...seeds, ...targets])];
 }

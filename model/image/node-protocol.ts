@@ -38,7 +38,7 @@ export interface ImageCopy {
  * The channel for downloading a blob from a node. The node closes the channel with an error if it does not have the
  * blob.
  */
-export const getBlobChannel = "blob-get";
+export const blobDownloadChannel = "blob-get";
 
 export interface GetBlobRequest {
   /** The digest of an image that contains the blob. The image must be assigned to the requesting node. */
@@ -49,4 +49,4 @@ export interface GetBlobRequest {
 }
 
 /** The channel on which a manager sends a blob to a node. Nodes may not open it. */
-export const putBlobChannel = "blob-put";
+export const blobUploadChannel = "blob-put";

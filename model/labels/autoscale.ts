@@ -74,14 +74,15 @@ export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pi
   if (mode.kind !== "replicated") return { spec };
   if (range === undefined) return { spec: withReplicas(spec, mode.replicas) };
   const before = service === undefined ? undefined : getMode(service.spec.Mode);
-  const current = before?.kind === "replicated" ? before.replicas : undefined;
+  const currentReplicas = before?.kind === "replicated" ? before.replicas : undefined;
   // Ignore `scale` if autoscaling is off, because the value may be left over from an earlier period of autoscaling.
   const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
-  const requested = spec.Mode.Replicated?.Replicas;
+  const requestedReplicas = spec.Mode.Replicated?.Replicas;
   const keepsCurrentReplicas =
-    current !== undefined && (requested === undefined || requested === scale?.asked || requested === current);
+    currentReplicas !== undefined &&
+    (requestedReplicas === undefined || requestedReplicas === scale?.asked || requestedReplicas === currentReplicas);
   return {
-    spec: withReplicas(spec, clampUnlessZero(keepsCurrentReplicas ? current : mode.replicas, range)),
+    spec: withReplicas(spec, clampUnlessZero(keepsCurrentReplicas ? currentReplicas : mode.replicas, range)),
     scale: keepsCurrentReplicas && scale !== undefined ? scale : { asked: mode.replicas },
   };
 }

@@ -71,9 +71,9 @@ export function validateContainerLabels(labels: Labels): void {
   for (const [label, value] of Object.entries(labels)) {
     if (label.startsWith(skeinLabelPrefix)) validateLabelLength(`container label ${label}`, value);
   }
-  const privileged = labels[privilegedLabel] ?? "false";
-  if (!["true", "false"].includes(privileged)) {
-    throw invalid(`container label ${privilegedLabel}: "${privileged}" is not one of true, false`);
+  const privilegedValue = labels[privilegedLabel] ?? "false";
+  if (!["true", "false"].includes(privilegedValue)) {
+    throw invalid(`container label ${privilegedLabel}: "${privilegedValue}" is not one of true, false`);
   }
   for (const [label, allowedValues] of [
     [pidLabel, ["host"]],

@@ -8,14 +8,14 @@ import { parseSchedule } from "./schedule.ts";
 /** Service label: how often to check whether the image tag points to a new digest, such as `5m`. */
 export const followLabel = "skein.follow";
 
-const intervalMs = { min: 10_000, max: 7 * 24 * 3_600_000 } as const;
+const intervalLimitsMs = { min: 10_000, max: 7 * 24 * 3_600_000 } as const;
 
 /**
  * Returns the interval between checks of the image tag, or undefined if the `skein.follow` label is missing or invalid.
  */
 export function parseFollowInterval(labels: Labels): number | undefined {
   const ms = parseDurationMs(labels[followLabel]);
-  return ms !== undefined && ms >= intervalMs.min && ms <= intervalMs.max ? ms : undefined;
+  return ms !== undefined && ms >= intervalLimitsMs.min && ms <= intervalLimitsMs.max ? ms : undefined;
 }
 
 /**

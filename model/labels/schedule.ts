@@ -32,10 +32,10 @@ export function parseSchedule(labels: Labels): Schedule | undefined {
   if (expression === undefined) return undefined;
   return {
     expression: expression.trim(),
-    timezone: labels[option.timezone] ?? "UTC",
-    overlap: parseEnumLabel(labels, option.overlap, ["skip", "queue", "replace"]),
-    misfire: parseEnumLabel(labels, option.misfire, ["run", "skip"]),
-    suspend: parseEnumLabel(labels, option.suspend, ["false", "true"]) === "true",
+    timezone: labels[optionLabels.timezone] ?? "UTC",
+    overlap: parseEnumLabel(labels, optionLabels.overlap, ["skip", "queue", "replace"]),
+    misfire: parseEnumLabel(labels, optionLabels.misfire, ["run", "skip"]),
+    suspend: parseEnumLabel(labels, optionLabels.suspend, ["false", "true"]) === "true",
   };
 }
 
@@ -45,7 +45,7 @@ export function validateSchedule(labels: Labels, isJob: boolean): void {
   if (schedule === undefined) return;
   if (!isJob)
     throw invalid(`label ${scheduleLabel}: only services in mode replicated-job or global-job can have a schedule`);
-  validateCron(schedule, `label ${scheduleLabel}`, `label ${option.timezone}`);
+  validateCron(schedule, `label ${scheduleLabel}`, `label ${optionLabels.timezone}`);
 }
 
 /** Throws INVALID if the schedule would never run. The error message starts with `subject` or `timezoneSubject`. */
@@ -86,13 +86,13 @@ export function scanDueTimes(
 }
 
 const scheduleLabel = "skein.schedule";
-const option = {
+const optionLabels = {
   timezone: "skein.schedule.timezone",
   overlap: "skein.schedule.overlap",
   misfire: "skein.schedule.misfire",
   suspend: "skein.schedule.suspend",
 } as const;
-const options: readonly string[] = Object.values(option);
+const options: readonly string[] = Object.values(optionLabels);
 export const scheduleLabels: readonly string[] = [scheduleLabel, ...options];
 const expressionPattern = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|monthly|yearly|annually))$/i;
 

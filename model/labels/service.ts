@@ -91,11 +91,11 @@ export function validateServiceLabels(labels: Labels): void {
     throw invalid(`label ${label} is unknown; valid labels are ${names.join(", ")}`);
   }
   rejectConflictingRoutes(parseRoutes(labels));
-  const onLost = labels[labelNames.onLost];
-  if (labels[labelNames.lostAfter] !== undefined && (onLost === "keep" || onLost === "fence")) {
-    throw invalid(`label ${labelNames.lostAfter} cannot be combined with ${labelNames.onLost}=${onLost}`);
+  const nodeLossLabelValue = labels[labelNames.onLost];
+  if (labels[labelNames.lostAfter] !== undefined && (nodeLossLabelValue === "keep" || nodeLossLabelValue === "fence")) {
+    throw invalid(`label ${labelNames.lostAfter} cannot be combined with ${labelNames.onLost}=${nodeLossLabelValue}`);
   }
-  if (labels[labelNames.rebalance] === "auto" && onLost === "fence") {
+  if (labels[labelNames.rebalance] === "auto" && nodeLossLabelValue === "fence") {
     throw invalid(
       `label ${labelNames.rebalance}: auto briefly runs two tasks for the same replica, so it conflicts with ${labelNames.onLost}=fence`,
     );
@@ -103,9 +103,9 @@ export function validateServiceLabels(labels: Labels): void {
 }
 
 /** Throws INVALID if a label value is too long. Call this function before parsing the value. */
-export function validateLabelLength(subject: string, value: string, lengthMax: number = limits.labelLengthMax): void {
-  if (value.length > lengthMax) {
-    throw invalid(`${subject} is too long: ${value.length} characters (maximum: ${lengthMax})`);
+export function validateLabelLength(subject: string, value: string, maxLength: number = limits.labelLengthMax): void {
+  if (value.length > maxLength) {
+    throw invalid(`${subject} is too long: ${value.length} characters (maximum: ${maxLength})`);
   }
 }
 
@@ -118,37 +118,37 @@ const labelNames = {
   lostAfter: "skein.lost-after",
 } as const;
 
-interface Rule {
+interface LabelRule {
   readonly expected: string;
   readonly lengthMax?: number;
   readonly accepts: (value: string) => boolean;
 }
 
-const oneOf = (...allowedValues: readonly string[]): Rule => ({
+const createEnumRule = (...allowedValues: readonly string[]): LabelRule => ({
   expected: `one of ${allowedValues.join(", ")}`,
   accepts: (value) => allowedValues.includes(value),
 });
-const duration: Rule = {
+const durationRule: LabelRule = {
   expected: "a duration such as 30s or 5m",
   lengthMax: limits.quantityLengthMax,
   accepts: (value) => parseDurationMs(value) !== undefined,
 };
 
-const rules: ReadonlyMap<string, Rule> = new Map(
+const rules: ReadonlyMap<string, LabelRule> = new Map(
   Object.entries({
-    [labelNames.rebalance]: oneOf("auto", "off"),
-    [pullLabel]: oneOf("always", "missing"),
-    [labelNames.backOff]: oneOf("on", "off", "true", "false"),
-    [labelNames.maxDelay]: duration,
-    [labelNames.stableAfter]: duration,
-    [labelNames.onLost]: oneOf("replace", "keep", "fence"),
-    [labelNames.lostAfter]: duration,
-    [volumeMoveLabel]: oneOf("on", "off"),
-    [volumeMoveKeepLabel]: duration,
-    [stoppedLabel]: oneOf("true", "false"),
-    [stickyLabel]: oneOf("client-ip", "off"),
-    [publishIpv6Label]: oneOf("auto", "relay"),
-    [takePortsLabel]: oneOf("true", "false"),
+    [labelNames.rebalance]: createEnumRule("auto", "off"),
+    [pullLabel]: createEnumRule("always", "missing"),
+    [labelNames.backOff]: createEnumRule("on", "off", "true", "false"),
+    [labelNames.maxDelay]: durationRule,
+    [labelNames.stableAfter]: durationRule,
+    [labelNames.onLost]: createEnumRule("replace", "keep", "fence"),
+    [labelNames.lostAfter]: durationRule,
+    [volumeMoveLabel]: createEnumRule("on", "off"),
+    [volumeMoveKeepLabel]: durationRule,
+    [stoppedLabel]: createEnumRule("true", "false"),
+    [stickyLabel]: createEnumRule("client-ip", "off"),
+    [publishIpv6Label]: createEnumRule("auto", "relay"),
+    [takePortsLabel]: createEnumRule("true", "false"),
     [publishOnLabel]: {
       expected: "a list of node addresses or subnets such as 127.0.0.1,10.0.0.0/8",
       accepts: isValidPublishOn,

@@ -16,14 +16,14 @@ import { keepsVolumes } from "./volume-affinity.ts";
  * first use and cached per spec. Reading a setting throws INVALID if the label's value is invalid.
  */
 export function getServiceSettings(spec: ServiceSpec): ServiceSettings {
-  const cached = settings.get(spec);
-  if (cached !== undefined) return cached;
+  const cachedSettings = settingsCache.get(spec);
+  if (cachedSettings !== undefined) return cachedSettings;
   const newSettings = new ServiceSettings(spec);
-  settings.set(spec, newSettings);
+  settingsCache.set(spec, newSettings);
   return newSettings;
 }
 
-const settings = new WeakMap<ServiceSpec, ServiceSettings>();
+const settingsCache = new WeakMap<ServiceSpec, ServiceSettings>();
 
 class ServiceSettings {
   readonly #spec: ServiceSpec;

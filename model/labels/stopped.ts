@@ -9,7 +9,7 @@ export function isStopped({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
 }
 
 /** Returns the spec with the `skein.stopped` label set or removed. */
-export function withStopped(spec: ServiceSpec, stopped: boolean): ServiceSpec {
+export function withStoppedLabel(spec: ServiceSpec, stopped: boolean): ServiceSpec {
   const { [stoppedLabel]: _, ...otherLabels } = spec.Labels;
   return { ...spec, Labels: stopped ? { ...otherLabels, [stoppedLabel]: "true" } : otherLabels };
 }

@@ -22,18 +22,18 @@ export interface ExtraSubnets {
   readonly ipv6?: Ipv6Pool;
 }
 
-export type Addressing = Pool & ExtraSubnets;
+export type NetworkAddressing = Pool & ExtraSubnets;
 
 /** The minimum MTU for IPv6. The kernel disables IPv6 on an interface with a smaller MTU. */
 export const minIpv6Mtu = 1_280;
 
 /** Returns an empty list if the network's addresses are assigned by each Docker Engine. */
-export function getIpv4Pools({ subnet, gateway, morePools = [] }: Addressing): readonly Pool[] {
+export function getIpv4Pools({ subnet, gateway, morePools = [] }: NetworkAddressing): readonly Pool[] {
   return subnet === "" ? [] : [{ subnet, gateway }, ...morePools];
 }
 
 /** Returns the IPv4 pools, followed by the IPv6 pool. */
-export function getPools(network: Addressing): readonly Pool[] {
+export function getPools(network: NetworkAddressing): readonly Pool[] {
   return [...getIpv4Pools(network), ...(network.ipv6 === undefined ? [] : [network.ipv6])];
 }
 

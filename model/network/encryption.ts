@@ -93,7 +93,7 @@ export function getEncryption(holder: Pick<Cluster, "encryption"> | undefined): 
  * Returns a copy of the cluster object or `SelfItem` assignment with the encryption secret redacted, so that the copy
  * can be stored on disk or displayed.
  */
-export function withoutSecret<Holder extends Pick<Cluster, "encryption">>(holder: Holder): Holder {
+export function withoutEncryptionSecret<Holder extends Pick<Cluster, "encryption">>(holder: Holder): Holder {
   return holder.encryption === undefined ? holder : { ...holder, encryption: { ...holder.encryption, secret: "" } };
 }
 

@@ -165,11 +165,11 @@ export interface NodeDescription {
 }
 
 /** The initial `pathMtu` value. A node reports this value until it has measured a lower MTU. */
-export const pathMtuMax = 65_535;
+export const maxPathMtu = 65_535;
 
 /** Returns the node's path MTU, or undefined if the node is known to run an older version that does not measure it. */
 export function getPathMtu({ description }: Pick<Node, "description">): number | undefined {
-  return description === undefined ? pathMtuMax : description.pathMtu;
+  return description === undefined ? maxPathMtu : description.pathMtu;
 }
 
 /**

@@ -6,8 +6,8 @@ import type { Node } from "./node.ts";
  * The result of a node's probes over the routing mesh. `managers`: a manager responded, or there is no other manager.
  * `workers`: only workers responded. `none`: no node responded. `probing`: there is no result yet.
  */
-export const meshReachabilities = ["probing", "managers", "workers", "none"] as const;
-export type MeshReachability = (typeof meshReachabilities)[number];
+export const meshReachabilityValues = ["probing", "managers", "workers", "none"] as const;
+export type MeshReachability = (typeof meshReachabilityValues)[number];
 
 /**
  * Returns whether the node is behind NAT. This is the case if the source address of the node's session differs from its
@@ -22,8 +22,11 @@ export function connectsThroughNat(node: Node): boolean {
 
 /** Returns the additional source addresses of the node's VXLAN packets when it is behind NAT. */
 export function getNatSourceAddresses(node: Node): readonly string[] {
-  const local: unknown = node.description?.localAddress;
-  return [...(typeof local === "string" ? [local] : []), ...(connectsThroughNat(node) ? [node.status.address] : [])];
+  const localAddress: unknown = node.description?.localAddress;
+  return [
+    ...(typeof localAddress === "string" ? [localAddress] : []),
+    ...(connectsThroughNat(node) ? [node.status.address] : []),
+  ];
 }
 
 /**

@@ -28,7 +28,7 @@ const list =
   (validate: Validator): Validator =>
   (value, name) =>
     Array.isArray(value)
-      ? firstViolation(value.map((entry) => validate(entry, `an entry of ${name}`)))
+      ? findFirstViolation(value.map((entry) => validate(entry, `an entry of ${name}`)))
       : `${name} is not a list`;
 
 const record =
@@ -36,7 +36,7 @@ const record =
   (value, name) => {
     if (typeof value !== "object" || value === null || Array.isArray(value)) return `${name || "it"} is not an object`;
     const names = new Set([...keys, ...Object.keys(value)]);
-    return firstViolation(
+    return findFirstViolation(
       [...names].map((key) => getValidator(key)?.(Reflect.get(value, key), name === "" ? key : `${name}.${key}`)),
     );
   };
@@ -44,7 +44,7 @@ const record =
 const object = (validators: Readonly<Record<string, Validator>>): Validator =>
   record((key) => (Object.hasOwn(validators, key) ? validators[key] : undefined), Object.keys(validators));
 
-function firstViolation(violations: readonly (string | undefined)[]): string | undefined {
+function findFirstViolation(violations: readonly (string | undefined)[]): string | undefined {
   return violations.find((violation) => violation !== undefined);
 }
 

@@ -7,7 +7,7 @@ const minCertExpiry = 3_600_000 * nanosPerMs;
 /** Maximum lengths, in characters, of a PEM certificate or key and of a URL. */
 const maxPemLength = 64 * 1024;
 const maxUrlLength = 2_000;
-const maxExternalCas = 10;
+const maxExternalCaCount = 10;
 
 export const defaultCaConfig: CaConfig = { NodeCertExpiry: 90 * 24 * 3_600_000 * nanosPerMs };
 
@@ -23,7 +23,7 @@ export const createCaConfigSchema = (defaults: CaConfig): Field<CaConfig> =>
           { Protocol: choice("cfssl"), URL: boundedString(maxUrlLength), Options: labels, CACert: pem },
           { defaults: { Protocol: "cfssl", URL: "" } },
         ),
-        maxExternalCas,
+        maxExternalCaCount,
       ),
       SigningCACert: pem,
       SigningCAKey: pem,

@@ -27,7 +27,9 @@ export function validateContainerSpec(spec: ContainerSpec): void {
   validateSecrets(spec);
   validateConfigs(spec);
   if (spec.Privileges?.CredentialSpec !== undefined) {
-    throw unsupportedError("ContainerSpec: Privileges.CredentialSpec needs Windows nodes, which are not supported");
+    throw createUnsupportedError(
+      "ContainerSpec: Privileges.CredentialSpec needs Windows nodes, which are not supported",
+    );
   }
   if ((spec.Isolation ?? "default") !== "default") {
     throw invalid(`ContainerSpec: Isolation "${spec.Isolation}" needs Windows nodes, which are not supported`);
@@ -98,7 +100,7 @@ function validateConfigs(spec: ContainerSpec): void {
   for (const reference of spec.Configs ?? []) {
     if (reference.ConfigID === "" || reference.ConfigName === "") throw invalid("malformed config reference");
     if (reference.Runtime !== undefined)
-      throw unsupportedError("Configs.Runtime needs Windows nodes, which are not supported");
+      throw createUnsupportedError("Configs.Runtime needs Windows nodes, which are not supported");
     if (reference.File === undefined) throw invalid("malformed config reference, no target provided");
     if (reference.File.Name === "") throw invalid("malformed file config reference, invalid target file name provided");
     validateFile("config", reference.ConfigName, reference.File);
@@ -136,6 +138,6 @@ function reserveMountPoint(
   owners.set(mountPoint, name);
 }
 
-function unsupportedError(reason: string): SkeinError {
+function createUnsupportedError(reason: string): SkeinError {
   return new SkeinError("NOT_IMPLEMENTED", { reason });
 }

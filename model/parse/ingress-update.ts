@@ -19,7 +19,7 @@ interface Rule {
   readonly accepts: (value: string) => boolean;
 }
 
-const patternRule = (pattern: RegExp, expected: string): Rule => ({
+const createPatternRule = (pattern: RegExp, expected: string): Rule => ({
   expected,
   accepts: (value) => pattern.test(value),
 });
@@ -27,16 +27,16 @@ const oneOf = (choices: readonly string[]): Rule => ({
   expected: `one of ${choices.join(", ")}`,
   accepts: (value) => choices.includes(value),
 });
-const secretName = patternRule(/^[a-zA-Z0-9][\w.-]{0,63}$/, "the name of a secret");
+const secretName = createPatternRule(/^[a-zA-Z0-9][\w.-]{0,63}$/, "the name of a secret");
 
 const rules: Readonly<Record<ScalarSetting, Rule>> = {
   acmeDirectory: { expected: 'an HTTPS URL without credentials, or "staging"', accepts: isDirectoryUrl },
-  acmeEmail: patternRule(/^[\w.+'-]{1,64}@[a-zA-Z0-9-]{1,63}(\.[a-zA-Z0-9-]{1,63}){1,8}$/, "an email address"),
-  acmeCa: patternRule(
+  acmeEmail: createPatternRule(/^[\w.+'-]{1,64}@[a-zA-Z0-9-]{1,63}(\.[a-zA-Z0-9-]{1,63}){1,8}$/, "an email address"),
+  acmeCa: createPatternRule(
     /^(-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*)+$/,
     "one or more certificates in PEM format, without a private key or other text",
   ),
-  acmeEabKeyId: patternRule(/^[!-~]{1,256}$/, "the key ID from the CA"),
+  acmeEabKeyId: createPatternRule(/^[!-~]{1,256}$/, "the key ID from the CA"),
   acmeEabSecret: secretName,
   acmeChallenge: oneOf(challengeTypes),
   dnsProvider: oneOf(dnsProviderNames),
@@ -45,7 +45,7 @@ const rules: Readonly<Record<ScalarSetting, Rule>> = {
     expected: "HOST or HOST:PORT, such as ns1.example.com:53",
     accepts: (value) => parseServerAddress(value) !== undefined,
   },
-  dnsTsigKey: patternRule(/^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/, "the name of a TSIG key"),
+  dnsTsigKey: createPatternRule(/^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/, "the name of a TSIG key"),
   dnsTsigAlgorithm: oneOf(tsigAlgorithms),
   dnsResolver: {
     expected: "IP or IP:PORT, such as 192.0.2.53:53",
@@ -74,8 +74,8 @@ export function parseIngressUpdate(body: unknown): IngressUpdate {
     else if (lowercase === "trustedproxiesadd") addedProxies = parseProxies(key, value);
     else if (lowercase === "trustedproxiesremove") removedProxies = parseProxies(key, value);
     else {
-      const known = [...settingNames.map(capitalize), "TrustedProxiesAdd", "TrustedProxiesRemove"];
-      throw invalid(`unknown ingress setting ${JSON.stringify(key.slice(0, 64))}: use ${known.join(", ")}`);
+      const knownFields = [...settingNames.map(capitalize), "TrustedProxiesAdd", "TrustedProxiesRemove"];
+      throw invalid(`unknown ingress setting ${JSON.stringify(key.slice(0, 64))}: use ${knownFields.join(", ")}`);
     }
   }
   return { values, addedProxies, removedProxies };

@@ -32,7 +32,7 @@ const commonOptions: ReadonlyMap<string, Rule> = new Map([
   ["max-buffer-size", size],
 ]);
 
-const anyValue: Rule = () => undefined;
+const acceptAnyValue: Rule = () => undefined;
 
 /** Options of the file-based drivers, json-file and local. */
 const fileDriverOptions: ReadonlyMap<string, Rule> = new Map([
@@ -42,7 +42,7 @@ const fileDriverOptions: ReadonlyMap<string, Rule> = new Map([
     "compress",
     (value) => (/^(?:[01tTfF]|[Tt]rue|TRUE|[Ff]alse|FALSE)$/.test(value) ? undefined : "must be true or false"),
   ],
-  ...["labels", "labels-regex", "env", "env-regex", "tag"].map((name) => [name, anyValue] as const),
+  ...["labels", "labels-regex", "env", "env-regex", "tag"].map((name) => [name, acceptAnyValue] as const),
 ]);
 
 function checkOption(driver: string, option: string, value: string): string | undefined {
@@ -50,6 +50,6 @@ function checkOption(driver: string, option: string, value: string): string | un
   if (commonRule !== undefined) return commonRule(value);
   if (driver !== "json-file" && driver !== "local") return undefined;
   if (driver === "json-file" && option === "max-size" && parseSize(value) === 0) return "must be greater than 0";
-  const rule = fileDriverOptions.get(option) ?? (option.startsWith("cache-") ? anyValue : undefined);
+  const rule = fileDriverOptions.get(option) ?? (option.startsWith("cache-") ? acceptAnyValue : undefined);
   return rule === undefined ? `unknown option for the ${driver} driver` : rule(value);
 }

@@ -92,13 +92,13 @@ function checkTmpfsMount({ TmpfsOptions: { Mode = 0, Options = [] } = {} }: Moun
 
 function isTmpfsOption([name = "", value, ...more]: readonly string[]): boolean {
   if (more.length > 0) return false;
-  return value === undefined ? tmpfsFlag.test(name) : tmpfsValues.get(name)?.test(value) === true;
+  return value === undefined ? tmpfsFlagPattern.test(name) : tmpfsValuePatterns.get(name)?.test(value) === true;
 }
 
 const number = /^\d+$/;
 const amount = /^\d+[kmgtpe]?$/i;
 
-const tmpfsValues: ReadonlyMap<string, RegExp> = new Map([
+const tmpfsValuePatterns: ReadonlyMap<string, RegExp> = new Map([
   ["uid", number],
   ["gid", number],
   ["mode", /^[0-7]+$/],
@@ -108,7 +108,7 @@ const tmpfsValues: ReadonlyMap<string, RegExp> = new Map([
   ["mpol", /^[^,]+$/],
 ]);
 
-const tmpfsFlag =
+const tmpfsFlagPattern =
   /^(?:|defaults|r[ow]|a?sync|dirsync|(?:no)?(?:suid|dev|exec|mand|(?:dir|rel|strict)?atime)|r?(?:private|shared|slave|unbindable))$/;
 
 function unsupportedError(reason: string): SkeinError {

@@ -25,7 +25,7 @@ export function validateNetworkSpec(spec: NetworkSpec): void {
     throw new SkeinError("FORBIDDEN", { reason });
   }
   if (spec.Ingress && spec.Driver !== "overlay")
-    throw unsupported("only overlay driver is currently supported for ingress network");
+    throw createUnsupportedError("only overlay driver is currently supported for ingress network");
   validateDriver(spec);
   if (spec.Ingress && spec.Attachable) throw invalid("ingress network cannot be attachable");
   if (!spec.EnableIPv4) throw invalid("IPv4 cannot be disabled in a Swarm scoped network");
@@ -62,7 +62,9 @@ function validateDriver({ Driver, ConfigFrom, Options, IPAM, EnableIPv6 }: Netwo
     throw invalid(`ConfigFrom: not supported for overlay networks; use one of the drivers ${driverList}`);
   }
   if (!localDrivers.includes(Driver))
-    throw unsupported(`Driver: swarm networks need one of the drivers overlay, ${driverList}, not ${Driver}`);
+    throw createUnsupportedError(
+      `Driver: swarm networks need one of the drivers overlay, ${driverList}, not ${Driver}`,
+    );
   const overlayOption = Object.keys(Options).find((key) =>
     /^(?:encrypted$|com\.docker\.network\.driver\.overlay\.)/.test(key),
   );
@@ -80,7 +82,7 @@ const maxMtu = 65_535;
 
 function validateIpam(ipam: NetworkSpec["IPAM"]): void {
   if (ipam.Driver !== "default")
-    throw unsupported(`IPAM.Driver: only the default driver is supported, not ${ipam.Driver}`);
+    throw createUnsupportedError(`IPAM.Driver: only the default driver is supported, not ${ipam.Driver}`);
   if (ipam.Config.length > maxSubnets) throw invalid(`IPAM.Config: a network can have at most ${maxSubnets} subnets`);
   for (const config of ipam.Config) validatePool(config);
 }
@@ -89,7 +91,7 @@ const maxSubnets = 16;
 
 function validatePool(config: NetworkSpec["IPAM"]["Config"][number]): void {
   if (config.Subnet === undefined) throw invalid("IPAM.Config: Subnet must be provided");
-  const [isValidSubnet, isAddress] = isSubnet6(config.Subnet) ? [isSubnet6, isAddress6] : [isSubnet, isIpv4];
+  const [isValidSubnet, isAddress] = isIpv6Subnet(config.Subnet) ? [isIpv6Subnet, isIpv6Address] : [isSubnet, isIpv4];
   if (!isValidSubnet(config.Subnet)) throw invalid(`invalid CIDR address: ${config.Subnet} (IPAM.Config.Subnet)`);
   if (config.Gateway !== undefined && !isAddress(config.Gateway)) {
     throw invalid(`invalid address: ${config.Gateway} (IPAM.Config.Gateway)`);
@@ -102,11 +104,11 @@ function validatePool(config: NetworkSpec["IPAM"]["Config"][number]): void {
   }
 }
 
-function isAddress6(address: string): boolean {
+function isIpv6Address(address: string): boolean {
   return address.length <= limits.addressLengthMax && isIpv6(address);
 }
 
-function isSubnet6(subnet: string): boolean {
+function isIpv6Subnet(subnet: string): boolean {
   return subnet.length <= limits.addressLengthMax && subnet.includes("/") && isIpv6Block(subnet);
 }
 
@@ -117,7 +119,7 @@ export function isSubnet(subnet: string): boolean {
   return rest.length === 0 && isIpv4(address) && /^(0|[1-9]\d?)$/.test(prefix) && Number(prefix) <= 32;
 }
 
-function unsupported(reason: string): SkeinError {
+function createUnsupportedError(reason: string): SkeinError {
   return new SkeinError("NOT_IMPLEMENTED", { reason });
 }
 

@@ -6,7 +6,7 @@ import type { Labels } from "../cluster/meta.ts";
 import type { ProxyHealth, Rejection } from "../http/node-status.ts";
 import { isWireguardKey, type NodeEncryption } from "../network/encryption.ts";
 import type { NodeDescription } from "../node/node.ts";
-import { meshReachabilities } from "../node/reachability.ts";
+import { meshReachabilityValues } from "../node/reachability.ts";
 import type { GenericResource, PortConfig } from "../service/spec.ts";
 import type { TaskReport } from "../task/assignment.ts";
 import { type TaskState, taskStates } from "../task/task.ts";
@@ -169,7 +169,7 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     networks: list(subnet),
     pathMtu: count,
     localAddress: ipv4Address,
-    meshReach: choice(...meshReachabilities),
+    meshReach: choice(...meshReachabilityValues),
     fullDisks: list(freeText),
     exhaustedDisks: list(freeText),
     unsupportedLimits: list(freeText),
@@ -231,8 +231,8 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
   { defaults: { taskId: "" as TaskReport["taskId"], state: "new", timestamp: 0, message: "" } },
 );
 
-function parseJson(json: Uint8Array, subject: string, bytesMax = Number.POSITIVE_INFINITY): unknown {
-  if (json.length > bytesMax) throw badRequest(`${subject} has ${json.length} bytes; at most ${bytesMax} are allowed`);
+function parseJson(json: Uint8Array, subject: string, maxBytes = Number.POSITIVE_INFINITY): unknown {
+  if (json.length > maxBytes) throw badRequest(`${subject} has ${json.length} bytes; at most ${maxBytes} are allowed`);
   try {
     return JSON.parse(new TextDecoder().decode(json));
   } catch (error) {

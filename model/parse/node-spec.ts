@@ -12,11 +12,11 @@ import { keepZero, labels, objectSchema, readDocument, text } from "./schema.ts"
 
 /** Parses and validates the body of `POST /nodes/{id}/update`. Role and availability are required, as in Docker. */
 export function parseNodeSpec(json: unknown): NodeSpec {
-  const raw = readDocument(rawSpec, json);
+  const raw = readDocument(rawSpecSchema, json);
   const { Name } = raw;
-  const drain = raw.Labels[drainLabel];
-  if (drain !== undefined && drain !== "now")
-    throw invalid(`label ${drainLabel}: invalid value "${drain}"; the only valid value is "now"`);
+  const drainLabelValue = raw.Labels[drainLabel];
+  if (drainLabelValue !== undefined && drainLabelValue !== "now")
+    throw invalid(`label ${drainLabel}: invalid value "${drainLabelValue}"; the only valid value is "now"`);
   const ingress = raw.Labels[ingressLabel];
   if (ingress !== undefined && ingress !== "true" && ingress !== "false")
     throw invalid(`label ${ingressLabel}: "${ingress}" is not true or false`);
@@ -38,9 +38,9 @@ export function parseAvailability(value: string): Availability {
 }
 
 function parseEnum<Word extends string>(field: string, value: string, allowedValues: readonly Word[]): Word {
-  const found = allowedValues.find((candidate) => candidate === value.toLowerCase());
-  if (found === undefined) throw new SkeinError("BAD_REQUEST", { reason: `invalid ${field}: "${value}"` });
-  return found;
+  const matchingValue = allowedValues.find((candidate) => candidate === value.toLowerCase());
+  if (matchingValue === undefined) throw new SkeinError("BAD_REQUEST", { reason: `invalid ${field}: "${value}"` });
+  return matchingValue;
 }
 
 interface RawSpec {
@@ -50,7 +50,7 @@ interface RawSpec {
   readonly Availability: string;
 }
 
-const rawSpec = objectSchema<RawSpec>(
+const rawSpecSchema = objectSchema<RawSpec>(
   { Name: text, Labels: keepZero(labels), Role: text, Availability: text },
   { defaults: { Labels: {}, Role: "", Availability: "" } },
 );

@@ -51,8 +51,9 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
       const reason = entry === undefined ? unsupported.get(key.toLowerCase()) : undefined;
       if (reason !== undefined && !isEmpty(element)) throw new SkeinError("NOT_IMPLEMENTED", { reason });
       if (entry === undefined || element === null || element === undefined) continue;
-      const parsed = entry.field.read(element, join(path, entry.name));
-      if (parsed !== undefined && entry.field.isZero?.(parsed) !== true) providedValue[entry.name] = parsed;
+      const parsedValue = entry.field.read(element, join(path, entry.name));
+      if (parsedValue !== undefined && entry.field.isZero?.(parsedValue) !== true)
+        providedValue[entry.name] = parsedValue;
     }
     // Uses the schema's key order instead of the client's, so that equivalent specs serialize identically.
     const result: Record<string, unknown> = {};

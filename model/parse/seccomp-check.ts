@@ -14,8 +14,8 @@ export function validateSeccomp(seccomp: Privileges["Seccomp"]): void {
   const { defaultAction, syscalls } = parseProfile(atob(Profile));
   const rules: readonly unknown[] = Array.isArray(syscalls) ? syscalls : [];
   for (const action of [defaultAction, ...rules.map((rule) => (isObject(rule) ? rule["action"] : undefined))]) {
-    if (action !== undefined && !(typeof action === "string" && actions.has(action))) {
-      throw invalidField("action in Seccomp.Profile", String(action), `one of ${[...actions].join(", ")}`);
+    if (action !== undefined && !(typeof action === "string" && seccompActions.has(action))) {
+      throw invalidField("action in Seccomp.Profile", String(action), `one of ${[...seccompActions].join(", ")}`);
     }
   }
 }
@@ -34,7 +34,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-const actions: ReadonlySet<string> = new Set(
+const seccompActions: ReadonlySet<string> = new Set(
   ["KILL", "KILL_PROCESS", "KILL_THREAD", "TRAP", "ERRNO", "TRACE", "ALLOW", "LOG", "NOTIFY"].map(
     (suffix) => `SCMP_ACT_${suffix}`,
   ),

@@ -24,7 +24,7 @@ export function validateSecretOrConfigSpec(kind: "secret" | "config", spec: Secr
     );
   }
   const maxBytes = kind === "secret" ? limits.secretBytesMax : limits.configBytesMax;
-  const bytes = decodedLength(spec.Data ?? "");
+  const bytes = getDecodedLength(spec.Data ?? "");
   if (bytes === 0 || bytes >= maxBytes) {
     throw invalid(`${kind} data must be larger than 0 and less than ${maxBytes} bytes`);
   }
@@ -37,7 +37,7 @@ function validateTemplating(templating: SecretOrConfigSpec["Templating"]): void 
   if (templating.Options !== undefined) throw invalid("Templating.Options: golang templates take no options");
 }
 
-function decodedLength(data: string): number {
+function getDecodedLength(data: string): number {
   const padding = data.endsWith("==") ? 2 : Number(data.endsWith("="));
   return (data.length / 4) * 3 - padding;
 }

@@ -20,8 +20,8 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   validateUpdate(spec.RollbackConfig);
   validateEndpoint(spec.EndpointSpec ?? {});
   validateMode(spec.Mode);
-  const orders = [spec.UpdateConfig?.Order, spec.RollbackConfig?.Order];
-  if (parseNodeLossPolicy(spec.Labels).kind === "fence" && orders.includes("start-first")) {
+  const updateOrders = [spec.UpdateConfig?.Order, spec.RollbackConfig?.Order];
+  if (parseNodeLossPolicy(spec.Labels).kind === "fence" && updateOrders.includes("start-first")) {
     throw invalid(
       "label skein.on-lost: fence does not allow a new task to start before the old task stops, so it conflicts with UpdateConfig.Order start-first",
     );

@@ -131,7 +131,7 @@ const placement: Field<Placement> = objectSchema<Placement>(
   { defaults: {} },
 );
 
-const unsupportedRuntime = "only container services are supported: ";
+const unsupportedRuntimePrefix = "only container services are supported: ";
 
 /**
  * A counter whose exact value does not matter, because it is only checked for changes. Some clients send a nanosecond
@@ -157,8 +157,8 @@ const taskSpec: Field<TaskSpec> = objectSchema<TaskSpec>(
   {
     defaults: { ContainerSpec: { Image: "" }, ForceUpdate: 0, Runtime: "container" },
     unsupported: {
-      PluginSpec: `${unsupportedRuntime}TaskTemplate.PluginSpec cannot be used`,
-      NetworkAttachmentSpec: `${unsupportedRuntime}TaskTemplate.NetworkAttachmentSpec cannot be used`,
+      PluginSpec: `${unsupportedRuntimePrefix}TaskTemplate.PluginSpec cannot be used`,
+      NetworkAttachmentSpec: `${unsupportedRuntimePrefix}TaskTemplate.NetworkAttachmentSpec cannot be used`,
     },
   },
 );

@@ -32,7 +32,7 @@ const amount: Field<number> = {
   },
 };
 
-const instant: Field<number> = {
+const timestampField: Field<number> = {
   ...amount,
   // Cap the value at the maximum safe integer. Time steps are numbered, and adding 1 to a larger number may have no
   // effect.
@@ -68,6 +68,6 @@ const series = objectSchema<PackedSeries>(
   { defaults: { task: "", service: "", hour: emptyTrack, day: emptyTrack } },
 );
 const historicalUsageSchema = objectSchema<HistoricalUsage>(
-  { now: instant, machine: hostUsageSchema, series: list(series, maxSeries) },
+  { now: timestampField, machine: hostUsageSchema, series: list(series, maxSeries) },
   { defaults: { now: 0, machine: emptyHostUsage, series: [] } },
 );

@@ -69,4 +69,4 @@ export const imageCacheTimeouts = {
   failureMs: 30_000,
 } as const;
 
-export const cacheRequestBytesMax = 1024 * 1024;
+export const maxCacheRequestBytes = 1024 * 1024;

@@ -45,12 +45,12 @@ export function parseCanary(labels: Labels): Canary | undefined {
       throw invalid(`label ${unexpectedLabel} requires the label ${canaryLabels.size}`);
     return undefined;
   }
-  const invalidLabelError = (label: string, expected: string) =>
+  const createInvalidLabelError = (label: string, expected: string) =>
     invalid(`label ${label}: "${labels[label]}" is not ${expected}`);
   const [, digits = "0", percent] = /^(\d{1,6})(%)?$/.exec(text) ?? [];
   const [size, isPercentage] = [Number(digits), percent !== undefined];
   if (size === 0 || (isPercentage && size > 100))
-    throw invalidLabelError(canaryLabels.size, "a number of tasks such as 1, or a percentage from 1% to 100%");
+    throw createInvalidLabelError(canaryLabels.size, "a number of tasks such as 1, or a percentage from 1% to 100%");
   const {
     [canaryLabels.traffic]: traffic = "auto",
     [canaryLabels.previewRoute]: previewRoute,
@@ -58,13 +58,13 @@ export function parseCanary(labels: Labels): Canary | undefined {
     [canaryLabels.maxRestarts]: maxRestarts = "0",
     [canaryLabels.maxErrorRate]: maxErrorRate = promoteAfter === undefined ? undefined : defaultMaxErrorRate,
   } = labels;
-  if (traffic !== "auto" && traffic !== "0%") throw invalidLabelError(canaryLabels.traffic, "one of auto, 0%");
+  if (traffic !== "auto" && traffic !== "0%") throw createInvalidLabelError(canaryLabels.traffic, "one of auto, 0%");
   const promoteAfterMs = parseDurationMs(promoteAfter);
   if (promoteAfter !== undefined && promoteAfterMs === undefined)
-    throw invalidLabelError(canaryLabels.promoteAfter, "a duration such as 30s or 10m");
-  if (!/^\d{1,2}$/.test(maxRestarts)) throw invalidLabelError(canaryLabels.maxRestarts, "a number from 0 to 99");
+    throw createInvalidLabelError(canaryLabels.promoteAfter, "a duration such as 30s or 10m");
+  if (!/^\d{1,2}$/.test(maxRestarts)) throw createInvalidLabelError(canaryLabels.maxRestarts, "a number from 0 to 99");
   if (maxErrorRate !== undefined && !/^(100|\d{1,2}(\.\d{1,3})?)%$/.test(maxErrorRate))
-    throw invalidLabelError(canaryLabels.maxErrorRate, "a percentage such as 5% or 0.5%");
+    throw createInvalidLabelError(canaryLabels.maxErrorRate, "a percentage such as 5% or 0.5%");
   return {
     size,
     isPercentage,

@@ -38,8 +38,8 @@ export type HoldPhase =
   | "canary_ready"
   | "canary_failed";
 
-export type HeldStatus = UpdateStatus & { readonly hold: UpdateHold };
-export type HeldService = Service & { readonly updateStatus: HeldStatus };
+export type HeldUpdateStatus = UpdateStatus & { readonly hold: UpdateHold };
+export type HeldService = Service & { readonly updateStatus: HeldUpdateStatus };
 
 export function isHeld(service: Service): service is HeldService {
   return service.updateStatus?.hold !== undefined;

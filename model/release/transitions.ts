@@ -5,7 +5,7 @@ import { producesSameTasks } from "../service/canonical-spec.ts";
 import { getMode, type Service, type UpdateStatus } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { countCanaries } from "./canary.ts";
-import type { HeldService, HeldStatus } from "./hold.ts";
+import type { HeldService, HeldUpdateStatus } from "./hold.ts";
 
 /*
  * Decides which updates must wait for a release command or for a canary promotion. Also builds the update status at the
@@ -38,11 +38,11 @@ export function countRequiredCanaries({ spec, previousSpec }: Pick<Service, "spe
     : countCanaries(canary, mode.replicas);
 }
 
-export function startRelease(startedAt: Instant): HeldStatus {
+export function startRelease(startedAt: Instant): HeldUpdateStatus {
   return { state: "paused", startedAt, message: "preparing the release command", hold: { phase: "release_pending" } };
 }
 
-export function startCanaries(startedAt: Instant): HeldStatus {
+export function startCanaries(startedAt: Instant): HeldUpdateStatus {
   return { state: "paused", startedAt, message: "starting canary tasks", hold: { phase: "canary_starting" } };
 }
 
@@ -70,7 +70,7 @@ export function withUpdateStatus(service: Service, updateStatus: UpdateStatus | 
 }
 
 /** Returns the status of a canary update that has failed. The planner then stops the canary tasks. */
-export function failCanaries({ spec, updateStatus }: HeldService, reason: string, taskId?: TaskId): HeldStatus {
+export function failCanaries({ spec, updateStatus }: HeldService, reason: string, taskId?: TaskId): HeldUpdateStatus {
   const cause = `canary failed: ${reason}`;
   return {
     ...updateStatus,

@@ -68,9 +68,9 @@ function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
 function normalizeRestartPolicy({ TaskTemplate, Mode }: ServiceSpec): RestartPolicy {
   const { Condition = "any", ...policy } = TaskTemplate.RestartPolicy ?? {};
   // A job's task is never restarted after it succeeds, so `on-failure` and `any` are equivalent.
-  const behavesLikeAnyCondition = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
+  const isJobWithOnFailurePolicy = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
   const defaults = { Delay: toNanos(times.restartDelayMs), MaxAttempts: 0, Window: 0 };
-  return { ...defaults, ...policy, Condition: behavesLikeAnyCondition ? "any" : Condition };
+  return { ...defaults, ...policy, Condition: isJobWithOnFailurePolicy ? "any" : Condition };
 }
 
 /**

@@ -5,33 +5,35 @@ import type { ContainerSpec, Mount } from "./spec.ts";
  * error instead.
  */
 
-type Container = Pick<ContainerSpec, "Healthcheck" | "Mounts">;
+type ContainerFields = Pick<ContainerSpec, "Healthcheck" | "Mounts">;
 
 interface Field {
   readonly name: string;
   readonly minor: number;
-  isSet(container: Container): boolean;
+  isSet(container: ContainerFields): boolean;
 }
 
 const fields: readonly Field[] = [
   { name: "Healthcheck.StartInterval", minor: 44, isSet: ({ Healthcheck }) => (Healthcheck?.StartInterval ?? 0) > 0 },
-  mountField("VolumeOptions.Subpath", 45, ({ VolumeOptions }) => (VolumeOptions?.Subpath ?? "") !== ""),
-  mountField("BindOptions.CreateMountpoint", 42, ({ BindOptions }) => BindOptions?.CreateMountpoint === true),
-  mountField(
+  defineMountField("VolumeOptions.Subpath", 45, ({ VolumeOptions }) => (VolumeOptions?.Subpath ?? "") !== ""),
+  defineMountField("BindOptions.CreateMountpoint", 42, ({ BindOptions }) => BindOptions?.CreateMountpoint === true),
+  defineMountField(
     "BindOptions.ReadOnlyForceRecursive",
     44,
     ({ BindOptions }) => BindOptions?.ReadOnlyForceRecursive === true,
   ),
 ];
 
-function mountField(name: string, minor: number, isSet: (mount: Mount) => boolean): Field {
+function defineMountField(name: string, minor: number, isSet: (mount: Mount) => boolean): Field {
   return { name: `Mounts.${name}`, minor, isSet: ({ Mounts = [] }) => Mounts.some(isSet) };
 }
 
 /** Returns an error message if the engine's API version is too old for the container, otherwise undefined. */
-export function checkEngineSupport(container: Container, engineApiVersion: number): string | undefined {
+export function checkEngineSupport(container: ContainerFields, engineApiVersion: number): string | undefined {
   const field = fields.find(({ minor, isSet }) => engineApiVersion < minor && isSet(container));
-  return field === undefined ? undefined : formatEngineTooOld(field.name, { minor: field.minor, engineApiVersion });
+  return field === undefined
+    ? undefined
+    : formatEngineTooOldMessage(field.name, { minor: field.minor, engineApiVersion });
 }
 
 /** Maps each API minor version to the first Docker Engine release that supports it. */
@@ -41,7 +43,7 @@ const engineReleaseByApiMinor: Readonly<Record<number, string>> = {
 };
 
 /** Formats the error for a feature that needs a newer API version than the node's engine supports. */
-export function formatEngineTooOld(
+export function formatEngineTooOldMessage(
   feature: string,
   { minor, engineApiVersion }: { readonly minor: number; readonly engineApiVersion: number },
 ): string {

@@ -38,7 +38,7 @@ export type TagCheck =
 /** The author of automatic updates in the audit log and the service history. */
 export const automaticUpdateAuthor = "the label skein.follow";
 
-const rolledBackMax = 100;
+const maxRolledBackDigests = 100;
 
 /** Returns the interval between checks, or undefined if the service's tag must not be checked. */
 export function getFollowInterval({ spec, removedAt }: Service): number | undefined {
@@ -107,7 +107,7 @@ export function recordRollback(service: Service, to: ServiceSpec, now: Instant):
   return {
     follow: {
       ...follow,
-      rolledBack: [...otherRolledBackDigests, digest].slice(-rolledBackMax),
+      rolledBack: [...otherRolledBackDigests, digest].slice(-maxRolledBackDigests),
       ...(isLastAutomaticUpdate && { skipped: { digest, since: now } }),
     },
   };

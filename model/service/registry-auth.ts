@@ -50,13 +50,13 @@ export function bindAuthToRegistry(auth: string, spec: ServiceSpec): string {
  */
 export function withRegistryBoundAuth(service: Service): Service {
   const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
-  const bindIfUnbound = (auth: string, to: ServiceSpec): string =>
+  const ensureBoundToRegistry = (auth: string, to: ServiceSpec): string =>
     decodeCredentials(auth)?.registry === undefined ? bindAuthToRegistry(auth, to) : auth;
   return {
     ...service,
-    ...(registryAuth !== undefined && { registryAuth: bindIfUnbound(registryAuth, spec) }),
+    ...(registryAuth !== undefined && { registryAuth: ensureBoundToRegistry(registryAuth, spec) }),
     ...(previousRegistryAuth !== undefined && {
-      previousRegistryAuth: bindIfUnbound(previousRegistryAuth, previousSpec),
+      previousRegistryAuth: ensureBoundToRegistry(previousRegistryAuth, previousSpec),
     }),
   };
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { newMeta } from "../cluster/meta.ts";
-import { getCurrentRevision, listRevisions, reviseForRollback, reviseForUpdate } from "./revision.ts";
+import { getCurrentRevision, getRevisionsAfterRollback, getRevisionsAfterUpdate, listRevisions } from "./revision.ts";
 import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 
@@ -22,7 +22,7 @@ const first: Service = {
 
 function updated(service: Service, text: string): Service {
   const to = { spec: { ...spec, Labels: { text } }, specVersion: 1 };
-  return { ...service, ...reviseForUpdate(service, to, { now: 2_000 }) };
+  return { ...service, ...getRevisionsAfterUpdate(service, to, { now: 2_000 }) };
 }
 
 const numbers = (service: Service) => listRevisions(service).map(({ number }) => number);
@@ -46,7 +46,7 @@ test("drops old revisions when the history exceeds its size limit", () => {
 
 test("restores the old revision number on rollback", () => {
   const third = updated(updated(first, "two"), "three");
-  const back = { ...third, ...reviseForRollback(third, { spec, specVersion: 1 }, { now: 3_000 }) };
+  const back = { ...third, ...getRevisionsAfterRollback(third, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(getCurrentRevision(back).number).toBe(1);
   expect(numbers(back)).toEqual([1, 2, 3]);
   expect(numbers(updated(back, "four"))).toEqual([1, 2, 3, 4]);
@@ -54,6 +54,6 @@ test("restores the old revision number on rollback", () => {
 
 test("assigns a new revision number when the rollback target is not in the history", () => {
   const { revisions: _, ...second } = updated(first, "two");
-  const back = { ...second, ...reviseForRollback(second, { spec, specVersion: 1 }, { now: 3_000 }) };
+  const back = { ...second, ...getRevisionsAfterRollback(second, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(numbers(back)).toEqual([2, 3]);
 });

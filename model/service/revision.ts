@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { limits } from "../../base/limit.ts";
 import { parseAutoscale, withReplicas } from "../labels/autoscale.ts";
-import { withStopped } from "../labels/stopped.ts";
+import { withStoppedLabel } from "../labels/stopped.ts";
 import { recordRollback } from "./follow.ts";
 import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
@@ -28,12 +28,12 @@ export interface Revision {
 }
 
 /** The time and author of a change. */
-export interface Origin {
+export interface RevisionOrigin {
   readonly now: Instant;
   readonly by?: string | undefined;
 }
 
-type Target = Pick<Revision, "spec" | "specVersion">;
+type TargetRevision = Pick<Revision, "spec" | "specVersion">;
 type RevisionFields = Pick<Service, "spec" | "specVersion" | "revision" | "revisions">;
 
 /** Returns the service's current revision. */
@@ -52,7 +52,7 @@ export function listRevisions(service: Service): readonly Revision[] {
  * Returns the spec to roll back to. This is normally the previous spec. If the last change was only a restart, returns
  * the spec of the previous revision instead.
  */
-export function getRollbackTarget(service: Service): Target | undefined {
+export function getRollbackTarget(service: Service): TargetRevision | undefined {
   const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;
   if (spec === undefined) return undefined;
   const { number } = getCurrentRevision(service);
@@ -66,12 +66,12 @@ export function getRollbackTarget(service: Service): Target | undefined {
  * Returns the service's revision fields after an update. No new revision is created if the update changes only
  * unversioned fields (see `withoutUnversionedFields`).
  */
-export function reviseForUpdate(service: Service, to: Target, origin: Origin): RevisionFields {
+export function getRevisionsAfterUpdate(service: Service, to: TargetRevision, origin: RevisionOrigin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
   const last = Math.max(...listRevisions(service).map(({ number }) => number));
   return {
     ...to,
-    revision: newRevision(last + 1, origin),
+    revision: createRevision(last + 1, origin),
     revisions: archiveRevision(service.revisions ?? [], service),
   };
 }
@@ -80,22 +80,22 @@ export function reviseForUpdate(service: Service, to: Target, origin: Origin): R
  * Returns the revision fields after a rollback. Also records the rolled-back image, so that `skein.follow` does not
  * deploy it again.
  */
-export function reviseForRollback(
+export function getRevisionsAfterRollback(
   service: Service,
-  to: Target,
-  origin: Origin,
+  to: TargetRevision,
+  origin: RevisionOrigin,
 ): RevisionFields & Pick<Service, "follow"> {
   return { ...restoreRevision(service, to, origin), ...recordRollback(service, to.spec, origin.now) };
 }
 
 /** If the history still contains a revision with this spec, reuses that revision. */
-function restoreRevision(service: Service, to: Target, origin: Origin): RevisionFields {
+function restoreRevision(service: Service, to: TargetRevision, origin: RevisionOrigin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
   const { revisions = [] } = service;
   const matchingRevision = revisions.findLast(
     (revision) => revision.wasHeld !== true && isSameRevision(revision.spec, to.spec),
   );
-  if (matchingRevision === undefined) return reviseForUpdate(service, to, origin);
+  if (matchingRevision === undefined) return getRevisionsAfterUpdate(service, to, origin);
   const history = revisions.filter((revision) => revision !== matchingRevision);
   return {
     ...to,
@@ -105,11 +105,11 @@ function restoreRevision(service: Service, to: Target, origin: Origin): Revision
 }
 
 /** Returns the metadata that a service stores for its current revision. */
-export function newRevision(number: number, { now, by }: Origin): NonNullable<Service["revision"]> {
+export function createRevision(number: number, { now, by }: RevisionOrigin): NonNullable<Service["revision"]> {
   return { number, at: now, ...(by !== undefined && { by }) };
 }
 
-function keepRevision({ revision, revisions }: Service, to: Target): RevisionFields {
+function keepRevision({ revision, revisions }: Service, to: TargetRevision): RevisionFields {
   return { ...to, ...(revision && { revision }), ...(revisions && { revisions }) };
 }
 
@@ -137,7 +137,7 @@ function isSameRevision(left: ServiceSpec, right: ServiceSpec): boolean {
  */
 function withoutUnversionedFields(spec: ServiceSpec): ServiceSpec {
   const normalizedSpec = parseAutoscale(spec) === undefined ? spec : withReplicas(spec, 0);
-  return withStopped(withoutForceUpdate(normalizedSpec), false);
+  return withStoppedLabel(withoutForceUpdate(normalizedSpec), false);
 }
 
 function withoutForceUpdate(spec: ServiceSpec): ServiceSpec {

@@ -19,12 +19,12 @@ export const secretEnvLabel = "skein.secret-env";
 export function listSecretEnvNames({ Env = [] }: Pick<ContainerSpec, "Env">): readonly string[] {
   return Env.flatMap((entry) => {
     const equalsIndex = entry.indexOf("=");
-    return equalsIndex >= 0 && callsSecret(entry.slice(equalsIndex + 1)) ? [entry.slice(0, equalsIndex)] : [];
+    return equalsIndex >= 0 && callsSecretFunction(entry.slice(equalsIndex + 1)) ? [entry.slice(0, equalsIndex)] : [];
   });
 }
 
 /** Whether the template calls the function `secret`. False for a template that cannot be parsed. */
-export function callsSecret(template: string): boolean {
+export function callsSecretFunction(template: string): boolean {
   if (!template.includes("{{") || !template.includes("secret")) return false;
   try {
     return lex(template, { words: limits.templateTokensMax }).some(

@@ -1,7 +1,7 @@
 import { invalid } from "../../base/error.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import type { Labels } from "../cluster/meta.ts";
-import { callsSecret } from "../service/secret-env.ts";
+import { callsSecretFunction } from "../service/secret-env.ts";
 import type { ContainerSpec, Mount, SecretReference, TaskSpec } from "../service/spec.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "./context.ts";
@@ -12,7 +12,7 @@ import type { Value } from "./value.ts";
 /** The task fields needed for template expansion. */
 export type ExpandableTask = TemplateTask & Pick<TaskItem, "spec" | "genericResources">;
 /** Expands one string. The first argument names the field in errors. */
-type Expander = (field: string, text: string) => string;
+type TemplateExpander = (field: string, text: string) => string;
 /** Returns the value of a secret. `field` identifies the environment variable that uses it, such as "Env TOKEN". */
 export type SecretReader = (secret: SecretReference, field: string) => string;
 
@@ -24,9 +24,9 @@ export function expandTemplates(task: ExpandableTask, node: TemplateNode, readSe
   const container = task.spec.ContainerSpec;
   const context = createTemplateContext(task, node);
   const budget = createBudget();
-  const expand: Expander = (field, text) => expandText(field, text, context, {}, budget);
-  const expandEnvValue: Expander = (field, text) =>
-    callsSecret(text)
+  const expand: TemplateExpander = (field, text) => expandText(field, text, context, {}, budget);
+  const expandEnvValue: TemplateExpander = (field, text) =>
+    callsSecretFunction(text)
       ? expandWithSecrets(field, text, { container, context, budget, readSecret })
       : expand(field, text);
   const expandedFields = {
@@ -94,13 +94,16 @@ function expandWithSecrets(field: string, text: string, expansion: SecretExpansi
  * Expands the environment. As in Docker Swarm, it includes the task's generic resources, such as
  * DOCKER_RESOURCE_GPU=UUID1,UUID2.
  */
-function expandEnv({ spec, genericResources = [] }: ExpandableTask, expand: Expander): Pick<ContainerSpec, "Env"> {
+function expandEnv(
+  { spec, genericResources = [] }: ExpandableTask,
+  expand: TemplateExpander,
+): Pick<ContainerSpec, "Env"> {
   const specEnv = spec.ContainerSpec.Env;
-  const byKind = Map.groupBy(
+  const resourcesByKind = Map.groupBy(
     genericResources,
     (resource) => resource.NamedResourceSpec?.Kind ?? resource.DiscreteResourceSpec?.Kind ?? "",
   );
-  const resources = [...byKind].map(([kind, group]) => {
+  const resources = [...resourcesByKind].map(([kind, group]) => {
     const values = group.map(
       (resource) => resource.NamedResourceSpec?.Value ?? resource.DiscreteResourceSpec?.Value ?? "",
     );
@@ -112,14 +115,14 @@ function expandEnv({ spec, genericResources = [] }: ExpandableTask, expand: Expa
 }
 
 /** Only the value after "=" is a template. */
-function expandEnvEntry(entry: string, expand: Expander): string {
+function expandEnvEntry(entry: string, expand: TemplateExpander): string {
   const equalsIndex = entry.indexOf("=");
   if (equalsIndex < 0) return entry;
   const name = entry.slice(0, equalsIndex);
   return `${name}=${expand(`Env ${name}`, entry.slice(equalsIndex + 1))}`;
 }
 
-function expandMount(mount: Mount, expand: Expander): Mount {
+function expandMount(mount: Mount, expand: TemplateExpander): Mount {
   const { Source, VolumeOptions } = mount;
   const driver = VolumeOptions?.DriverConfig;
   const options = VolumeOptions && {
@@ -140,6 +143,6 @@ function expandMount(mount: Mount, expand: Expander): Mount {
   };
 }
 
-function expandValues(field: string, labels: Labels, expand: Expander): Labels {
+function expandValues(field: string, labels: Labels, expand: TemplateExpander): Labels {
   return Object.fromEntries(Object.entries(labels).map(([key, value]) => [key, expand(field, value)]));
 }

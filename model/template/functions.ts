@@ -11,7 +11,7 @@ export type Functions = Readonly<Record<string, TemplateFunction>>;
  * escaping functions.
  */
 export const builtins: Functions = {
-  index: (subject, ...keys) => keys.reduce(indexMap, subject),
+  index: (subject, ...keys) => keys.reduce(getMapEntry, subject),
   len: (subject) => getLength(subject),
   print: (...operands) => printOperands(operands),
   println: (...operands) => `${operands.map(formatValue).join(" ")}\n`,
@@ -50,7 +50,7 @@ export function requireString(name: string, value: Value): string {
   return value;
 }
 
-function indexMap(subject: Value, key: Value): Value {
+function getMapEntry(subject: Value, key: Value): Value {
   if (!(subject instanceof Map)) throw new TemplateError("index can only be used on a map");
   return subject.get(requireString("index", key)) ?? "";
 }

@@ -4,15 +4,15 @@ import { createOutputTooLongError, formatValue, type Value } from "./value.ts";
 
 /** Implements Go's fmt.Sprintf for strings, integers and booleans. Throws TemplateError for other types. */
 export function sprintf(format: string, operands: readonly Value[]): string {
-  let [used, length] = [0, 0];
+  let [usedOperandCount, length] = [0, 0];
   const text = format.replace(
     /%([-+# 0]*)((?:[1-9]\d*)?)(?:\.(\d*))?([a-zA-Z%])/g,
     (_, flags: string, width: string, precision: string | undefined, verb: string) => {
       if (verb === "%") return "%";
-      if (used === operands.length) throw new TemplateError("printf: an operand is missing");
+      if (usedOperandCount === operands.length) throw new TemplateError("printf: an operand is missing");
       const spec = { verb, flags, ...(precision === undefined ? {} : { precision: parseSize(precision) }) };
-      const operand = operands[used];
-      used += 1;
+      const operand = operands[usedOperandCount];
+      usedOperandCount += 1;
       const text = pad(formatOperand(spec, operand), {
         flags,
         width: parseSize(width),
@@ -23,7 +23,7 @@ export function sprintf(format: string, operands: readonly Value[]): string {
       return text;
     },
   );
-  if (used < operands.length) throw new TemplateError("printf: too many operands");
+  if (usedOperandCount < operands.length) throw new TemplateError("printf: too many operands");
   return text;
 }
 
@@ -47,7 +47,7 @@ function formatOperand(spec: FormatSpec, operand: Value): string {
 function formatNumber({ verb, flags, precision }: FormatSpec, number: number): string | undefined {
   if (!Number.isInteger(number)) return verb === "v" ? formatValue(number) : undefined;
   if (verb === "c") return String.fromCodePoint(number);
-  const base = bases[verb];
+  const base = numberFormatsByVerb[verb];
   if (base === undefined) return undefined;
   const digits = Math.abs(number)
     .toString(base.radix)
@@ -58,7 +58,7 @@ function formatNumber({ verb, flags, precision }: FormatSpec, number: number): s
   return verb === "X" ? text.toUpperCase() : text;
 }
 
-const bases: Readonly<Record<string, { readonly radix: number; readonly prefix: string }>> = {
+const numberFormatsByVerb: Readonly<Record<string, { readonly radix: number; readonly prefix: string }>> = {
   v: { radix: 10, prefix: "" },
   d: { radix: 10, prefix: "" },
   b: { radix: 2, prefix: "0b" },

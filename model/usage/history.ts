@@ -75,8 +75,8 @@ export class UsageHistory {
 
   #evictOldest(): void {
     if (this.#series.size <= maxSeries) return;
-    const latestFirst = [...this.#series.values()].sort((left, right) => right.day.end - left.day.end);
-    for (const { task } of latestFirst.slice(maxSeries)) this.#series.delete(task);
+    const seriesNewestFirst = [...this.#series.values()].sort((left, right) => right.day.end - left.day.end);
+    for (const { task } of seriesNewestFirst.slice(maxSeries)) this.#series.delete(task);
   }
 
   #getOrCreateSeries({ task, service }: SeriesOwner): Series {

@@ -9,14 +9,14 @@ export const volumeMoveLabel = "skein.volume-move";
 /** Service label: how long the old copy of a volume is kept after a move. */
 export const volumeMoveKeepLabel = "skein.volume-move-keep";
 
-const defaultKeepMs = 7 * 24 * 3_600_000;
+const defaultRetentionMs = 7 * 24 * 3_600_000;
 
 export function movesVolumesOnDrain({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
   return Labels[volumeMoveLabel] === "on";
 }
 
 export function getOldCopyRetentionMs({ Labels }: Pick<ServiceSpec, "Labels">): number {
-  return parseDurationMs(Labels[volumeMoveKeepLabel]) ?? defaultKeepMs;
+  return parseDurationMs(Labels[volumeMoveKeepLabel]) ?? defaultRetentionMs;
 }
 
 /** Throws INVALID if the service has the `skein.volume-move` label, but its volumes could never be moved. */

@@ -94,4 +94,4 @@ export interface MoveProgress {
   readonly deltaMs: number;
 }
 
-export const noProgress: MoveProgress = { bytes: 0, pass: 0, passBytes: 0, passDoneBytes: 0, deltaMs: 0 };
+export const initialMoveProgress: MoveProgress = { bytes: 0, pass: 0, passBytes: 0, passDoneBytes: 0, deltaMs: 0 };

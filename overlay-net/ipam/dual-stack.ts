@@ -7,7 +7,7 @@ import {
   subnetSize,
 } from "../../base/ip/ipv4.ts";
 import { formatAddress6, parseAddress6 } from "../../base/ip/ipv6.ts";
-import { type Addressing, getIpv4Pools, minIpv6Mtu } from "../../model/network/addressing.ts";
+import { getIpv4Pools, minIpv6Mtu, type NetworkAddressing } from "../../model/network/addressing.ts";
 
 /*
  * IPv6 addresses are derived from IPv4 addresses instead of being allocated. The addresses in a network's IPv4 subnets
@@ -19,7 +19,7 @@ import { type Addressing, getIpv4Pools, minIpv6Mtu } from "../../model/network/a
  * Returns a function that maps an IPv4 address of the network to its IPv6 counterpart. That function returns undefined
  * if there is no counterpart.
  */
-export function createIpv6Mapper(network: Addressing): (address: string) => string | undefined {
+export function createIpv6Mapper(network: NetworkAddressing): (address: string) => string | undefined {
   if (network.ipv6 === undefined) return () => undefined;
   const first = parseAddress6(network.ipv6.first);
   const subnets = getIpv4Pools(network).map(({ subnet }) => parseSubnet(subnet));
@@ -35,7 +35,7 @@ export function createIpv6Mapper(network: Addressing): (address: string) => stri
 }
 
 /** Maps an IPv6 address back to its IPv4 counterpart, if any. */
-export function mapToIpv4(network: Addressing, address: string): string | undefined {
+export function mapToIpv4(network: NetworkAddressing, address: string): string | undefined {
   if (network.ipv6 === undefined) return undefined;
   let index = Number(parseAddress6(address) - parseAddress6(network.ipv6.first));
   for (const pool of getIpv4Pools(network)) {

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { type OutboundRequestOptions, requestOutbound } from "../../../base/io/outbound-request.ts";
+import { type OutboundRequestOptions, sendOutboundRequest } from "../../../base/io/outbound-request.ts";
 
 export interface HttpResponse {
   readonly status: number;
@@ -18,7 +18,7 @@ export async function send(
   url: string,
   request: Partial<OutboundRequestOptions> & { readonly signal: AbortSignal },
 ): Promise<HttpResponse> {
-  const response = await requestOutbound(method, url, { headers: {}, body: "", timeoutMs, ...request });
+  const response = await sendOutboundRequest(method, url, { headers: {}, body: "", timeoutMs, ...request });
   const parts: Buffer[] = [];
   let bytes = 0;
   for await (const part of response as AsyncIterable<Buffer>) {

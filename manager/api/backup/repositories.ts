@@ -5,7 +5,7 @@ import { times } from "../../../base/limit.ts";
 import type { BackupSummary } from "../../../model/backup/api.ts";
 import { backupListTopic } from "../../../model/backup/job.ts";
 import { backupLabel, requireSafeStackName } from "../../../model/backup/policy.ts";
-import { getSubject } from "../../../model/backup/run.ts";
+import { getRunSubject } from "../../../model/backup/run.ts";
 import { findBackups, getFilterTags, type StoredBackup } from "../../../model/backup/stored-backup.ts";
 import type { BackupTarget } from "../../../model/backup/target.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
@@ -74,7 +74,7 @@ export async function listBackups(
   const name = service?.spec.Name;
   const query = {
     target: target.id,
-    path: getSubject(target.id, service).repository,
+    path: getRunSubject(target.id, service).repository,
     tags: getFilterTags(name),
     nodeId,
   };
@@ -95,7 +95,7 @@ export function toBackupSummary(backup: StoredBackup, { target, service }: Backu
     ...(service && { Service: service.spec.Name }),
     Slot: slot,
     Target: target.id,
-    Repository: `${target.url}/${getSubject(target.id, service).repository}`,
+    Repository: `${target.url}/${getRunSubject(target.id, service).repository}`,
     CreatedAt: new Date(time).toISOString(),
     ...(mode && { Mode: mode }),
     ...(image !== undefined && { Image: image }),

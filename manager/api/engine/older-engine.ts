@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import { checkEngineSupport, formatEngineTooOld } from "../../../model/service/engine-api.ts";
+import { checkEngineSupport, formatEngineTooOldMessage } from "../../../model/service/engine-api.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import { splitUrl } from "../http/api-version.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
@@ -47,7 +47,7 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
   const { path, query } = splitUrl(url);
   if (engineMinor < 55 && /^\/images\/.+\/attestations$/.test(path))
     throw badRequest(
-      formatEngineTooOld("GET /images/{name}/attestations", { minor: 55, engineApiVersion: engineMinor }),
+      formatEngineTooOldMessage("GET /images/{name}/attestations", { minor: 55, engineApiVersion: engineMinor }),
     );
   if (query === "") return url;
   const params = new URLSearchParams(query);
@@ -60,7 +60,7 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
   );
   if (unsupportedParameter !== undefined)
     throw badRequest(
-      formatEngineTooOld(unsupportedParameter.name, {
+      formatEngineTooOldMessage(unsupportedParameter.name, {
         minor: unsupportedParameter.minor,
         engineApiVersion: engineMinor,
       }),
@@ -95,7 +95,7 @@ export function rejectUnsupportedFields(body: Document, engineMinor: number): vo
   if (reason !== undefined) throw badRequest(reason);
   const field = fields.find(({ minor, isSet }) => engineMinor < minor && isSet(host, getRequestedEndpoints(body)));
   if (field !== undefined)
-    throw badRequest(formatEngineTooOld(field.name, { minor: field.minor, engineApiVersion: engineMinor }));
+    throw badRequest(formatEngineTooOldMessage(field.name, { minor: field.minor, engineApiVersion: engineMinor }));
 }
 
 const deviceLimits = [
@@ -110,13 +110,16 @@ const deviceLimits = [
 export function rejectUnsupportedUpdateFields(body: Document, engineMinor: number): void {
   // Empty lists are accepted, because many clients send them for limits that the user did not set.
   const field = deviceLimits.find((name) => engineMinor < 55 && asArray(body[name]).length > 0);
-  if (field !== undefined) throw badRequest(formatEngineTooOld(field, { minor: 55, engineApiVersion: engineMinor }));
+  if (field !== undefined)
+    throw badRequest(formatEngineTooOldMessage(field, { minor: 55, engineApiVersion: engineMinor }));
 }
 
 /** Throws BAD_REQUEST for a `network connect` with a MAC address, which engines before API 1.54 ignore. */
 export function rejectUnsupportedConnectFields(body: Document, engineMinor: number): void {
   if (engineMinor < 54 && asString(getField(body["EndpointConfig"], "MacAddress")) !== "")
-    throw badRequest(formatEngineTooOld("EndpointConfig.MacAddress", { minor: 54, engineApiVersion: engineMinor }));
+    throw badRequest(
+      formatEngineTooOldMessage("EndpointConfig.MacAddress", { minor: 54, engineApiVersion: engineMinor }),
+    );
 }
 
 interface VersionedField {

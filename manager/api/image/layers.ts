@@ -5,7 +5,7 @@ import { type BlobReceipt, type PutBlobRequest, sendBlob } from "../../../base/i
 import type { View } from "../../../model/cluster/view.ts";
 import { isImageStoreAvailable, listAvailableImageHolders } from "../../../model/image/copies.ts";
 import type { Layer } from "../../../model/image/image.ts";
-import { putBlobChannel } from "../../../model/image/node-protocol.ts";
+import { blobUploadChannel } from "../../../model/image/node-protocol.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { NodeBackend, ReadBackend } from "../backend.ts";
@@ -75,7 +75,7 @@ export async function uploadBlob(
   { node, request, source, signal }: BlobUpload,
 ): Promise<BlobReceipt> {
   try {
-    const stream = await opener.openChannel(node.id, { kind: putBlobChannel, body: request }, signal);
+    const stream = await opener.openChannel(node.id, { kind: blobUploadChannel, body: request }, signal);
     return await sendBlob(stream, Buffer.isBuffer(source) ? Readable.from([source]) : source);
   } catch (error) {
     signal.throwIfAborted();

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
-import { withoutSecret } from "../../../model/network/encryption.ts";
+import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
 import type { Revision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -18,7 +18,7 @@ export const withoutUnlockKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster
   const { LogDriver } = cluster.spec.TaskDefaults;
   const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: redactDriver(LogDriver) };
   return {
-    ...withoutSecret(cluster),
+    ...withoutEncryptionSecret(cluster),
     spec: { ...cluster.spec, TaskDefaults },
     rootCa: { certificate, key: "" },
     joinTokens: { worker: "", manager: "" },

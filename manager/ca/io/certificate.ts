@@ -1,5 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { noticeOrganization } from "../../../base/certificate-notice.ts";
+import { noticeCertificateOrganization } from "../../../base/certificate-notice.ts";
 import type { Instant, Random } from "../../../base/clock.ts";
 import type { TlsDescription } from "../../../model/node/node.ts";
 import { commonServerName, getOrganizationalUnit, type WorkerIdentity } from "../identity.ts";
@@ -158,7 +158,7 @@ export function createNoticeCertificate(
 ): { readonly cert: string; readonly key: string } {
   const [key, signer] = [generateKey(), createPrivateKey(generateKey())];
   const issuer = encodeName([
-    [oids.organization, noticeOrganization],
+    [oids.organization, noticeCertificateOrganization],
     [oids.commonName, message],
   ]);
   const subject = encodeName([[oids.commonName, serverCommonName]]);

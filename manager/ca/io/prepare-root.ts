@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster/cluster.ts";
-import { findExternalCas, isSamePem, type PreparedCa } from "../../../model/cluster/root-ca.ts";
+import { findExternalCasForRoot, isSamePem, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import { dayMs, getNodeValidity } from "../renewal.ts";
 import { createRoot, Issuer } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";
@@ -122,7 +122,7 @@ function mapError<Result>(attempt: () => Result, failure: (problem: string, caus
 
 /** Throws INVALID unless the managers or an external CA can sign with this root. */
 async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: SignerOptions): Promise<void> {
-  const services = findExternalCas(ExternalCAs, root.certificate);
+  const services = findExternalCasForRoot(ExternalCAs, root.certificate);
   if (services.length === 0 && root.key !== "") return;
   if (services.length === 0) {
     const hint = "specify its key with --ca-key, or an external CA with --external-ca";
@@ -146,7 +146,7 @@ async function crossSign(current: RootCa, next: RootCa, config: CaConfig, option
     const hint = "first rotate to a Skein-managed root with `docker swarm ca --rotate`, then rotate to the new CA";
     throw invalid(`cannot rotate directly from one external CA to another, because neither key is available: ${hint}`);
   }
-  const services = findExternalCas(config.ExternalCAs, current.certificate);
+  const services = findExternalCasForRoot(config.ExternalCAs, current.certificate);
   if (services.length === 0) {
     throw invalid(
       "the current root certificate must sign the new root: also specify its external CA with --external-ca",

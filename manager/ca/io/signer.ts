@@ -1,7 +1,7 @@
 import type { Clock, Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
-import { findExternalCas, getSigningRoot } from "../../../model/cluster/root-ca.ts";
+import { findExternalCasForRoot, getSigningRoot } from "../../../model/cluster/root-ca.ts";
 import type { WorkerIdentity } from "../identity.ts";
 import type { Validity } from "../renewal.ts";
 import { Issuer, type ServerSubject } from "./certificate.ts";
@@ -37,7 +37,7 @@ export interface SignerOptions {
 /** Returns the signer for the active root CA. Throws UNAVAILABLE if there is neither a key nor an external CA. */
 export function createSigner(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">, options: SignerOptions): Signer {
   const root = getSigningRoot(cluster);
-  const services = findExternalCas(cluster.spec.CAConfig.ExternalCAs, root.certificate);
+  const services = findExternalCasForRoot(cluster.spec.CAConfig.ExternalCAs, root.certificate);
   if (services.length > 0) return new ExternalSigner(services, root.certificate, options);
   if (root.key !== "") return new LocalSigner(new Issuer(root), options.random);
   const hint =

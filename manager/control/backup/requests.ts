@@ -1,7 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
 import { requireBackupPolicy } from "../../../model/backup/policy.ts";
-import { type BackupRun, getSubject, isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
+import { type BackupRun, getRunSubject, isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { findDataNode, planBackupJob } from "../../backup/backup-job.ts";
@@ -22,7 +22,7 @@ import { requireTarget } from "./targets.ts";
 
 export function backUpCluster(draft: Draft, target: string, context: Context): CommandResult {
   requireTarget(draft, target);
-  return queueRuns(draft, [{ ...getSubject(target, undefined), kind: "backup", slot: 0 }], context);
+  return queueRuns(draft, [{ ...getRunSubject(target, undefined), kind: "backup", slot: 0 }], context);
 }
 
 export function backUpService(
@@ -41,7 +41,7 @@ export function backUpService(
     // times out.
     if ("obstacle" in job && job.isBrief !== true)
       throw precondition(`cannot back up ${service.spec.Name}.${slot}: ${job.obstacle}`);
-    return { ...getSubject(policy.target, service), kind: "backup", slot };
+    return { ...getRunSubject(policy.target, service), kind: "backup", slot };
   });
   return queueRuns(draft, runs, context);
 }
@@ -56,7 +56,7 @@ export function verifyBackups(
   requireTarget(draft, target);
   const runs = backups.map((backup): NewRun => {
     selectSlots(draft, service, backup.slot);
-    return { ...getSubject(target, service), kind: "verify", slot: backup.slot, backup };
+    return { ...getRunSubject(target, service), kind: "verify", slot: backup.slot, backup };
   });
   return queueRuns(draft, runs, context);
 }
@@ -81,7 +81,10 @@ export function restoreService(
   if (hold !== undefined) throw precondition(`cannot ${kind} service ${service.spec.Name}: ${hold.obstacle}`);
   const { job, warnings } = planRestoreJob(draft, input, "");
   checkDestination(draft, input, job);
-  return { ...queueRuns(draft, [{ ...getSubject(target, service), kind, slot, backup, nodeId }], context), warnings };
+  return {
+    ...queueRuns(draft, [{ ...getRunSubject(target, service), kind, slot, backup, nodeId }], context),
+    warnings,
+  };
 }
 
 export function cancelRun(draft: Draft, id: string, { now }: Context): CommandResult {

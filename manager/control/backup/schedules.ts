@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getBackupPolicy } from "../../../model/backup/policy.ts";
-import { type BackupSchedule, getScheduleId, getSubject } from "../../../model/backup/run.ts";
+import { type BackupSchedule, getRunSubject, getScheduleId } from "../../../model/backup/run.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { type Cron, getNextRun } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -74,7 +74,7 @@ function advanceSchedule(draft: Draft, id: string, subject: Subject, context: Ru
     const at = getNextRun(schedule, now);
     return at === undefined ? [] : [[kind, { cron, at }] as const];
   });
-  const stack = getSubject(target, service).service?.stack;
+  const stack = getRunSubject(target, service).service?.stack;
   const meta = stored?.meta ?? newMeta(now);
   return { id, meta, target, ...(stack !== undefined && { stack }), due: Object.fromEntries(due), slots };
 }
@@ -87,7 +87,7 @@ function queueScheduledRuns(
   for (const slot of slots) {
     // Skip verification if the replica has no backup yet. The backup age alert already reports that case.
     if (kind === "verify" && known[slot]?.lastGoodAt === undefined) continue;
-    const run = { ...getSubject(target, service), kind, slot, isScheduled: true } as const;
+    const run = { ...getRunSubject(target, service), kind, slot, isScheduled: true } as const;
     if (findDuplicate(draft, run) === undefined) queueRun(draft, run, context);
   }
 }

@@ -3,9 +3,9 @@ import { isIpv6 } from "../../../base/ip/address.ts";
 import { contains, overlaps, parseSubnet, subnetSize } from "../../../base/ip/ipv4.ts";
 import { contains6, parseAddress6, parseSubnet6 } from "../../../base/ip/ipv6.ts";
 import {
-  type Addressing,
   getIpamConfigs,
   hasMultipleSubnets,
+  type NetworkAddressing,
   type Pool,
   requestsIpv6,
 } from "../../../model/network/addressing.ts";
@@ -19,7 +19,7 @@ import type { Draft } from "../../store/draft.ts";
 import { getCluster, getNetworkSubnets, listActiveNetworks, listHostNetworks, precondition } from "../check.ts";
 
 /** Allocates the subnets and gateways of a new overlay network. */
-export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
+export function allocateSubnets(draft: Draft, spec: NetworkSpec): NetworkAddressing {
   const [config = {}, ...extraConfigs] = getIpamConfigs(spec, 4);
   if (extraConfigs.length > 0 || requestsIpv6(spec))
     for (const node of draft.nodes()) if (node.manager || node.spec.Role === "manager") rejectOlderManager(node);

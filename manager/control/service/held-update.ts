@@ -7,7 +7,7 @@ import { canaryLabels } from "../../../model/release/canary.ts";
 import {
   getAttemptKey,
   type HeldService,
-  type HeldStatus,
+  type HeldUpdateStatus,
   isCanaryPhase,
   isHeld,
 } from "../../../model/release/hold.ts";
@@ -66,7 +66,7 @@ export function holdUpdate(draft: Draft, before: Service, updated: Service, opti
   return withUpdateStatus(next, status);
 }
 
-function startHold(service: Service, now: Instant): HeldStatus | undefined {
+function startHold(service: Service, now: Instant): HeldUpdateStatus | undefined {
   const { spec, previousSpec } = service;
   const { release, canary } = getServiceSettings(spec);
   if (release === undefined && canary === undefined) return undefined;
@@ -98,7 +98,7 @@ function continueHold(
   before: HeldService,
   next: Service,
   options: UpdateOptions,
-): HeldStatus | undefined {
+): HeldUpdateStatus | undefined {
   const { now } = options;
   const { updateStatus } = before;
   const hasNewTasks = next.specVersion !== before.specVersion;
@@ -126,7 +126,7 @@ function continueHold(
 export function getRetryStatus(
   { updateStatus: { hold } }: HeldService,
   { now, isRetry }: UpdateOptions,
-): HeldStatus | undefined {
+): HeldUpdateStatus | undefined {
   if (!isRetry) return undefined;
   if (hold.phase === "release_failed" || hold.phase === "release_unknown") return startRelease(now);
   return hold.phase === "canary_failed" ? startCanaries(now) : undefined;
@@ -224,7 +224,7 @@ export function failCanary(draft: Draft, { id, attempt, reason }: Command & { ki
 function isCurrentAttempt(
   service: Service,
   attempt: string,
-  phases: readonly HeldStatus["hold"]["phase"][],
+  phases: readonly HeldUpdateStatus["hold"]["phase"][],
 ): service is HeldService {
   return isHeld(service) && getAttemptKey(service) === attempt && phases.includes(service.updateStatus.hold.phase);
 }

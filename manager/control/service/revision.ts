@@ -1,9 +1,9 @@
 import { omit } from "../../../base/collections.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
-import { isStopped, withStopped } from "../../../model/labels/stopped.ts";
+import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { withRollbackAuth } from "../../../model/service/registry-auth.ts";
-import { getCurrentRevision, listRevisions, reviseForRollback } from "../../../model/service/revision.ts";
+import { getCurrentRevision, getRevisionsAfterRollback, listRevisions } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -34,13 +34,13 @@ export function rollBackTo(
   }
   // Validate the revision's spec again, because its networks, secrets and configs may have been removed in the
   // meantime.
-  const requested = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
+  const requested = withStoppedLabel(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
   const warnings = checkRoutes(draft, to.spec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
   const rolledBack: Service = {
     ...rest,
-    ...reviseForRollback(service, to, { now, by }),
+    ...getRevisionsAfterRollback(service, to, { now, by }),
     previousSpec: spec,
     previousSpecVersion: specVersion,
     ...getRollbackStatus(service, `manually requested rollback to revision ${revision}`, now),

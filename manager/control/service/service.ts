@@ -18,11 +18,11 @@ import {
   withRollbackAuth,
 } from "../../../model/service/registry-auth.ts";
 import {
+  createRevision,
+  getRevisionsAfterRollback,
+  getRevisionsAfterUpdate,
   getRollbackTarget,
-  newRevision,
-  type Origin,
-  reviseForRollback,
-  reviseForUpdate,
+  type RevisionOrigin,
 } from "../../../model/service/revision.ts";
 import { validateSchedulingSettings } from "../../../model/service/scheduling-check.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
@@ -71,7 +71,7 @@ export function createService(
     meta: newMeta(context.now),
     ...scaledSpec,
     specVersion: 1,
-    ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
+    ...(by === undefined ? {} : { revision: createRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
     ...getNewJobFields(spec, context.now),
     ...getInitialUpdateStatus(draft, spec, context.now),
@@ -158,7 +158,7 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   const rest = keepsTasks ? kept : omit(kept, ["automaticRollback"]);
   const updated: Service = {
     ...rest,
-    ...reviseForUpdate(service, { spec, specVersion }, { now: context.now, by: command.by }),
+    ...getRevisionsAfterUpdate(service, { spec, specVersion }, { now: context.now, by: command.by }),
     ...scale,
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
@@ -201,7 +201,7 @@ export function removeService(
   return done;
 }
 
-function rollBack(draft: Draft, service: Service, context: Context, by: Origin["by"]): CommandResult {
+function rollBack(draft: Draft, service: Service, context: Context, by: RevisionOrigin["by"]): CommandResult {
   const { now } = context;
   const previous = getRollbackTarget(service);
   // Never roll back to a temporary spec from `skein takeover`. Such a spec would stop the service or pin it to some of
@@ -214,7 +214,7 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Origin["
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
   const rolledBack: Service = {
     ...rest,
-    ...reviseForRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, { now, by }),
+    ...getRevisionsAfterRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, { now, by }),
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     ...getStartedAt(service.spec, previousSpec, now),

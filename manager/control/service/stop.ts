@@ -1,5 +1,5 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
-import { getStartedAt, isStopped, withStopped } from "../../../model/labels/stopped.ts";
+import { getStartedAt, isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -18,7 +18,7 @@ export function stopService(
 ): CommandResult {
   const service = requireRow(draft, "service", id);
   if (isStopped(service.spec) === stopped) return done;
-  const spec = withStopped(service.spec, stopped);
+  const spec = withStoppedLabel(service.spec, stopped);
   draft.put("service", {
     ...service,
     spec,

@@ -5,10 +5,10 @@ import { asId, type NodeId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import {
   closeGracefully,
-  disconnectedError,
+  createDisconnectedError,
+  createProtocolError,
   encodeControlFrame,
   frameTypes,
-  protocolError,
 } from "../../../base/io/channel-frames.ts";
 import { ChannelStream } from "../../../base/io/channel-stream.ts";
 import { forward } from "../../../base/io/forward.ts";
@@ -77,7 +77,7 @@ export class ChannelRelay {
     }
     this.#track(socket, from, "opened");
     const closed = new AbortController();
-    socket.once("close", () => closed.abort(disconnectedError()));
+    socket.once("close", () => closed.abort(createDisconnectedError()));
     const target = await this.#connectTarget(to, kind, { from, isFromManager: asManager, body }, closed.signal);
     relay(socket, target);
   }
@@ -134,7 +134,7 @@ export class ChannelRelay {
   }
 
   #track(socket: Socket, node: NodeId, role: "opened" | "accepted"): void {
-    if (socket.destroyed) throw disconnectedError();
+    if (socket.destroyed) throw createDisconnectedError();
     this.#sockets.set(socket, { node, role });
     socket.once("close", () => this.#sockets.delete(socket));
   }
@@ -151,7 +151,7 @@ export function parseChannelHeader(value: object | undefined): ChannelHeader {
   if (typeof accept === "string") return { accept };
   const isName = (text: unknown): text is string => typeof text === "string" && /^[\w./-]{1,64}$/.test(text);
   if (!isName(to) || !isName(kind))
-    throw protocolError("the channel header must specify a target node and a channel kind");
+    throw createProtocolError("the channel header must specify a target node and a channel kind");
   return { to: asId(to), kind, body, asManager: asManager === true };
 }
 

@@ -6,7 +6,7 @@ import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { copyCount } from "../../../model/image/copies.ts";
+import { targetImageCopyCount } from "../../../model/image/copies.ts";
 import { type ImageContent, isDigest } from "../../../model/image/image.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -14,9 +14,9 @@ import type { Node } from "../../../model/node/node.ts";
 import {
   type CacheRequest,
   type CacheResponse,
-  cacheRequestBytesMax,
   imageCacheTimeouts,
   isImageCacheOn,
+  maxCacheRequestBytes,
 } from "../../../model/registry/cache.ts";
 import { describeImage, type ManifestDocument } from "../../../model/registry/manifest.ts";
 import { parseRegistryReference } from "../../../model/registry/reference.ts";
@@ -195,7 +195,9 @@ export class ImageCacheCoordinator {
  * image twice.
  */
 function hasSeveralNodes(view: View): boolean {
-  return [...view.nodes()].filter(({ description }) => description?.hasImageStore === true).length >= copyCount;
+  return (
+    [...view.nodes()].filter(({ description }) => description?.hasImageStore === true).length >= targetImageCopyCount
+  );
 }
 
 function getLeaseKey({ source, digest }: RequiredImage): string {
@@ -212,7 +214,7 @@ function toDocument(base64: string): ManifestDocument {
 }
 
 function parseRequest(json: Uint8Array): CacheRequest {
-  const fields = json.length <= cacheRequestBytesMax ? parseObject(json) : {};
+  const fields = json.length <= maxCacheRequestBytes ? parseObject(json) : {};
   const taskId = asId<"task">(asString(fields["taskId"]));
   const manifests = [...new Set(asArray(fields["manifests"]).slice(0, 64).map(asString))];
   const { step } = fields;
@@ -220,7 +222,7 @@ function parseRequest(json: Uint8Array): CacheRequest {
   if (step === "release") return { taskId, step, hasFailed: fields["hasFailed"] === true };
   if (step === "plan") return { taskId, step, manifests };
   if (step === "finish") return { taskId, step, manifests, downloaded: asArray(fields["downloaded"]).map(asString) };
-  const reason = `an image cache request must be a JSON object of at most ${cacheRequestBytesMax} bytes with a valid step field`;
+  const reason = `an image cache request must be a JSON object of at most ${maxCacheRequestBytes} bytes with a valid step field`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }
 

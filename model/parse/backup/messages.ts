@@ -27,14 +27,14 @@ import {
 
 /* Parses backup requests from users and replies from nodes. Error messages never include a URL, key or credential. */
 
-const setting = boundedString(1_000);
+const settingField = boundedString(1_000);
 const credential = keepZero(boundedString(32 * 1024));
 
 const targetRequest = objectSchema<TargetRequest>(
   {
-    Name: setting,
-    URL: setting,
-    Key: setting,
+    Name: settingField,
+    URL: settingField,
+    Key: settingField,
     Credentials: objectSchema<NonNullable<TargetRequest["Credentials"]>>(
       {
         AccessKeyId: credential,
@@ -46,8 +46,8 @@ const targetRequest = objectSchema<TargetRequest>(
       },
       { defaults: {} },
     ),
-    ClusterSchedule: keepZero(setting),
-    ClusterKeep: keepZero(setting),
+    ClusterSchedule: keepZero(settingField),
+    ClusterKeep: keepZero(settingField),
     SkipCheck: flag,
   },
   { defaults: {} },
@@ -60,17 +60,19 @@ export function parseTargetRequest(json: unknown): TargetRequest {
 /** Returns the name of a new target. Throws BAD_REQUEST. */
 export function parseTargetName({ Name = "" }: TargetRequest): string {
   if (isSafeRepositoryName(Name)) return Name;
-  throw badRequest('invalid Name: use 1 to 63 letters, digits, "_", "." and "-", and start with a letter or digit');
+  throw createBadRequestError(
+    'invalid Name: use 1 to 63 letters, digits, "_", "." and "-", and start with a letter or digit',
+  );
 }
 
 /** Applies the request to the settings of a new or existing backup target, and returns the result. */
 export function applyTargetRequest(request: TargetRequest, before: TargetSettings | undefined): TargetSettings {
   if (before !== undefined && (request.Name ?? request.Key) !== undefined)
-    throw badRequest("the Name and Key of a backup target cannot be changed: add another target");
+    throw createBadRequestError("the Name and Key of a backup target cannot be changed: add another target");
   const url = request.URL === undefined && before !== undefined ? before.url : parseUrl(request.URL ?? "");
   const key = before?.key ?? request.Key ?? "";
   if (!/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/.test(key))
-    throw badRequest("invalid Key: specify an age secret key, which starts with AGE-SECRET-KEY-1");
+    throw createBadRequestError("invalid Key: specify an age secret key, which starts with AGE-SECRET-KEY-1");
   const kind = getTargetKind(url);
   const existingCredentials = before !== undefined && getTargetKind(before.url) === kind ? before.credentials : {};
   const clusterState = parseClusterState(request, before?.clusterState);
@@ -83,12 +85,12 @@ export function applyTargetRequest(request: TargetRequest, before: TargetSetting
 }
 
 const host = String.raw`(?:[a-zA-Z0-9][\w.-]*|\[[0-9a-fA-F:]+\])`;
-const user = String.raw`\w[\w.-]*`;
+const usernamePattern = String.raw`\w[\w.-]*`;
 const segments = String.raw`[\w.+=-]+(?:/[\w.+=-]+)*`;
 const urlPatterns: readonly RegExp[] = [
   `s3:(?:https?://)?${host}(?::\\d{1,5})?/${segments}`,
-  `sftp://${user}@${host}(?::\\d{1,5})?//?${segments}`,
-  `sftp:${user}@[a-zA-Z0-9][\\w.-]*:/?${segments}`,
+  `sftp://${usernamePattern}@${host}(?::\\d{1,5})?//?${segments}`,
+  `sftp:${usernamePattern}@[a-zA-Z0-9][\\w.-]*:/?${segments}`,
   `/${segments}`,
 ].map((pattern) => new RegExp(`^${pattern}$`));
 
@@ -97,7 +99,7 @@ function parseUrl(input: string): string {
   if (urlPatterns.some((pattern) => pattern.test(url)) && !/[/:]\.\.?(\/|$)/.test(url)) return url;
   const supportedUrlFormats =
     "s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH or /DIRECTORY";
-  throw badRequest(`invalid URL: use ${supportedUrlFormats}, without a password, spaces or ".."`);
+  throw createBadRequestError(`invalid URL: use ${supportedUrlFormats}, without a password, spaces or ".."`);
 }
 
 const credentialRules = [
@@ -118,10 +120,12 @@ function parseCredentials(
     const value = Credentials[rule.name] ?? existingCredentials[rule.field] ?? "";
     const subject = `Credentials.${rule.name}`;
     if (value === "" && rule.kind === kind && rule.isRequired)
-      throw badRequest(`${subject} is required for an ${kind.toUpperCase()} target`);
+      throw createBadRequestError(`${subject} is required for an ${kind.toUpperCase()} target`);
     if (value === "") return [];
-    if (rule.kind !== kind) throw badRequest(`${subject} applies only to ${rule.kind.toUpperCase()} targets`);
-    if (!rule.pattern.test(value) || value.includes("\0")) throw badRequest(`${subject} has an invalid format`);
+    if (rule.kind !== kind)
+      throw createBadRequestError(`${subject} applies only to ${rule.kind.toUpperCase()} targets`);
+    if (!rule.pattern.test(value) || value.includes("\0"))
+      throw createBadRequestError(`${subject} has an invalid format`);
     return [[rule.field, value] as const];
   });
   return Object.fromEntries(entries) satisfies TargetCredentials;
@@ -130,7 +134,7 @@ function parseCredentials(
 function parseClusterState(request: TargetRequest, before?: ClusterStatePolicy): ClusterStatePolicy | undefined {
   const schedule = (request.ClusterSchedule ?? before?.schedule ?? "").trim();
   if (schedule === "") {
-    if (request.ClusterKeep) throw badRequest("ClusterKeep requires ClusterSchedule");
+    if (request.ClusterKeep) throw createBadRequestError("ClusterKeep requires ClusterSchedule");
     return undefined;
   }
   validateCron({ expression: schedule, timezone: "UTC" }, "ClusterSchedule", "");
@@ -141,7 +145,7 @@ function parseClusterState(request: TargetRequest, before?: ClusterStatePolicy):
 }
 
 const runRequest = objectSchema<RunRequest>(
-  { Slot: count, Backup: setting, Target: setting, Node: setting, DryRun: flag },
+  { Slot: count, Backup: settingField, Target: settingField, Node: settingField, DryRun: flag },
   { defaults: {} },
 );
 
@@ -149,7 +153,8 @@ const runRequest = objectSchema<RunRequest>(
 export function parseRunRequest(json: unknown, accepted: readonly (keyof RunRequest)[]): RunRequest {
   const request = readDocument(runRequest, json);
   const unexpectedField = Object.keys(request).find((field) => !accepted.some((name) => name === field));
-  if (unexpectedField !== undefined) throw badRequest(`${unexpectedField} does not apply to this operation: remove it`);
+  if (unexpectedField !== undefined)
+    throw createBadRequestError(`${unexpectedField} does not apply to this operation: remove it`);
   return request;
 }
 
@@ -165,7 +170,7 @@ const snapshotId: Field<string> = {
   ...text,
   read(value, path) {
     if (typeof value === "string" && /^[0-9a-f]{8,64}$/.test(value)) return value;
-    throw badRequest(`${path} is not a snapshot ID`);
+    throw createBadRequestError(`${path} is not a snapshot ID`);
   },
 };
 
@@ -201,6 +206,6 @@ export function parseSnapshotList(json: unknown): readonly Snapshot[] {
   return readDocument(snapshotList, json).snapshots.filter(({ id }) => id !== "");
 }
 
-function badRequest(reason: string): SkeinError {
+function createBadRequestError(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

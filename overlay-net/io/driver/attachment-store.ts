@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { NetworkId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
-import { withoutSecret } from "../../../model/network/encryption.ts";
+import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 
 /** Maps an engine network to a swarm network or to the node's gateway network. */
@@ -155,7 +155,7 @@ export class AttachmentStore {
 
   /** Resolves when the change is synced to disk. */
   async setSelf(assigned: SelfItem): Promise<void> {
-    const self = withoutSecret(assigned);
+    const self = withoutEncryptionSecret(assigned);
     if (JSON.stringify(self) === JSON.stringify(this.#self)) return;
     this.#self = self;
     this.#write();

@@ -1,5 +1,5 @@
 import { getErrorMessage } from "../../../base/error.ts";
-import { pathMtuMax } from "../../../model/node/node.ts";
+import { maxPathMtu } from "../../../model/node/node.ts";
 import type { Assignments, PeerItem } from "../../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { getClusterMtu, selectProbePeers } from "../../mtu/discovery.ts";
@@ -43,7 +43,7 @@ export class Underlay {
    * whichever is lower.
    */
   ownMtu(address: string): number {
-    return Math.min(this.link.getMtu(address), pathMtuMax, ...this.#lowMtuPaths.values());
+    return Math.min(this.link.getMtu(address), maxPathMtu, ...this.#lowMtuPaths.values());
   }
 
   onOwnMtu(listener: (mtu: number) => void): void {
@@ -96,7 +96,7 @@ export class Underlay {
 
   async #measure({ self, peers: all }: DesiredDataPlane): Promise<void> {
     const { log, signal, tunnel, onChange } = this.#options;
-    const interfaceMtu = Math.min(this.link.getMtu(self.dataPathAddress), pathMtuMax);
+    const interfaceMtu = Math.min(this.link.getMtu(self.dataPathAddress), maxPathMtu);
     const peers = getClusterMtu(interfaceMtu, all) === undefined ? [] : selectProbePeers(self.slice, all);
     const before = this.#lowMtuPaths;
     const found = await this.#probe({ self, peers, interfaceMtu, before, tunnel });

@@ -6,7 +6,7 @@ import { gzipSync, zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { SkeinError } from "../../../base/error.ts";
 import { getEngineImageName } from "../../../model/image/engine-name.ts";
-import { getBlobChannel, putBlobChannel } from "../../../model/image/node-protocol.ts";
+import { blobDownloadChannel, blobUploadChannel } from "../../../model/image/node-protocol.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import { taskWith } from "../../test/sample.ts";
 import { ImageCleaner } from "../images/cleaner.ts";
@@ -105,10 +105,10 @@ describe("uploads", () => {
   });
 
   test.each([
-    [putBlobChannel, {}, "only managers may upload blobs"],
-    [getBlobChannel, { digest: "sha256:../../identity.json" }, "digest must be"],
-    [getBlobChannel, null, "digest must be"],
-    [getBlobChannel, { digest: digestOf(top), offset: -1 }, "offset must be"],
+    [blobUploadChannel, {}, "only managers may upload blobs"],
+    [blobDownloadChannel, { digest: "sha256:../../identity.json" }, "digest must be"],
+    [blobDownloadChannel, null, "digest must be"],
+    [blobDownloadChannel, { digest: digestOf(top), offset: -1 }, "offset must be"],
   ])("rejects a node's %s request with the body %j", async (kind, body, message) => {
     await expect(buffer(await node.accept({ kind, body }, false, signal))).rejects.toThrow(message);
     expect(existsSync(node.directory)).toBe(false);

@@ -6,10 +6,10 @@ import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import type { BlobDescriptor } from "../../../model/image/image.ts";
 import type { ImageItem } from "../../../model/image/items.ts";
 import {
-  getBlobChannel,
+  blobDownloadChannel,
+  blobUploadChannel,
   type ImageStoreQuery,
   imageStoreTopic,
-  putBlobChannel,
 } from "../../../model/image/node-protocol.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import type { Log } from "../log.ts";
@@ -56,8 +56,8 @@ export class NodeImageStore {
     [imageStoreTopic]: (query) => this.#replicator.report(query as ImageStoreQuery),
   };
   readonly channelHandlers: ChannelHandlers = {
-    [getBlobChannel]: ({ body }, stream) => serveDownload(this.blobs, body, stream),
-    [putBlobChannel]: async ({ body, isFromManager }, stream, signal) => {
+    [blobDownloadChannel]: ({ body }, stream) => serveDownload(this.blobs, body, stream),
+    [blobUploadChannel]: async ({ body, isFromManager }, stream, signal) => {
       if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only managers may upload blobs" });
       await this.#track(serveUpload(this.blobs, body, stream, signal));
       // Check the assigned images again, because the uploaded blob may complete one of them.
@@ -97,7 +97,7 @@ export class NodeImageStore {
     this.#fetcher = new BlobFetcher({
       store: this.blobs,
       log,
-      open: (source, body, until) => channels.open(source, { kind: getBlobChannel, body }, until),
+      open: (source, body, until) => channels.open(source, { kind: blobDownloadChannel, body }, until),
     });
     this.#replicator = new Replicator({ store: this.blobs, fetcher: this.#fetcher, log, signal });
     this.#runInBackground(this.blobs.removePartialFiles().then(() => this.#maintenanceJob.request()));

@@ -5,7 +5,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { isProxyItem } from "../../../model/http/proxy-items.ts";
-import { withoutSecret } from "../../../model/network/encryption.ts";
+import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { ignoreMissingFile, Journal } from "./journal.ts";
 import { ProxyFileStore } from "./proxy-files.ts";
@@ -171,7 +171,7 @@ function toStoredItem(item: AssignmentItem): readonly AssignmentItem[] {
   // them.
   if (item.kind === "image" || item.kind === "blob") return [];
   if (item.kind === "secret" || item.kind === "proxyFile") return [];
-  return [item.kind === "self" ? withoutSecret(item) : item];
+  return [item.kind === "self" ? withoutEncryptionSecret(item) : item];
 }
 
 function getTotalConfigBytes(items: readonly AssignmentItem[]): number {

@@ -13,11 +13,11 @@ import { ChannelStream } from "../../../../base/io/channel-stream.ts";
 import { type BlobDescriptor, mediaTypes } from "../../../../model/image/image.ts";
 import type { ImageItem } from "../../../../model/image/items.ts";
 import {
+  blobUploadChannel,
   type GetBlobRequest,
   type ImageStoreQuery,
   type ImageStoreReport,
   imageStoreTopic,
-  putBlobChannel,
 } from "../../../../model/image/node-protocol.ts";
 import type { ChannelRequest } from "../../../../model/node/channel.ts";
 import { type AssignmentItem, getItemKey, type SelfItem } from "../../../../model/task/assignment.ts";
@@ -115,7 +115,7 @@ export class TestNode {
   }
 
   async upload(source: Buffer | AsyncIterable<Uint8Array>, body: object = {}): Promise<BlobReceipt> {
-    const stream = await this.accept({ kind: putBlobChannel, body }, true, this.#abort.signal);
+    const stream = await this.accept({ kind: blobUploadChannel, body }, true, this.#abort.signal);
     return await sendBlob(stream, Buffer.isBuffer(source) ? Readable.from([source]) : source);
   }
 

@@ -4,11 +4,11 @@ import { abortable } from "../../../../base/io/abortable.ts";
 import type { TaskItem } from "../../../../model/task/assignment.ts";
 import {
   type DataRequest,
+  initialMoveProgress,
   type MoveOperation,
   moveDataChannel,
   moveOperationChannel,
   moveProgressTopic,
-  noProgress,
 } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../session/channels.ts";
@@ -31,7 +31,7 @@ const idleTimeoutMs = 10 * 60_000;
 /** Runs this node's part of volume moves (see model/volume/move-protocol.ts). */
 export class VolumeMoveHandler {
   readonly topics: Topics = {
-    [moveProgressTopic]: async (moveId) => this.#sources.get(String(moveId))?.source.progress ?? noProgress,
+    [moveProgressTopic]: async (moveId) => this.#sources.get(String(moveId))?.source.progress ?? initialMoveProgress,
   };
   readonly channelHandlers: ChannelHandlers = {
     [moveOperationChannel]: async ({ isFromManager }, stream, signal) => {

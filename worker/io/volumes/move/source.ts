@@ -4,10 +4,10 @@ import { isInMemory } from "../../../../base/io/is-in-memory.ts";
 import { realClock } from "../../../../base/io/real.ts";
 import {
   type DataRequest,
+  initialMoveProgress,
   type MoveOperation,
   type MoveProgress,
   moveDataChannel,
-  noProgress,
   type SourceReport,
 } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";
@@ -50,7 +50,7 @@ const hugeFileBytes = 8 * 1024 ** 3;
  * records are lost when skeind restarts.
  */
 export class MoveSource {
-  progress: MoveProgress = noProgress;
+  progress: MoveProgress = initialMoveProgress;
   readonly #engine: Engine;
   readonly #channels: ChannelOpener;
   /** For each volume, the file versions that the target node is known to have. */
