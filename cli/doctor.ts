@@ -18,7 +18,9 @@ export const doctor = command({
     ["skein doctor --egress registry.example.com:443 w1", "Check that tasks on w1 can reach the registry"],
   ],
   flags: {
-    egress: stringFlag("HOST:PORT to connect to when testing outbound TCP connectivity (default: query each node's nameserver)"),
+    egress: stringFlag(
+      "HOST:PORT to connect to when testing outbound TCP connectivity (default: query each node's nameserver)",
+    ),
     format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.Healthy}}'"),
   },
   arguments: { min: 0, max: Number.POSITIVE_INFINITY },

@@ -22,7 +22,9 @@ async function stop(): Promise<void> {
   if (process.argv.includes("--purge")) rmSync(cacheDirectory, { recursive: true, force: true });
   const otherLabs = listLabs();
   if (otherLabs.length > 0)
-    console.log(`Other labs were not removed: ${otherLabs.join(", ")} (to remove a lab, run 'npm run lab -- --name NAME down')`);
+    console.log(
+      `Other labs were not removed: ${otherLabs.join(", ")} (to remove a lab, run 'npm run lab -- --name NAME down')`,
+    );
 }
 
 try {

@@ -30,6 +30,7 @@ export const password = command({
 
 export function readTargetKey(path: string, directory: string): string {
   const [key = "", ...others] = new Set(readKeyFile(path, directory));
-  if (others.length > 0) throw new CliError(`--key-file ${path} contains several keys: specify a file that contains only the target's key`);
+  if (others.length > 0)
+    throw new CliError(`--key-file ${path} contains several keys: specify a file that contains only the target's key`);
   return key;
 }

@@ -63,7 +63,9 @@ export const add = command({
         "an S3 target needs keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use --access-key-id and --secret-key-file",
       );
     if (url.startsWith("sftp:") && !(credentials.SshKey && credentials.KnownHosts))
-      throw new CliError('an SFTP target needs --ssh-key and --known-hosts: run "ssh-keyscan HOST" to get the host key');
+      throw new CliError(
+        'an SFTP target needs --ssh-key and --known-hosts: run "ssh-keyscan HOST" to get the host key',
+      );
     const keyFile = values["key-file"];
     const key =
       keyFile === undefined

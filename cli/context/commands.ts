@@ -58,7 +58,8 @@ export const update = command({
 export const list = command({
   usage: "context ls [OPTIONS]",
   summary: "List contexts",
-  about: "List the Docker contexts and their endpoints. An asterisk marks the context that was selected with 'skein context use'.",
+  about:
+    "List the Docker contexts and their endpoints. An asterisk marks the context that was selected with 'skein context use'.",
   examples: [
     ["skein context ls", "List contexts"],
     ["skein context ls -q", "List only the names"],

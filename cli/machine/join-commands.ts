@@ -16,7 +16,9 @@ import { createSession, dryRunFlag, printTable, runOnAll, withHint } from "./ses
 
 const joinFlags = {
   package: packageFlag,
-  subnet: stringFlag("Subnet from which to select each host's address for cluster traffic (default: prefer private addresses)"),
+  subnet: stringFlag(
+    "Subnet from which to select each host's address for cluster traffic (default: prefer private addresses)",
+  ),
   encrypt: boolFlag("Encrypt traffic between nodes (default: only if they use public addresses)"),
   label: stringListFlag("Add a node label (key=value)"),
   "password-stdin": passwordStdinFlag,

@@ -262,7 +262,9 @@ describe("rm", () => {
     const stuck = { ServiceID: "s", ServiceName: "web", Tasks: 1, Moves: [], Reasons: [] };
     fleet.respond = (route) =>
       route === "GET /skein/v1/nodes/w2/outage" && fleet.events.length > 0 ? { Services: [stuck] } : undefined;
-    await expect(remove(fleet, ["w1", "w2"])).rejects.toThrow("w2: the tasks of service web cannot move to another node");
+    await expect(remove(fleet, ["w1", "w2"])).rejects.toThrow(
+      "w2: the tasks of service web cannot move to another node",
+    );
     expect(fleet.events.join(", ")).toBe("drain w1, leave w1, delete w1");
   });
 

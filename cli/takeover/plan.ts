@@ -143,7 +143,8 @@ function describeNodeOverlap(network: Network, { nodes }: Snapshot): string | un
 function checkSecret({ Spec }: SecretOrConfig): readonly string[] {
   return withName(`secret ${Spec.Name}`, [
     Spec.Driver !== undefined && "secret drivers are not supported. Replace this secret with an ordinary secret",
-    Spec.Templating !== undefined && "templated secrets cannot be read from Swarm. Replace this secret with an ordinary secret",
+    Spec.Templating !== undefined &&
+      "templated secrets cannot be read from Swarm. Replace this secret with an ordinary secret",
   ]);
 }
 

@@ -114,7 +114,9 @@ export async function saveSkeinState(takeover: Takeover): Promise<void> {
       ),
     ...listSwitchedServices(takeover)
       .filter(({ spec }) => !swarmServices.some(({ Spec }) => Spec.Name === spec.Name))
-      .map(({ spec }) => `service ${spec.Name}: the service was removed from Swarm. Recreate it in Swarm with 0 replicas`),
+      .map(
+        ({ spec }) => `service ${spec.Name}: the service was removed from Swarm. Recreate it in Swarm with 0 replicas`,
+      ),
     ...services
       .filter(({ Spec }) => needsProxyPorts && Object.keys(Spec.Labels).some((key) => key.startsWith("skein.http.")))
       .map(

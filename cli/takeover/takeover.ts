@@ -65,7 +65,9 @@ export async function connectMembers(
 ): Promise<readonly [Member, ...Member[]]> {
   const manager = await identifyMember(hosts[0]);
   if (!manager.isManager)
-    throw new CliError(`${manager.host.name} is not a manager of a Docker Swarm. Specify a manager as the first argument`);
+    throw new CliError(
+      `${manager.host.name} is not a manager of a Docker Swarm. Specify a manager as the first argument`,
+    );
   const specifiedMembers = [manager, ...(await Promise.all(hosts.slice(1).map(identifyMember)))];
   const nodes = await listNodes(manager.engine);
   const otherNodes = nodes.filter(({ ID }) => ID !== manager.id);

@@ -41,7 +41,9 @@ function registerLifecycleCommands(): void {
     );
   program
     .command("engine")
-    .description("download Debian 13's Docker Engine without installing it, and print the directory to pass to 'up --engine'")
+    .description(
+      "download Debian 13's Docker Engine without installing it, and print the directory to pass to 'up --engine'",
+    )
     .action(async () => console.log(await downloadNewerEngine()));
   program
     .command("down")

@@ -83,7 +83,10 @@ function checkService(key: string, stack: Stack): void {
   const problem = getNameError(`${stack.name}_${key}`);
   if (problem !== undefined) reportError([], problem);
   if (getImageName(stack.name, key, service) === "")
-    reportError(["image"], "an image is required: specify an image, or add a build section and run 'skein stack deploy'");
+    reportError(
+      ["image"],
+      "an image is required: specify an image, or add a build section and run 'skein stack deploy'",
+    );
   checkVolumes(service, stack, reportError);
   checkNetworks(service, stack, reportError);
   for (const kind of ["secrets", "configs"] as const) checkFileReferences(kind, service, stack, reportError);

@@ -81,7 +81,9 @@ async function followMove(
     }
   } catch (error) {
     if (signal.aborted)
-      terminal.warn("\nInterrupted. The move continues in the background. To cancel it, run the command with --cancel.\n");
+      terminal.warn(
+        "\nInterrupted. The move continues in the background. To cancel it, run the command with --cancel.\n",
+      );
     throw error;
   }
 }

@@ -150,7 +150,11 @@ function CreateTokenAction(props: {
         set={setHours}
         error={flags.length === 0 ? "Select an expiry or add a label." : ""}
       />
-      <LabelFields hint="These labels are set on each joining node before it receives its first task." rows={rows} set={setRows} />
+      <LabelFields
+        hint="These labels are set on each joining node before it receives its first task."
+        rows={rows}
+        set={setRows}
+      />
     </Action>
   );
 }

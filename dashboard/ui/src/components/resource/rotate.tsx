@@ -60,8 +60,8 @@ export function RotateDialog(
       <ContentFields kind={kind} content={content} set={setContent} />
       {text !== "" && content.source === "text" && newestName !== row.name && (
         <Callout level="warning">
-          This text comes from {row.name}, but the newest version is {newestName}. The rotation discards the
-          changes in later versions.
+          This text comes from {row.name}, but the newest version is {newestName}. The rotation discards the changes in
+          later versions.
         </Callout>
       )}
       <Preview {...preview} isResume={false} />

@@ -170,7 +170,11 @@ function SettingFields({
           <TextField label="External account key ID" {...bind("AcmeEabKeyId")} />
           <SelectField label="Secret with the external account key" options={secrets} {...bind("AcmeEabSecret")} />
           <TextAreaField rows={2} label="CA certificates of a private ACME server" {...bind("AcmeCa")} />
-          <TextField label="DNS resolver for challenge checks" placeholder="The leader's resolver" {...bind("DnsResolver")} />
+          <TextField
+            label="DNS resolver for challenge checks"
+            placeholder="The leader's resolver"
+            {...bind("DnsResolver")}
+          />
         </div>
       </details>
     </>

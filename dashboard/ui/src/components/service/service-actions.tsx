@@ -123,7 +123,9 @@ function ScaleAction({ service }: ServiceProps): ReactNode {
         set={setInput}
         required
         hint={
-          stack === "" ? undefined : `The next deploy of the stack ${stack} resets the replica count to the value in the compose file.`
+          stack === ""
+            ? undefined
+            : `The next deploy of the stack ${stack} resets the replica count to the value in the compose file.`
         }
       />
       <PausedUpdateWarning service={service} />

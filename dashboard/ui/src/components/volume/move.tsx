@@ -140,6 +140,8 @@ function describeProgress({ State, To, Progress }: ServiceMove): string {
   const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
   if (Pass === 0) return `Preparing ${To} to receive ${formatBytes(Size)} and pulling the image.`;
   const estimate =
-    ExpectedCopyMs === undefined ? "" : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus the time to restart the task.`;
+    ExpectedCopyMs === undefined
+      ? ""
+      : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus the time to restart the task.`;
   return `Pass ${Pass}: ${formatBytes(Math.min(PassDone, PassSize))} of ${formatBytes(PassSize)} copied.${estimate}`;
 }

@@ -383,7 +383,9 @@ export const canaryFields: readonly Field[] = [
   canaryField("Promote after", canaryLabels.promoteAfter, { placeholder: "Manually", hint: "Such as 10m" }),
   canaryField("Maximum canary restarts", canaryLabels.maxRestarts, { placeholder: "0", control: "number" }),
   canaryField("Maximum error rate", canaryLabels.maxErrorRate, { hint: "Such as 5%. Requires an HTTP route." }),
-  canaryField("Preview route", canaryLabels.previewRoute, { hint: "The name of a route that sends requests only to the canary tasks" }),
+  canaryField("Preview route", canaryLabels.previewRoute, {
+    hint: "The name of a route that sends requests only to the canary tasks",
+  }),
 ];
 
 /** The order matters, because the mode must be written before the replica count. */
