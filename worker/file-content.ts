@@ -44,7 +44,9 @@ export function renderContent(
     env: (operand: Value) => {
       const name = requireString("env", operand);
       if (!secretNames.includes(name)) return variables.get(name) ?? "";
-      throw invalid(`template: environment variable ${name} includes a secret; read it with the function "secret"`);
+      throw invalid(
+        `template: environment variable ${name} includes a secret; read the secret with the "secret" function`,
+      );
     },
   };
   const context = toByteStringStruct(createTemplateContext(task, node));

@@ -113,7 +113,7 @@ test.each([
   ["port: 3000", "sticky: true", /:5:\d+ .*x-skein.http: port is required/],
   ["port: 3000", "port: [1, 2]", /:7:\d+ .*must be a single value/],
   ["tls: internal", "tls: secret:site", /:8:\d+ .*undefined secret "site"/],
-  ["tls: internal", "redirect-from: shop.test", /:8:\d+ .*must be a different host/],
+  ["tls: internal", "redirect-from: shop.test", /:8:\d+ .*none of the route's hosts may be listed here/],
   ["tls: internal", "admin.protocol: ftp", /:8:\d+ .*is not one of http, http2, grpc/],
   ["path: /ui", 'path: "/a\\nb"', /:11:\d+ .*http.admin.path: .*is not a path prefix/],
   [

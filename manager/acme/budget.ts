@@ -28,7 +28,7 @@ const limits: readonly RateLimit[] = [
     max: 4, // This is one less than the CA allows, so that an administrator can still test with another ACME client.
     windowMs: hourMs,
     getScope: getValidatedName,
-    describe: (name) => `4 validations of ${name} failed within an hour; Skein retries automatically`,
+    describe: (name) => `validation of ${name} failed 4 times within an hour; Skein retries automatically`,
   },
   {
     name: "orders",

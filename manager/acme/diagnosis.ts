@@ -33,11 +33,11 @@ const privateNamePattern =
 /** Returns a diagnosis if these settings make it impossible to obtain the certificate. */
 export function diagnoseSettings(host: string, settings: IngressSettings): Diagnosis | undefined {
   if (isWildcard(host) && settings.dnsProvider === undefined) {
-    const fix = 'ask an admin to run "skein ingress update --dns-provider", or set tls to internal or secret:NAME';
+    const fix = 'ask an admin to run "skein ingress update --dns-provider", or set tls to "internal" or "secret:NAME"';
     return { code: "dns-provider", message: `the wildcard ${host} requires a DNS provider: ${fix}` };
   }
   if ([defaultAcmeDirectory, stagingAcmeDirectory].includes(getDirectory(settings)) && privateNamePattern.test(host)) {
-    const fix = "use a public domain that you own, or set tls to internal";
+    const fix = 'use a public domain that you own, or set tls to "internal"';
     return {
       code: "other",
       message: `Let's Encrypt does not issue certificates for the reserved name ${host}: ${fix}`,
@@ -134,7 +134,7 @@ function guessCause(host: string, challenge: ChallengeType, { type, address = ""
 
 const hintsByProblemType: ReadonlyMap<string, string> = new Map([
   ["caa", "allow this CA in the domain's CAA records"],
-  ["rejectedIdentifier", "use another host name, or set tls to internal"],
+  ["rejectedIdentifier", 'use another host name, or set tls to "internal"'],
   ["externalAccountRequired", 'run "skein ingress update" with --acme-eab-key-id and --acme-eab-secret'],
   ["invalidContact", 'correct the address with "skein ingress update --acme-email"'],
   ["unauthorized", 'check the account settings with "skein ingress inspect"'],

@@ -190,7 +190,7 @@ test("rejects publishing a port that a host process already uses", () => {
     return outcome(harness, { ...call, spec: serviceSpec(name, args) });
   };
   const rejection =
-    "port '22' is in use by a host process on w1, w2, w3 and 1 more, which would stop receiving connections";
+    "port '22' is in use by a host process on w1, w2, w3 and 1 more, and that process would stop receiving connections";
   expect(create("git", "port=22:22")).toContain(rejection);
   expect(create("git", "port=22:22", "skein.take-ports=true")).toMatchObject({ warnings: [] });
   expect(create("web", "port=80:80")).toMatchObject({ warnings: [] });

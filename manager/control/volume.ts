@@ -84,7 +84,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
   const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
   if (!allowEmpty && (existingCopy === undefined || existingCopy.content === "empty")) {
-    const fix = "copy the data there first, or add --empty to start without it";
+    const fix = "copy the data there first, or add --empty to start with an empty volume";
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
   }
   // Do not abandon a copy if the service that mounts it has constraints that exclude the chosen node.

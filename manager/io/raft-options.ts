@@ -73,7 +73,7 @@ function authorize(store: Store, call: PeerCall, from: number): void {
   const caller = getCallerIdentity(call)?.nodeId;
   if (owner !== undefined && owner !== caller) {
     throw new SkeinError("FORBIDDEN", {
-      reason: `Raft member ${from} does not belong to node ${caller ?? "none"}`,
+      reason: `Raft member ${from} does not belong to ${caller === undefined ? "an unidentified caller" : `node ${caller}`}`,
     });
   }
 }

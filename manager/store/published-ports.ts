@@ -117,7 +117,7 @@ function rejectHostListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortC
   if (names.length === 0) return;
   const shown = names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
   throw invalid(
-    `port '${PublishedPort}' is in use by a host process on ${shown}, which would stop receiving connections: ` +
+    `port '${PublishedPort}' is in use by a host process on ${shown}, and that process would stop receiving connections: ` +
       `publish a different port, stop the process (nodes check every 20 seconds), or set the label ${takePortsLabel}=true`,
   );
 }

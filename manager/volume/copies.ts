@@ -178,7 +178,7 @@ export function listCopies(view: View, now: Instant): readonly Volume[] {
 
 /** Returns the hint shown for a task that is waiting for volume data that may never become available. */
 export function formatAbandonHint(names: readonly string[], hostname: string): string {
-  return `to abandon the data and start empty, run "skein volume forget ${names.join(" ")} --node ${hostname}"`;
+  return `to abandon the data and start with an empty volume, run "skein volume forget ${names.join(" ")} --node ${hostname}"`;
 }
 
 /**

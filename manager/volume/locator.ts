@@ -160,7 +160,7 @@ export class VolumeLocator {
       const locationDescriptions = volumes.map(
         ({ withData }) => `${withData[0]?.name} on ${this.#formatHosts(withData)}`,
       );
-      const fix = 'copy them to one node, then run "skein volume use VOLUME --node NODE" for each';
+      const fix = 'copy the volumes to one node, then run "skein volume use VOLUME --node NODE" for each volume';
       return {
         kind: "wait",
         reason: `no node has all of the task's volumes (${locationDescriptions.join("; ")}); ${fix}`,
@@ -173,7 +173,7 @@ export class VolumeLocator {
     }
     const names = [...new Set(first.map(({ name }) => name))].join(" ");
     const hosts = this.#formatHosts(candidates.flat());
-    const fix = `compare the copies with "skein volume inspect ${names}", then choose with "skein volume use ${names} --node NODE"`;
+    const fix = `compare the copies with "skein volume inspect ${names}", then select a copy with "skein volume use ${names} --node NODE"`;
     return { kind: "wait", reason: `volume ${names} has data on several nodes (${hosts}); ${fix}` };
   }
 
@@ -249,7 +249,7 @@ export class VolumeLocator {
     const hostname = copy.hostname || copy.nodeId;
     const cause =
       getAvailability(this.#view, copy) === "removed"
-        ? `is on ${hostname}, which was removed from the swarm; join that host again`
+        ? `is on ${hostname}, which was removed from the swarm; rejoin that host to the swarm`
         : `was on ${hostname}, but that node now has a different host or Docker data directory; restore the volume`;
     return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; or ${formatAbandonHint(names, hostname)}` };
   }

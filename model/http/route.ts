@@ -134,7 +134,7 @@ function parseRoute(name: string, labels: Labels): HttpRoute {
     (hosts[0]?.startsWith("*") === true || redirectFrom.some((host) => hosts.includes(host)))
   ) {
     throw invalid(
-      `label ${getRouteLabel(name, "redirect-from")}: these hosts redirect to the first host of the route, which must be a different host and not a wildcard`,
+      `label ${getRouteLabel(name, "redirect-from")}: these hosts redirect to the first host of the route, so that host must not be a wildcard, and none of the route's hosts may be listed here`,
     );
   }
   const allow = readLabel("allow", "a list of addresses or subnets such as 203.0.113.7,10.0.0.0/8", (text) =>

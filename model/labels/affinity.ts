@@ -28,7 +28,7 @@ export function parseAffinity(labels: Labels): Affinity | undefined {
   if (affinityLabels.every((label) => labels[label] === undefined)) return undefined;
   const rank = labels[rankLabel] ?? "tasks";
   if (rank !== "tasks" && rank !== "reserved")
-    throw invalid(`label ${rankLabel}: '${rank}' must be one of tasks, reserved`);
+    throw invalid(`label ${rankLabel}: '${rank}' must be 'tasks' or 'reserved'`);
   return {
     needs: parseTerms(labels, affinityLabel),
     prefers: parseTerms(labels, preferLabel),

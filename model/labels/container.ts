@@ -73,7 +73,7 @@ export function validateContainerLabels(labels: Labels): void {
   }
   const privilegedValue = labels[privilegedLabel] ?? "false";
   if (!["true", "false"].includes(privilegedValue)) {
-    throw invalid(`container label ${privilegedLabel}: "${privilegedValue}" is not one of true, false`);
+    throw invalid(`container label ${privilegedLabel}: "${privilegedValue}" must be "true" or "false"`);
   }
   for (const [label, allowedValues] of [
     [pidLabel, ["host"]],

@@ -44,7 +44,7 @@ export function validateSchedule(labels: Labels, isJob: boolean): void {
   const schedule = parseSchedule(labels);
   if (schedule === undefined) return;
   if (!isJob)
-    throw invalid(`label ${scheduleLabel}: only services in mode replicated-job or global-job can have a schedule`);
+    throw invalid(`label ${scheduleLabel}: only services in replicated-job or global-job mode can have a schedule`);
   validateCron(schedule, `label ${scheduleLabel}`, `label ${optionLabels.timezone}`);
 }
 

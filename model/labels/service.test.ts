@@ -101,7 +101,7 @@ const invalidCases: readonly InvalidCase[] = [
   {
     what: "automatic rebalancing of a fenced service",
     labels: { "skein.rebalance": "auto", "skein.on-lost": "fence" },
-    text: "label skein.rebalance: auto briefly runs two tasks for the same replica, so it conflicts with skein.on-lost=fence",
+    text: 'label skein.rebalance: the value "auto" briefly runs two tasks for the same replica, so it conflicts with skein.on-lost=fence',
   },
 ];
 

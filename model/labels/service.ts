@@ -97,7 +97,7 @@ export function validateServiceLabels(labels: Labels): void {
   }
   if (labels[labelNames.rebalance] === "auto" && nodeLossLabelValue === "fence") {
     throw invalid(
-      `label ${labelNames.rebalance}: auto briefly runs two tasks for the same replica, so it conflicts with ${labelNames.onLost}=fence`,
+      `label ${labelNames.rebalance}: the value "auto" briefly runs two tasks for the same replica, so it conflicts with ${labelNames.onLost}=fence`,
     );
   }
 }

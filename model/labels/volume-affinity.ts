@@ -29,7 +29,7 @@ export function isLocalVolume(driver: string, options: Labels): boolean {
 export function validateVolumeAffinity({ Labels }: Pick<ServiceSpec, "Labels">): void {
   const value = Labels[volumeAffinityLabel];
   if (value !== undefined && value !== "on" && value !== "off") {
-    throw invalid(`label ${volumeAffinityLabel}: '${value}' must be one of on, off`);
+    throw invalid(`label ${volumeAffinityLabel}: '${value}' must be 'on' or 'off'`);
   }
 }
 

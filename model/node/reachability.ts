@@ -46,7 +46,7 @@ export function getUnreachableReason(node: Node): string | undefined {
     return isBehindNat ? "it is behind NAT, and its connectivity check has not finished yet" : undefined;
   if (reachability === "workers" && !isBehindNat) return undefined;
   const fix = connectsThroughNat(node)
-    ? `it connects from ${status.address}, so rejoin it with that address as --advertise-addr (1:1 NAT), or enable encryption for the swarm`
+    ? `it connects from ${status.address}, so rejoin the node with --advertise-addr set to that address (1:1 NAT), or enable encryption for the swarm`
     : "check the address and open the data plane's UDP port (`skein doctor` has details)";
   return `overlay traffic cannot reach it at ${dataPathAddress}: ${fix}`;
 }

@@ -32,7 +32,7 @@ export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id"
     throw invalid(
       `Privileged applies only to the deploy role: ${Role === "admin" ? "an admin can always" : "a read-only user cannot"} run privileged services`,
     );
-  if (Credential.Kind === undefined) throw invalid("Credential.Kind: must be certificate or token");
+  if (Credential.Kind === undefined) throw invalid("Credential.Kind: must be 'certificate' or 'token'");
   if (!/^[0-9a-f]{64}$/.test(Credential.Digest))
     throw invalid(
       "Credential.Digest: must be the lowercase hex SHA-256 digest of the public key (SPKI, DER) or the token",

@@ -14,7 +14,7 @@ export function validateLogDriver(driver: TaskSpec["LogDriver"]): void {
     if (problem !== undefined) throw invalid(`TaskSpec: invalid LogDriver.Options ${option} "${value}": ${problem}`);
   }
   if (Options["max-buffer-size"] !== undefined && !["non-blocking", undefined].includes(Options["mode"])) {
-    throw invalid("TaskSpec: LogDriver.Options max-buffer-size needs mode non-blocking");
+    throw invalid("TaskSpec: LogDriver.Options max-buffer-size requires mode=non-blocking");
   }
 }
 
@@ -27,7 +27,7 @@ const size: Rule = (value) => (parseSize(value) === undefined ? "must be a size 
 const commonOptions: ReadonlyMap<string, Rule> = new Map([
   [
     "mode",
-    (value) => (["", "blocking", "non-blocking"].includes(value) ? undefined : "must be blocking or non-blocking"),
+    (value) => (["", "blocking", "non-blocking"].includes(value) ? undefined : "must be 'blocking' or 'non-blocking'"),
   ],
   ["max-buffer-size", size],
 ]);

@@ -63,16 +63,17 @@ function validateDriver({ Driver, ConfigFrom, Options, IPAM, EnableIPv6 }: Netwo
   }
   if (!localDrivers.includes(Driver))
     throw createUnsupportedError(
-      `Driver: swarm networks need one of the drivers overlay, ${driverList}, not ${Driver}`,
+      `Driver: swarm networks do not support the driver ${Driver}; use one of overlay, ${driverList}`,
     );
   const overlayOption = Object.keys(Options).find((key) =>
     /^(?:encrypted$|com\.docker\.network\.driver\.overlay\.)/.test(key),
   );
   if (overlayOption !== undefined)
     throw invalid(`Options.${overlayOption} applies only to overlay networks, not to ${Driver}; remove it`);
-  const hint = "set them in a --config-only network on each node, and refer to that network with --config-from";
+  const hint =
+    "define the subnets in a --config-only network on each node, and refer to that network with --config-from";
   if (EnableIPv6 || IPAM.Config.length > 1 || IPAM.Config[0]?.Subnet?.includes(":") === true)
-    throw invalid(`IPAM.Config: for IPv6 or several subnets with the driver ${Driver}, ${hint}`);
+    throw invalid(`IPAM.Config: to use IPv6 or several subnets with the driver ${Driver}, ${hint}`);
   if (ConfigFrom !== undefined && (IPAM.Config.length > 0 || Object.keys(Options).length > 0))
     throw invalid(`ConfigFrom: subnets and options come from network ${ConfigFrom.Network}; set them there`);
 }

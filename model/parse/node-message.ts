@@ -102,7 +102,7 @@ const advertisedResource: Field<GenericResource> = {
     if (discrete !== undefined && named === undefined && discrete.Kind !== "" && discrete.Value >= 0) {
       return { DiscreteResourceSpec: discrete };
     }
-    throw badRequest(`invalid JSON: ${path} must be a resource with a kind, and a value or a number`);
+    throw badRequest(`invalid JSON: ${path} must be a resource with a kind and either a named value or a number`);
   },
 };
 

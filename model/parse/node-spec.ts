@@ -19,7 +19,7 @@ export function parseNodeSpec(json: unknown): NodeSpec {
     throw invalid(`label ${drainLabel}: invalid value "${drainLabelValue}"; the only valid value is "now"`);
   const ingress = raw.Labels[ingressLabel];
   if (ingress !== undefined && ingress !== "true" && ingress !== "false")
-    throw invalid(`label ${ingressLabel}: "${ingress}" is not true or false`);
+    throw invalid(`label ${ingressLabel}: "${ingress}" must be "true" or "false"`);
   const limit = raw.Labels[imageLimitLabel];
   if (limit !== undefined && parsePercentage(limit) === undefined) {
     throw invalid(`label ${imageLimitLabel}: "${limit}" is not a percentage such as 85%`);

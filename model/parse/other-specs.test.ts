@@ -52,7 +52,11 @@ describe("networks", () => {
     [{ Labels: { "com.docker.swarm.predefined": "true" } }, 403, "cannot be applied by users"],
     [{ Ingress: true, Attachable: true }, 400, "ingress network cannot be attachable"],
     [{ Ingress: true, Driver: "bridge" }, 501, "only overlay driver"],
-    [{ Driver: "weave" }, 501, "swarm networks need one of the drivers overlay, bridge, ipvlan, macvlan, not weave"],
+    [
+      { Driver: "weave" },
+      501,
+      "swarm networks do not support the driver weave; use one of overlay, bridge, ipvlan, macvlan",
+    ],
     [{ Driver: "macvlan", Options: { encrypted: "" } }, 400, "Options.encrypted applies only to overlay networks"],
     [{ Driver: "macvlan", EnableIPv6: true }, 400, "--config-only"],
     [{ Driver: "ipvlan", ConfigFrom: { Network: "c" }, Options: { parent: "eth0" } }, 400, "come from network c"],

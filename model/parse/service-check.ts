@@ -23,7 +23,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   const updateOrders = [spec.UpdateConfig?.Order, spec.RollbackConfig?.Order];
   if (parseNodeLossPolicy(spec.Labels).kind === "fence" && updateOrders.includes("start-first")) {
     throw invalid(
-      "label skein.on-lost: fence does not allow a new task to start before the old task stops, so it conflicts with UpdateConfig.Order start-first",
+      "label skein.on-lost: the value 'fence' does not allow a new task to start before the old task stops, so it conflicts with UpdateConfig.Order start-first",
     );
   }
   const isJob = spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;

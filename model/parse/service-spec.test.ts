@@ -39,7 +39,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
   [
     "fencing combined with start-first updates",
     service({ Labels: { "skein.on-lost": "fence" }, UpdateConfig: { Order: "start-first" } }),
-    "label skein.on-lost: fence does not allow a new task to start before the old task stops",
+    "label skein.on-lost: the value 'fence' does not allow a new task to start before the old task stops",
   ],
   ["no image", service({ TaskTemplate: {} }), "ContainerSpec: image reference must be provided"],
   [
@@ -55,7 +55,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
   [
     "a non-boolean privileged label",
     container({ Labels: { "skein.privileged": "yes" } }),
-    '"yes" is not one of true, false',
+    '"yes" must be "true" or "false"',
   ],
   ["an invalid GPU count", container({ Labels: { "skein.gpus": "some" } }), '"some" must be "all" or a number of GPUs'],
   [

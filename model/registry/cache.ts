@@ -26,7 +26,7 @@ export function withImageCacheLabel(labels: Labels, before: Labels): Labels {
   const value = labels[imageCacheLabel] ?? before[imageCacheLabel];
   if (value === undefined) return labels;
   if (value === "true" || value === "false") return { ...labels, [imageCacheLabel]: value };
-  throw invalid(`Labels.${imageCacheLabel}: "${value}" is not true or false`);
+  throw invalid(`Labels.${imageCacheLabel}: "${value}" must be "true" or "false"`);
 }
 
 /** The JSON payload of the `CacheImage` RPC. `manifests` contains the registry's unmodified manifests, in base64. */

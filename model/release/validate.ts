@@ -17,7 +17,7 @@ export function validateReleaseLabels(spec: ServiceSpec): void {
 function validateReleaseCommand(spec: ServiceSpec, { waitFor }: ReleaseCommand): void {
   const label = `label ${releaseLabels.command}`;
   if (getMode(spec.Mode).kind.endsWith("job"))
-    throw invalid(`${label}: a job cannot have a release command; use the mode replicated or global`);
+    throw invalid(`${label}: a job cannot have a release command; use replicated or global mode`);
   const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(isSharedAndWritable);
   if (mount !== undefined && getServiceSettings(spec).onLost.kind === "fence") {
     throw invalid(

@@ -86,7 +86,7 @@ function getSanitizedRegistry(image: string): string {
 export function getCredentialsHint(error: string): string | undefined {
   const isAuthenticationFailure = /credentials|unauthorized|authentication required/i.test(error);
   return isAuthenticationFailure
-    ? "run docker login, then create or update the service with --with-registry-auth"
+    ? "run `docker login`, then create or update the service with --with-registry-auth"
     : undefined;
 }
 

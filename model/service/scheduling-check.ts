@@ -30,7 +30,7 @@ export function validateSchedulingSettings(
   validateSchedule(spec.Labels, isJob);
   const routeLabel = isJob ? Object.keys(spec.Labels).find(isHttpLabel) : undefined;
   if (routeLabel !== undefined)
-    throw invalid(`label ${routeLabel}: a job cannot have HTTP routes; use the mode replicated or global`);
+    throw invalid(`label ${routeLabel}: a job cannot have HTTP routes; use replicated or global mode`);
   validateFollow(spec);
   validateVolumeAffinity(spec);
   validateVolumeMove(spec);

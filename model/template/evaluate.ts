@@ -39,7 +39,7 @@ function createDialect(functions: Functions, budget: Budget): Dialect<Value> {
     budget.steps -= steps;
     if (budget.steps >= 0) return;
     throw new TemplateError(
-      `evaluation takes more than ${limits.templateStepsMax} steps: nest fewer ranges, or shorten the template`,
+      `evaluation takes more than ${limits.templateStepsMax} steps: use fewer nested range loops, or shorten the template`,
     );
   };
   return {

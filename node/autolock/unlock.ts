@@ -45,7 +45,8 @@ export async function decryptLockedIdentity(
     ({ rejection }) => rejection === undefined || !wrongKeyCodes.includes(rejection.code),
   ).length;
   const hint = "If the key was rotated while this manager was down, enter the previous key";
-  const suffix = unresponsiveCount === 0 ? "" : `. ${hint}: ${unresponsiveCount} of the other managers did not respond`;
+  const suffix =
+    unresponsiveCount === 0 ? "" : `. ${hint} (${unresponsiveCount} of the other managers did not respond)`;
   throw new SkeinError("UNAUTHENTICATED", { reason: `swarm could not be unlocked: invalid key provided${suffix}` });
 }
 

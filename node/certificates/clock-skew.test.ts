@@ -32,7 +32,7 @@ const checkSkew = () => detectClockSkew([address], AbortSignal.timeout(5_000));
 test("reports the current time of both hosts when their clocks differ by years", async () => {
   time = Date.parse("2019-04-02T10:20:30Z");
   expect(await checkSkew()).toMatch(
-    /^the clock on this host is 20\d\d-.*Z, but the manager's clock is 2019-04-02T10:20Z: correct whichever clock is wrong$/,
+    /^the clock on this host reads 20\d\d-.*Z, but the manager's clock reads 2019-04-02T10:20Z: correct whichever clock is wrong$/,
   );
 });
 

@@ -13,7 +13,7 @@ export async function explainPortConflict(error: unknown, engineSocket: string):
     "address" in cause && "port" in cause ? joinHostPort(String(cause.address), Number(cause.port)) : "this address";
   const alternativeHint = "choose another port, for example with --listen-addr 0.0.0.0:2378";
   const reason = (await isEngineInSwarm(engineSocket))
-    ? `Docker Engine on this host is in swarm mode and is listening on ${address}. Leave that swarm, which stops its tasks on this host, with ` +
+    ? `Docker Engine on this host is in swarm mode and is listening on ${address}. Leave that swarm (this stops the swarm's tasks on this host) with ` +
       `"docker --host unix://${engineSocket} swarm leave --force"; or ${alternativeHint}`
     : `another process is listening on ${address}: stop it, or ${alternativeHint}`;
   return new SkeinError("UNAVAILABLE", { reason }, error);

@@ -38,8 +38,8 @@ function toConnectError(address: string, error: unknown): SkeinError {
   const isRejected =
     isCertificateError(error) || (cause instanceof SkeinError && ["FORBIDDEN", "UNAUTHENTICATED"].includes(cause.code));
   const fix = isRejected
-    ? 'If this node joined after the backup, or the root CA was rotated since, run "skein swarm leave --force" and join again.'
-    : "Check the address, and that the firewall allows its port.";
+    ? 'If this node joined after the backup, or if the root CA was rotated after the backup, run "skein swarm leave --force" and join again.'
+    : "Check that the address is correct and that the firewall allows the port.";
   const reason = `failed to connect to the manager at ${address}: ${getErrorMessage(cause)}. ${fix}`;
   return new SkeinError(isRejected ? "FORBIDDEN" : "UNAVAILABLE", { reason }, error);
 }

@@ -36,7 +36,7 @@ export async function prepareSettings(
   validateSwarmSpec(mergedSpec, cluster.spec);
   const { config, root } = await prepareCa(cluster, mergedSpec.CAConfig, signer);
   if (root !== undefined) {
-    const reason = "the root CA cannot change with --force-new-cluster: run `docker swarm ca --rotate` afterwards";
+    const reason = "the root CA cannot be changed with --force-new-cluster: run `docker swarm ca --rotate` afterwards";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
   const AutoLockManagers = autolock ?? mergedSpec.EncryptionConfig.AutoLockManagers;
@@ -50,7 +50,7 @@ export async function prepareSettings(
  */
 function requireUnchanged<Value>(flag: string, requested: Value | undefined, current: Value): void {
   if (requested === undefined || isSame(requested, current)) return;
-  const reason = `${flag} cannot change with --force-new-cluster: omit the flag to keep the current value (${String(current)})`;
+  const reason = `${flag} cannot be changed with --force-new-cluster: omit the flag to keep the current value (${String(current)})`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }
 

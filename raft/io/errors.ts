@@ -157,7 +157,7 @@ export class DamagedError extends RaftError {
  */
 const recoveryAdvice =
   "Do not repair the file or replace it with an older copy. Remove this member from the cluster, empty its " +
-  "directory and rejoin it with a new ID; the other members have all acknowledged entries. If they are permanently " +
+  "directory and rejoin it with a new ID; the other members store every acknowledged entry. If those members are permanently " +
   "lost, use the state machine content of a backup to bootstrap a new cluster, in a new directory and with new IDs.";
 
 /** A file is encrypted with a key that the caller did not provide. The file itself may be intact. */

@@ -116,7 +116,7 @@ function selectSlot(view: View, service: Service, requested: number | undefined)
   const { spec } = service;
   if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
     throw createPreconditionError(
-      `service ${spec.Name} must be a replicated service that has named local volumes and volume affinity enabled`,
+      `service ${spec.Name} must be a replicated service with named local volumes, and volume affinity must be enabled`,
     );
   return selectRestoreSlot(view, service, requested);
 }

@@ -36,7 +36,7 @@ const failureDescribers: Readonly<Record<ProbeKind, FailureDescriber>> = {
   sendEncrypted: describeSendFailure,
   receiveEncrypted: describeReceiveFailure,
   wireguard: (port, failure) => ({
-    cause: `UDP ${port} arrives, but no traffic passes through WireGuard (${failure})`,
+    cause: `UDP ${port} packets arrive, but no traffic passes through WireGuard (${failure})`,
     fix: "check the skeind logs on both nodes, and check that no other process is using the port",
   }),
   fullPacket: (mtu, failure) => ({
@@ -68,7 +68,7 @@ const failureDescribers: Readonly<Record<ProbeKind, FailureDescriber>> = {
   }),
   virtualIp: (subject, failure) => ({
     cause: `${subject} is unreachable (${failure})`,
-    fix: "open any closed ports first; then, unless the containers have their own firewall rules, restart skeind to rewrite their nftables rules",
+    fix: "open any closed ports first; if the containers have no firewall rules of their own, also restart skeind to rewrite their nftables rules",
   }),
   mesh: (_, failure, to) => ({
     cause: `published ports do not reach tasks on ${to} (${failure})`,

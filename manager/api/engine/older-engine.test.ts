@@ -43,7 +43,7 @@ test.each<[string, number, Record<string, unknown>]>([
   ["Mounts.TmpfsOptions.Options", 46, mount({ TmpfsOptions: { Options: [["noexec"]] } })],
   ["HostConfig.Annotations", 43, { HostConfig: { Annotations: { a: "b" } } }],
   ["EndpointsConfig.GwPriority", 48, onNetworks({ GwPriority: 1 })],
-  ["a MAC address on any network but the first", 44, onNetworks({}, { MacAddress: "02:00:00:00:00:01" })],
+  ["a MAC address on a network other than the first", 44, onNetworks({}, { MacAddress: "02:00:00:00:00:01" })],
 ])("rejects a container setting that an old engine does not support (%s requires API 1.%i)", (field, minor, body) => {
   expect(() => rejectUnsupportedFields(body, minor)).not.toThrow();
   expect(() => rejectUnsupportedFields(body, minor - 1)).toThrow(

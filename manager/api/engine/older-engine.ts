@@ -142,7 +142,7 @@ const fields: readonly VersionedField[] = [
     isSet: (_, endpoints) => endpoints.some(({ endpoint }) => (endpoint["GwPriority"] ?? 0) !== 0),
   },
   {
-    name: "a MAC address on any network but the first",
+    name: "a MAC address on a network other than the first",
     minor: perEndpointSettingsApiMinor,
     isSet: (_, endpoints) => endpoints.slice(1).some(({ endpoint }) => asString(endpoint["MacAddress"]) !== ""),
   },

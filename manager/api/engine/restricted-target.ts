@@ -63,7 +63,7 @@ function requireSafePsArgs(rest: string, { caller }: VisibleObjects): void {
   const [, query] = /^\/top\?(.*)$/.exec(rest) ?? [];
   const psArgs = new URLSearchParams(query).get("ps_args") ?? "";
   if (["", "-ef", "-aux", "aux"].includes(psArgs)) return;
-  const reason = `${caller.name} has the role ${caller.role}: ps_args other than -ef and aux require the deploy role`;
+  const reason = `${caller.name} has the role ${caller.role}: ps_args values other than "-ef" and "aux" require the deploy role`;
   throw new PermissionDeniedError(reason);
 }
 

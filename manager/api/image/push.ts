@@ -71,7 +71,7 @@ export function listPushWarnings(view: View, name: string, [first, ...others]: r
   if (outdatedManager !== undefined) {
     const effect = "nodes cannot pull pushed images while that manager is the leader";
     warnings.push(
-      `manager ${getNodeName(view, outdatedManager.id)} runs an older version of Skein, and ${effect}: upgrade it`,
+      `manager ${getNodeName(view, outdatedManager.id)} runs an older version of Skein, so ${effect}: upgrade the manager`,
     );
   }
   return warnings;

@@ -35,7 +35,7 @@ export function findFollowProblems(service: Service): readonly Problem[] {
       ...common,
       id: `follow-skipped/${id}`,
       title: `The newest image of ${name} was rolled back`,
-      cause: `${tag} points to ${skipped.digest}, which is not deployed again; push a new image`,
+      cause: `${tag} points to ${skipped.digest}, which will not be deployed again; push a new image`,
       since: skipped.since,
       command: `skein service history ${name}`,
     },

@@ -16,7 +16,7 @@ export function findPreviousEntryProblems(node: Node): readonly Problem[] {
       id: `previous-entry/${id}`,
       level: "warning",
       about: { kind: "node", id, name },
-      title: `A previous entry of node ${name} is still listed`,
+      title: `An old entry for node ${name} is still listed`,
       cause: "this entry is down, and another node has the same hostname",
       since: status.downSince ?? meta.updatedAt,
       command: spec.Role === "manager" ? `skein node demote ${id} && ${removal}` : removal,

@@ -40,7 +40,7 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
   const { at, revision, image, stage, cause, taskId } = rollback;
   const { Name: name } = service.spec;
   const isSkipped = isRolledBackImageSkipped(service);
-  const hint = isSkipped ? ". This image is not deployed again; push a new image" : "";
+  const hint = isSkipped ? ". This image will not be deployed again; push a new image" : "";
   return [
     {
       // Each rollback has its own ID, so that webhooks get an alert if the next release fails too.

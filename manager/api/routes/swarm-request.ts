@@ -27,7 +27,7 @@ export function parseInitRequest(json: unknown): InitRequest {
   }
   if (body.ForceNewCluster && Object.values(encryptionLabels).some((name) => name in spec.Labels)) {
     throw badRequest(
-      "ForceNewCluster cannot change the swarm's encryption settings: change them afterwards with skein swarm update",
+      "ForceNewCluster cannot change the swarm's encryption settings: change them afterwards with `skein swarm update`",
     );
   }
   if (body.SubnetSize < 8 || body.SubnetSize > 29) {

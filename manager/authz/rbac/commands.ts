@@ -173,7 +173,7 @@ function requireOwnData(caller: Caller, { Labels, TaskTemplate }: ServiceSpec, a
   if (otherStackVolume !== undefined)
     throw permissionError(
       caller,
-      `permission to back up or restore volume ${otherStackVolume}, which is not in its stack`,
+      `permission to back up or restore volume ${otherStackVolume}, which is not in the service's stack`,
     );
 }
 
@@ -376,7 +376,7 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
       return other !== undefined && (isShared || hasOtherStacks(network?.id, { all, visible }));
     };
     if (isDenied(hostname) || (isShared && hostname.includes("{{") && hostname !== previousHostname)) {
-      const fix = `use a hostname that begins with "${stack}_", and only templates such as {{.Task.Slot}}`;
+      const fix = `use a hostname that begins with "${stack}_", and use only templates such as {{.Task.Slot}}`;
       const name = spec.TaskTemplate.ContainerSpec.Hostname;
       throw permissionError(caller, `permission to use the DNS name ${name} on a network: ${fix}`);
     }

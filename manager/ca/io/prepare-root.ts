@@ -149,7 +149,7 @@ async function crossSign(current: RootCa, next: RootCa, config: CaConfig, option
   const services = findExternalCasForRoot(config.ExternalCAs, current.certificate);
   if (services.length === 0) {
     throw invalid(
-      "the current root certificate must sign the new root: also specify its external CA with --external-ca",
+      "the current root certificate must sign the new root: also specify the current root's external CA with --external-ca",
     );
   }
   const signer = new ExternalSigner(services, current.certificate, options);

@@ -93,5 +93,5 @@ export function getDowntimeLimit({ service }: Replica, run: BackupRun): number {
 
 export function getDowntimeError(replica: Replica, run: BackupRun): string {
   const limit = formatWaitTime(getDowntimeLimit(replica, run));
-  return `the task was restarted, because it reached the downtime limit of ${limit} (${backupLabel.maxDowntime})`;
+  return `the task was restarted, because its downtime reached the limit of ${limit} (${backupLabel.maxDowntime})`;
 }

@@ -136,7 +136,7 @@ function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
   for (const network of networks) {
     const block = blocks.find((block) => overlaps(parseSubnet(block), parseSubnet(network)));
     if (block === undefined) continue;
-    const hint = "to get a range that does not overlap, initialize the swarm on this host";
+    const hint = "initialize the swarm on this host instead, so that Skein chooses a range that does not overlap";
     throw precondition(`this host's network ${network} overlaps with the swarm's routing mesh range ${block}: ${hint}`);
   }
 }

@@ -68,7 +68,7 @@ test("limits the number of stored keys", () => {
 });
 
 test("rejects autolock when a manager does not support it", () => {
-  const older = "runs a version of Skein without autolock";
+  const older = "runs a version of Skein that does not support autolock";
   harness.mustRun(joinCommand("m2", "manager"));
   expect(() => harness.mustRun(update(true, "a"))).toThrow(`node m2 ${older}`);
   expect(keys()).toEqual([]);

@@ -49,7 +49,7 @@ export function requireAutolock({ id, description }: Pick<Node, "id" | "descript
   if (description === undefined || description.canLock === true) return;
   const name = description.hostname === "" ? id : description.hostname;
   throw precondition(
-    `node ${name} runs a version of Skein without autolock and would store the swarm's secrets unencrypted: upgrade it first`,
+    `node ${name} runs a version of Skein that does not support autolock, so it would store the swarm's secrets unencrypted: upgrade it first`,
   );
 }
 

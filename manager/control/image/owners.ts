@@ -61,9 +61,11 @@ export function removeImage(
   if (tags.length === 0 && blockingReference !== undefined) {
     const cause = blockingReference.isCurrent
       ? "uses it"
-      : "still refers to it in its revision history or in a running task";
+      : "still uses the image in a previous revision or in a running task";
     const fix =
-      removed.length === 0 ? "it is deleted automatically when it is unused" : "use --force to remove only the tag";
+      removed.length === 0
+        ? "the image is deleted automatically when it is no longer used"
+        : "use --force to remove only the tag";
     const reason = `failed to remove image ${name}: service ${blockingReference.service} ${cause}; ${fix}`;
     throw new SkeinError("CONFLICT", { reason });
   }

@@ -85,7 +85,7 @@ function requireCapacity(draft: Draft, stack: string, isCached: boolean): void {
   const owners = [...draft.images()].flatMap((image) => getImageOwner(image, stack) ?? []);
   const count = owners.filter(({ source }) => (source !== undefined) === isCached).length;
   if (count < imageLimits.imagesPerStackMax) return;
-  throw precondition(`the stack has ${count} images, which is the limit: remove some images with skein image rm`);
+  throw precondition(`the stack has ${count} images, which is the limit: remove some images with "skein image rm"`);
 }
 
 export function tagImage(
@@ -105,7 +105,7 @@ export function tagImage(
   if (owner.tags.includes(name)) return { id: digest, warnings: [] };
   if (owner.tags.length >= imageLimits.tagsPerImageMax)
     throw precondition(
-      `the image has ${owner.tags.length} tags, which is the limit: remove some tags with skein image rm`,
+      `the image has ${owner.tags.length} tags, which is the limit: remove some tags with "skein image rm"`,
     );
   const previous = resolveStoredTag(draft, stack, name);
   if (previous !== undefined) {

@@ -97,7 +97,7 @@ function getCoverage(draft: Draft): ClusterEncryption["covers"] {
 function encryptsEverything({ Labels }: SwarmSpec): boolean {
   const { [encryptionLabels.everything]: value = "false" } = Labels;
   if (value === "true" || value === "false") return value === "true";
-  throw invalid(`Labels.${encryptionLabels.everything}: "${value}" is not true or false`);
+  throw invalid(`Labels.${encryptionLabels.everything}: "${value}" must be "true" or "false"`);
 }
 
 function getPort({ spec, dataPathPort }: Cluster): number {
@@ -117,6 +117,6 @@ function getGeneration({ Labels }: SwarmSpec): number {
 /** Throws if a service publishes the WireGuard port, because that service would intercept WireGuard's packets. */
 function rejectPublishedPort(draft: Draft, port: number): void {
   if (!draft.has("service", "port", `udp/${port}`)) return;
-  const hint = "choose another port with skein swarm update --encryption-port";
+  const hint = "choose another port with `skein swarm update --encryption-port`";
   throw precondition(`encryption needs UDP port ${port}, which a service publishes: ${hint}`);
 }

@@ -103,7 +103,9 @@ export function rejectHostNetworkOverlap(draft: Draft, subnet: string): void {
   if (network === undefined) return;
   const node = [...draft.nodes()].find((node) => getHostSubnets(node).includes(network));
   const reason = `overlaps with the host network ${network} of node ${node && getHostname(node)}`;
-  throw invalid(`subnet ${subnet} ${reason}: tasks could not reach hosts on that network; choose another subnet`);
+  throw invalid(
+    `subnet ${subnet} ${reason}: tasks would be unable to reach hosts on that network; choose another subnet`,
+  );
 }
 
 /**

@@ -14,7 +14,7 @@ export function findCertificateProblem(pem: string, hosts: readonly string[]): s
   const uncoveredHost = hosts.find((host) => !coversHost(leaf, host));
   return (
     uncoveredHost &&
-    `contains a certificate that is not valid for ${uncoveredHost}; use a certificate with that subject alternative name`
+    `contains a certificate that is not valid for ${uncoveredHost}; use a certificate that lists this host as a subject alternative name`
   );
 }
 

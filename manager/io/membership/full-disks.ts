@@ -78,7 +78,7 @@ export class FullDiskGuard {
   check(): void {
     const disks = this.#describeBlockingDisks();
     if (disks === undefined) return;
-    const reason = `outcome unknown, the change may still take effect later: ${disks}`;
+    const reason = `outcome unknown (the change may still take effect later): ${disks}`;
     for (const pending of this.#pending) pending.abort(new SkeinError("UNAVAILABLE", { reason }));
   }
 

@@ -187,7 +187,7 @@ test("reports an automatic rollback as a single problem and explains that the di
   await pass(12 * minute);
   const [problem, ...others] = findProblems();
   expect([problem?.action, others]).toEqual([undefined, []]);
-  expect(problem?.cause).toMatch(/\(revision 2, .*\)\. This image is not deployed again; push a new image$/);
+  expect(problem?.cause).toMatch(/\(revision 2, .*\)\. This image will not be deployed again; push a new image$/);
   leader.mustRun({ kind: "dismissRollback", id: getService().id });
   expect(getProblems()).toEqual(["The newest image of web was rolled back"]);
 });

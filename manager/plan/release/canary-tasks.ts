@@ -139,7 +139,7 @@ function reportProgress(
   const subject = count === 1 ? "1 canary task is" : `${count} canary tasks are`;
   const running = `${subject} running${canary.receivesTraffic ? "" : " without traffic"}`;
   if (canary.promoteAfterMs === undefined) return setPhase(service, "canary_ready", `${running}${formatHint(service)}`);
-  const nextStepMessage = `the update continues after ${formatWaitTime(canary.promoteAfterMs)} without a failure`;
+  const nextStepMessage = `the update will continue if no failure occurs for ${formatWaitTime(canary.promoteAfterMs)}`;
   return setPhase(service, "canary_observing", `${running}; ${nextStepMessage}`);
 }
 

@@ -8,7 +8,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 test.each([
   [799, 1_000, undefined],
-  [800, 1_000, "is 1000 and 800 entries are in use; a full table drops new connections"],
+  [800, 1_000, "is 1000, and 800 entries are in use; a full table drops new connections"],
   [800, 0, undefined],
 ])("fails the check only when the conntrack table is nearly full (%d entries, limit %d)", (count, max, failure) => {
   writeFileSync(`${directory}/nf_conntrack_count`, `${count}\n`);

@@ -9,5 +9,5 @@ export function probeConntrackTable(directory = "/proc/sys/net/netfilter"): Prob
   const [count, limit] = [read("count"), read("max")];
   const result = { kind: "conntrackTable", subject: "net.netfilter.nf_conntrack_max" } as const;
   if (limit === 0 || count < limit * usageWarningRatio) return result; // 0 means no limit.
-  return { ...result, failure: `is ${limit} and ${count} entries are in use; a full table drops new connections` };
+  return { ...result, failure: `is ${limit}, and ${count} entries are in use; a full table drops new connections` };
 }

@@ -92,7 +92,7 @@ export class MeshReachabilityMonitor {
   #report(reach: MeshReachability): void {
     if (reach === this.#reachability) return;
     if (reach !== "managers")
-      this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh; run skein doctor`);
+      this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh; run "skein doctor"`);
     this.#reachability = reach;
     this.#listener(reach);
   }

@@ -134,7 +134,7 @@ async function requireFreePort(port: number): Promise<void> {
   try {
     await once(socket, "listening");
   } catch (cause) {
-    const hint = "free it, or choose another port with skein swarm update --encryption-port";
+    const hint = "free the port, or choose another port with `skein swarm update --encryption-port`";
     throw new Error(`UDP port ${port} is in use by another process; ${hint}`, { cause });
   } finally {
     socket.close();

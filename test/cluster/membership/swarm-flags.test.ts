@@ -63,7 +63,7 @@ function swarmField(value: string | undefined, path: readonly string[], expected
   };
 }
 
-const cannotChange = (flag: string) => ({ recoveryError: `--${flag} cannot change with --force-new-cluster` });
+const cannotChange = (flag: string) => ({ recoveryError: `--${flag} cannot be changed with --force-new-cluster` });
 const keepsEncryption = { recoveryError: "cannot change the swarm's encryption" };
 
 const flags: Readonly<Record<string, FlagCase>> = {

@@ -218,7 +218,9 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     const checks: string[] = [];
     await eventually("two checks", async () => checks.push(...(await takeRequests())) >= 2);
     expect(new Set(checks)).toEqual(new Set(["HEAD manifests 1"]));
-    expect(await skein(others[0] ?? "", "service", "inspect", "--pretty", "app")).toContain("is not deployed again");
+    expect(await skein(others[0] ?? "", "service", "inspect", "--pretty", "app")).toContain(
+      "will not be deployed again",
+    );
     await waitForVersion(1, others[0]);
   });
 });

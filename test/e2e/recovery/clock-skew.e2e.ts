@@ -36,7 +36,7 @@ test.each([-1_500, 1_500])(
   async (days) => {
     await restart("w1", days);
     await eventually("the cause", async () => (await getNodeState("w1")).includes("correct whichever clock is wrong"));
-    expect(await getNodeState("w1")).toMatch(/^error: .*the clock on this host is/);
+    expect(await getNodeState("w1")).toMatch(/^error: .*the clock on this host reads/);
     await restart("w1", 0);
     await expectWorkerSession(`after${days}`);
   },

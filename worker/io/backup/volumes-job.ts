@@ -151,7 +151,7 @@ async function checkVolumeWriters(
     const runningWriter = users.find(({ id, state }) => state === "running" && !paused.includes(id));
     if (runningWriter !== undefined) {
       throw new Error(
-        `container ${runningWriter.name} can write to volume ${name} during the backup: stop it, mount the volume read-only in it, or set skein.backup.mode=live`,
+        `container ${runningWriter.name} can write to volume ${name} during the backup: stop the container, make its mount read-only, or set skein.backup.mode=live`,
       );
     }
     writers.push(...users.filter(({ state }) => state !== "created"));

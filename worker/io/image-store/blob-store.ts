@@ -244,7 +244,7 @@ export class BlobStore {
   }
 
   #getPath(digest: string): string {
-    if (!isDigest(digest)) throw invalid("digest must be sha256: followed by 64 hexadecimal digits");
+    if (!isDigest(digest)) throw invalid("digest must be 'sha256:' followed by 64 hexadecimal digits");
     return join(this.#blobDirectory, digest.slice("sha256:".length));
   }
 }

@@ -26,7 +26,7 @@ const compressions: readonly Compression[] = [
 /** Sends a blob to another node. The leader has already checked that the node is allowed to read the blob. */
 export async function serveDownload(store: BlobStore, body: unknown, stream: Duplex): Promise<void> {
   const { digest, offset = 0 }: Readonly<Record<string, unknown>> = { ...(body as object) };
-  if (!isDigest(digest)) throw invalid("digest must be sha256: followed by 64 hexadecimal digits");
+  if (!isDigest(digest)) throw invalid("digest must be 'sha256:' followed by 64 hexadecimal digits");
   if (typeof offset !== "number" || !Number.isSafeInteger(offset) || offset < 0)
     throw invalid("offset must be a non-negative integer");
   stream.resume();

@@ -121,7 +121,7 @@ export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, imag
   const looksLikeImageId = /^(sha256:)?[0-9a-f]+$/.test(image);
   const names = looksLikeImageId ? await engine.imageNames(image) : [image];
   if (names.length === 0 || !names.every(isEngineImageName)) return;
-  const hint = "refer to an image in the image store by the name that it was pushed with";
+  const hint = "to use an image from the image store, specify the name that it was pushed with";
   throw new EngineError("refused", `No such image: ${image} (${hint})`);
 }
 

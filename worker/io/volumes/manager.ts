@@ -76,7 +76,7 @@ export class VolumeManager {
   async #checkPinnedTaskVolumes({ plan, task, hostname }: Omit<VolumeCheckRequest, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
       throw createPreconditionError(
-        `the Docker data directory on node ${hostname} is not the directory that contains the task's volume data`,
+        `the Docker data directory on node ${hostname} differs from the directory that contains the task's volume data`,
       );
     }
     // If a host lost its state and rejoined the swarm, containers that it started under its previous node ID may still

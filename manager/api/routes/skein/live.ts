@@ -199,7 +199,9 @@ async function fetchManagerStatus(context: LocalContext, call: Call): Promise<ob
  */
 function getStaleReason(context: LocalContext): string | undefined {
   const { isDiskFull, fullDisks, hasLeader } = context.node.state();
-  return isDiskFull && hasLeader ? `This manager's data is out of date; use another manager: ${fullDisks}.` : undefined;
+  return isDiskFull && hasLeader
+    ? `This manager's data is out of date, so use another manager. Cause: ${fullDisks}.`
+    : undefined;
 }
 
 function restrictView(caller: Caller, rows: View): View {

@@ -54,7 +54,7 @@ test("includes task usage in the metrics on request", async () => {
 test("rejects an unsupported time span", async () => {
   expect(await get("nodes/w1/usage?span=week")).toMatchObject({
     status: 400,
-    value: { message: 'invalid span "week": use hour or day' },
+    value: { message: 'invalid span "week": use "hour" or "day"' },
   });
 });
 

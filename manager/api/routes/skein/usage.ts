@@ -29,7 +29,7 @@ function chartRoute(noun: string, find: (view: View, key: string) => UsageSubjec
   const handle = async (manager: ManagerBackend, { params, query }: Call): Promise<ApiResponse> => {
     const span = query.get("span") ?? "hour";
     if (span !== "hour" && span !== "day") {
-      throw new SkeinError("BAD_REQUEST", { reason: `invalid span ${JSON.stringify(span)}: use hour or day` });
+      throw new SkeinError("BAD_REQUEST", { reason: `invalid span ${JSON.stringify(span)}: use "hour" or "day"` });
     }
     return json(200, await manager.usage.chart(find(manager.view(), params["id"] ?? ""), span));
   };

@@ -34,7 +34,9 @@ function buildS3Settings({ credentials }: RepositoryAccess, directory: string): 
   const { accessKeyId = "", secretAccessKey = "", region, caCertificate } = credentials;
   // Require explicit keys. Without them, restic would fetch the host's credentials from a cloud metadata service.
   if (![accessKeyId, secretAccessKey].every((key) => /^[ -~]+$/.test(key) && !key.includes('"""')))
-    throw new Error("the S3 target needs an access key ID and a secret access key of printable ASCII characters");
+    throw new Error(
+      "the S3 target needs an access key ID and a secret access key, and both must contain only printable ASCII characters",
+    );
   const keyFile = join(directory, "aws-credentials");
   const caFile = join(directory, "ca.pem");
   return {

@@ -29,7 +29,7 @@ export async function removeStaleLocks(restic: Restic, now: Instant, signal: Abo
       ? await readFile(`/proc/${lock.pid}/cmdline`, "utf8").catch(() => undefined)
       : undefined;
     if (!isLocal || /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? ""))
-      return `process ${lock.pid} on ${lock.hostname} has locked the repository since ${lock.time.replace(/\.\d+/, "")}`;
+      return `process ${lock.pid} on ${lock.hostname} has held the repository lock since ${lock.time.replace(/\.\d+/, "")}`;
     isPidReused ||= commandLine !== undefined;
   }
   // Use --remove-all if a lock's PID now belongs to an unrelated process, which can happen after a reboot. Plain
