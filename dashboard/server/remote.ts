@@ -10,8 +10,8 @@ import { openTerminal } from "./terminal.ts";
  */
 const assetDestinations: ReadonlySet<unknown> = new Set(["document", "script", "style", "image", "font", "manifest"]);
 
-type Serve = (request: IncomingMessage, response: ServerResponse) => void;
-type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+type RequestListener = (request: IncomingMessage, response: ServerResponse) => void;
+type UpgradeListener = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
 /**
  * Adds the dashboard to an API server. Users authenticate with a client certificate or an access token, which the UI
@@ -20,8 +20,8 @@ type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 export function addDashboard(server: Server, directory: string): void {
   const serveStatic = createStaticHandler(directory);
   // The server's existing listeners, with the types that node:http documents.
-  const [serve] = server.listeners("request") as Serve[];
-  const [upgrade] = server.listeners("upgrade") as Upgrade[];
+  const [serve] = server.listeners("request") as RequestListener[];
+  const [upgrade] = server.listeners("upgrade") as UpgradeListener[];
   if (serve === undefined || upgrade === undefined)
     throw new Error("the API handlers must be registered before the dashboard");
   server.removeAllListeners("request").removeAllListeners("upgrade");
@@ -55,7 +55,7 @@ function stripBrowserHeaders({ headers, rawHeaders }: IncomingMessage): void {
 }
 
 /** Opens an in-process API connection that is authenticated as the caller of `request`. */
-function connectAsCaller(request: IncomingMessage, upgrade: Upgrade): Duplex {
+function connectAsCaller(request: IncomingMessage, upgrade: UpgradeListener): Duplex {
   const [clientSide, serverSide] = duplexPair();
   const server = createServer().on("upgrade", (upgradeRequest: IncomingMessage, end: Duplex, head: Buffer) => {
     const token = getBearerToken(request);

@@ -7,7 +7,7 @@ import { type ApiAccess, ConnectionPerRequestAgent } from "./api-proxy.ts";
 /** Large enough for any typed or pasted input. */
 const maxMessageBytes = 1024 * 1024;
 
-const sockets = new WebSocketServer({ noServer: true, maxPayload: maxMessageBytes });
+const webSocketServer = new WebSocketServer({ noServer: true, maxPayload: maxMessageBytes });
 
 /**
  * Bridges a browser's WebSocket to an exec session, because browsers cannot hijack a connection as the docker CLI does.
@@ -16,7 +16,7 @@ const sockets = new WebSocketServer({ noServer: true, maxPayload: maxMessageByte
 export function openTerminal(request: IncomingMessage, socket: Duplex, head: Buffer, api: ApiAccess): boolean {
   const [, session] = /^\/terminal\/(\w+)$/.exec(request.url ?? "") ?? [];
   if (session === undefined) return false;
-  sockets.handleUpgrade(request, socket, head, (browser) => startExecSession(browser, session, api));
+  webSocketServer.handleUpgrade(request, socket, head, (browser) => startExecSession(browser, session, api));
   return true;
 }
 

@@ -1,6 +1,6 @@
 import { RaftCore } from "../core/raft-core.ts";
 import type { ConfigState, Message, Proposal } from "../core/types.ts";
-import { coreOptions, withDefaults } from "../io/settings.ts";
+import { buildCoreOptions, withDefaults } from "../io/settings.ts";
 import type { BenchContext, BenchResults } from "./bench.ts";
 import { Store } from "./store.ts";
 import { type Cell, formatTable } from "./table.ts";
@@ -94,5 +94,5 @@ function newCore(id: number): RaftCore {
     },
   });
   const hard = { term: 1, vote: 0, commit: 1 };
-  return new RaftCore(coreOptions(settings), { hard, base: snapshot, entries: [], applied: 1, config, snapshot });
+  return new RaftCore(buildCoreOptions(settings), { hard, base: snapshot, entries: [], applied: 1, config, snapshot });
 }

@@ -75,28 +75,29 @@ interface MutableConfig {
 }
 
 function applySimpleChange(config: Config, changes: readonly MemberChange[]): ConfigResult {
-  if (isJoint(config)) return invalid("must leave the joint configuration first");
+  if (isJoint(config)) return createInvalidResult("must leave the joint configuration first");
   const draft = toMutableConfig(config, config.outgoing);
   for (const change of changes) applyMemberChange(draft, change);
-  if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
+  if (draft.incoming.size === 0) return createInvalidResult("the last voter cannot be removed");
   const changedVoterIds = [...new Set([...config.incoming, ...draft.incoming])].filter(
     (id) => config.incoming.has(id) !== draft.incoming.has(id),
   );
-  if (changedVoterIds.length > 1) return invalid("cannot change more than one voter without joint consensus");
+  if (changedVoterIds.length > 1)
+    return createInvalidResult("cannot change more than one voter without joint consensus");
   return { kind: "config", config: { ...draft, autoLeave: false } };
 }
 
 function enterJoint(config: Config, change: ConfigChange): ConfigResult {
-  if (isJoint(config)) return invalid("the configuration is already joint");
-  if (config.incoming.size === 0) return invalid("a configuration without voters cannot become joint");
+  if (isJoint(config)) return createInvalidResult("the configuration is already joint");
+  if (config.incoming.size === 0) return createInvalidResult("a configuration without voters cannot become joint");
   const draft = toMutableConfig(config, new Set(config.incoming));
   for (const memberChange of change.changes) applyMemberChange(draft, memberChange);
-  if (draft.incoming.size === 0) return invalid("the last voter cannot be removed");
+  if (draft.incoming.size === 0) return createInvalidResult("the last voter cannot be removed");
   return { kind: "config", config: { ...draft, autoLeave: change.transition !== "explicit" } };
 }
 
 function leaveJoint(config: Config): ConfigResult {
-  if (!isJoint(config)) return invalid("the configuration is not joint");
+  if (!isJoint(config)) return createInvalidResult("the configuration is not joint");
   return {
     kind: "config",
     config: {
@@ -144,7 +145,7 @@ function toMutableConfig(config: Config, outgoing: ReadonlySet<number>): Mutable
   };
 }
 
-function invalid(detail: string): ConfigResult {
+function createInvalidResult(detail: string): ConfigResult {
   return { kind: "invalid", detail };
 }
 

@@ -15,7 +15,7 @@ export type CampaignKind = "pre-election" | "election" | "transfer";
  * Returns true if a message may be sent before the sender's state is saved. This applies to pre-vote responses, because
  * they do not commit the sender to a vote.
  */
-export function isNonBinding(message: Message): boolean {
+export function isNonBindingMessage(message: Message): boolean {
   return message.kind === "pre-vote-reply";
 }
 

@@ -10,8 +10,8 @@ import { type AppendReply, type HeartbeatReply, nobody } from "./types.ts";
 export function tickLeader(state: RaftState): void {
   state.heartbeatElapsed += 1;
   state.electionElapsed += 1;
-  const answeredAt = getQuorumContactTime(state);
-  if (answeredAt > 0) state.adaptiveTimeout.recordContact(state.id, state.term, answeredAt);
+  const quorumContactAt = getQuorumContactTime(state);
+  if (quorumContactAt > 0) state.adaptiveTimeout.recordContact(state.id, state.term, quorumContactAt);
   if (state.electionElapsed >= getElectionTimeout(state)) {
     state.electionElapsed = 0;
     if (state.options.checkQuorum) checkQuorum(state);
@@ -74,7 +74,7 @@ export function requestLeaseRead(state: RaftState, id: number): void {
  * form a quorum, because any newer leader would then need a vote from one of the two. Both were still in this term when
  * `member` sent the request, so no newer leader existed at that time. This leader therefore has every committed entry.
  */
-export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
+export function getReadIndexForMember(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
   const isQuorum = state.tracker.getQuorumValue((id) => Number(id === state.id || id === member)) === 1;
   return isQuorum ? state.log.committed : undefined;

@@ -1,6 +1,6 @@
 /** A timestamp that is later than any real time, but is still safe to use in arithmetic. */
 const farFuture = Number.MAX_SAFE_INTEGER;
-const never = Number.MIN_SAFE_INTEGER;
+const farPast = Number.MIN_SAFE_INTEGER;
 
 /**
  * The leader lease, during which no other leader can be elected. When a member responds to a heartbeat, it promises not
@@ -45,7 +45,7 @@ export class Lease {
 
   /** Returns the start time of the member's latest promise not to vote for another candidate. */
   promisedAt(member: number): number {
-    return this.#isRevoked ? never : (this.#promisedAt.get(member) ?? never);
+    return this.#isRevoked ? farPast : (this.#promisedAt.get(member) ?? farPast);
   }
 
   /**
@@ -53,6 +53,6 @@ export class Lease {
    * expires, because a leader always steps down before voting for another member.
    */
   get ownPromiseAt(): number {
-    return this.#isRevoked ? never : farFuture;
+    return this.#isRevoked ? farPast : farFuture;
   }
 }

@@ -1,5 +1,5 @@
 import { assert } from "./assert.ts";
-import { entryBytes, totalEntryBytes } from "./entry.ts";
+import { getEntryBytes, totalEntryBytes } from "./entry.ts";
 import type { Entry, SavedState, SnapshotMark } from "./types.ts";
 
 interface PendingSave {
@@ -23,7 +23,7 @@ export class Log {
   #lastSavedIndex: number;
   #lastSavingIndex: number;
   #pendingSaves: PendingSave[] = [];
-  #restoring: SnapshotMark | undefined;
+  #snapshotBeingRestored: SnapshotMark | undefined;
   #hasRestoreStarted = false;
   #applyingBytes = 0;
   #maxApplyBytes = Number.POSITIVE_INFINITY;
@@ -74,7 +74,7 @@ export class Log {
 
   /** Whether a snapshot is waiting to be saved and restored. No entries are applied until it has been restored. */
   get restoring(): boolean {
-    return this.#restoring !== undefined;
+    return this.#snapshotBeingRestored !== undefined;
   }
 
   /** Returns the term at an index, or undefined if the entry is compacted or does not exist yet. */
@@ -96,7 +96,7 @@ export class Log {
     while (end < limit) {
       const entry = this.#entries[end];
       if (entry === undefined) break;
-      bytes += entryBytes(entry);
+      bytes += getEntryBytes(entry);
       if (end > start && bytes > maxBytes) break;
       end += 1;
     }
@@ -174,7 +174,7 @@ export class Log {
     for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, snapshot.index);
     this.#lastSavedIndex = snapshot.index;
     this.#lastSavingIndex = snapshot.index;
-    this.#restoring = snapshot;
+    this.#snapshotBeingRestored = snapshot;
     this.#hasRestoreStarted = false;
     this.committed = snapshot.index;
   }
@@ -191,7 +191,9 @@ export class Log {
   }
 
   hasUnsaved(): boolean {
-    return this.#lastSavingIndex < this.lastIndex || (this.#restoring !== undefined && !this.#hasRestoreStarted);
+    return (
+      this.#lastSavingIndex < this.lastIndex || (this.#snapshotBeingRestored !== undefined && !this.#hasRestoreStarted)
+    );
   }
 
   /**
@@ -200,8 +202,8 @@ export class Log {
    */
   takeUnsaved(sequence: number): { readonly entries: readonly Entry[]; readonly snapshot: SnapshotMark | undefined } {
     const entries = this.#entries.slice(this.#lastSavingIndex - this.#base.index);
-    const snapshot = this.#hasRestoreStarted ? undefined : this.#restoring;
-    this.#hasRestoreStarted = this.#restoring !== undefined;
+    const snapshot = this.#hasRestoreStarted ? undefined : this.#snapshotBeingRestored;
+    this.#hasRestoreStarted = this.#snapshotBeingRestored !== undefined;
     this.#lastSavingIndex = this.lastIndex;
     this.#pendingSaves.push({ sequence, last: this.lastIndex, snapshot });
     return { entries, snapshot };
@@ -220,9 +222,9 @@ export class Log {
     ) {
       this.#pendingSaves.shift();
       this.#lastSavedIndex = Math.max(this.#lastSavedIndex, first.last);
-      if (first.snapshot !== undefined && first.snapshot === this.#restoring) {
+      if (first.snapshot !== undefined && first.snapshot === this.#snapshotBeingRestored) {
         restored = first.snapshot;
-        this.#restoring = undefined;
+        this.#snapshotBeingRestored = undefined;
         this.#hasRestoreStarted = false;
         this.snapshot = restored;
       }

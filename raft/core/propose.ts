@@ -1,5 +1,5 @@
 import { changeConfig, isJoint } from "./config.ts";
-import { payloadBytes, totalPayloadBytes } from "./entry.ts";
+import { getPayloadBytes, totalPayloadBytes } from "./entry.ts";
 import { appendAsLeader, broadcastAppend } from "./replicate.ts";
 import type { RaftState } from "./state.ts";
 import { type ConfigChange, nobody, type Proposal, type ProposalResult, type Refusal } from "./types.ts";
@@ -12,7 +12,7 @@ export function propose(state: RaftState, proposals: readonly Proposal[]): Propo
   if (state.transferee !== nobody)
     return toRejection("transferring", `leadership is being transferred to ${state.transferee}`);
   const { maxProposalBytes, maxUncommittedBytes } = state.options;
-  if (proposals.some((proposal) => payloadBytes(proposal) > maxProposalBytes)) {
+  if (proposals.some((proposal) => getPayloadBytes(proposal) > maxProposalBytes)) {
     return toRejection("too-large", `the maximum proposal size is ${maxProposalBytes} bytes`);
   }
   const bytes = totalPayloadBytes(proposals);

@@ -3,7 +3,7 @@ import { toConfigState } from "./config.ts";
 import { campaign } from "./election.ts";
 import { totalPayloadBytes } from "./entry.ts";
 import {
-  readIndexFor,
+  getReadIndexForMember,
   reportSnapshot,
   reportUnreachable,
   requestLeaseRead,
@@ -15,12 +15,12 @@ import {
 import { propose } from "./propose.ts";
 import { appliedTo, applyChange } from "./reconfigure.ts";
 import {
+  createRaftState,
   getCampaignTimeout,
   getHardState,
   getSoftState,
   isBoundByLease,
   isPromotable,
-  newState,
   type RaftState,
 } from "./state.ts";
 import { step } from "./step.ts";
@@ -58,7 +58,7 @@ export class RaftCore {
 
   constructor(options: CoreOptions, saved: SavedState) {
     assert(options.leaseTicks < options.electionTicks, "leaseTicks must be less than electionTicks");
-    this.#state = newState(options, saved);
+    this.#state = createRaftState(options, saved);
     this.#soft = getSoftState(this.#state);
     this.#hard = getHardState(this.#state);
   }
@@ -138,7 +138,7 @@ export class RaftCore {
    * if the request itself proves that this member is still the leader. If the result is undefined, call `read` instead.
    */
   readIndexFor(member: number, term: number): number | undefined {
-    return this.#state.role === "leader" ? readIndexFor(this.#state, member, term) : undefined;
+    return this.#state.role === "leader" ? getReadIndexForMember(this.#state, member, term) : undefined;
   }
 
   /** Starts a leadership transfer to the member `to`. The transfer is silently aborted after an election timeout. */

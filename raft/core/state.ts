@@ -66,7 +66,7 @@ export interface RaftState {
   readPoints: ReadPoint[];
 }
 
-export function newState(options: CoreOptions, saved: SavedState): RaftState {
+export function createRaftState(options: CoreOptions, saved: SavedState): RaftState {
   const { electionTicks, heartbeatTicks, slownessMax: factorMax = 1 } = options;
   const log = new Log(saved);
   const limits = { maxCount: options.maxInflight, maxBytes: options.maxInflightBytes };

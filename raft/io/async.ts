@@ -34,7 +34,7 @@ export function withDeadline<Value>(promise: Promise<Value>, { ms, signal }: Wai
  * Returns a promise that rejects in the next event loop iteration. The delay prevents a caller that retries immediately
  * from starving the event loop.
  */
-export function rejectLater(error: unknown): Promise<never> {
+export function rejectInNextIteration(error: unknown): Promise<never> {
   return new Promise((_, reject) => {
     setImmediate(() => reject(error));
   });

@@ -60,7 +60,7 @@ export function withDefaults(options: RaftOptions): Settings {
   for (const option of Object.keys(minimums) as (keyof typeof minimums)[]) checkInteger(option);
   const { electionTicks, heartbeatTicks, leaseReads, segmentBytes } = settings;
   check("electionTicks", electionTicks > heartbeatTicks, "must be greater than heartbeatTicks");
-  check("leaseReads", !leaseReads || leaseTicks(electionTicks) > 0, "requires electionTicks to be at least 4");
+  check("leaseReads", !leaseReads || getLeaseTicks(electionTicks) > 0, "requires electionTicks to be at least 4");
   check("segmentBytes", segmentBytes <= maxSegmentBytes, `must be at most ${maxSegmentBytes}`);
   return settings;
 }
@@ -105,7 +105,7 @@ export function isMemberId(id: number): boolean {
   return Number.isSafeInteger(id) && id >= 1 && id < 2 ** 48;
 }
 
-export function coreOptions(settings: Settings): CoreOptions {
+export function buildCoreOptions(settings: Settings): CoreOptions {
   return {
     id: settings.id,
     electionTicks: settings.electionTicks,
@@ -113,7 +113,7 @@ export function coreOptions(settings: Settings): CoreOptions {
     slownessMax,
     preVote: true,
     checkQuorum: true,
-    leaseTicks: settings.leaseReads ? leaseTicks(settings.electionTicks) : 0,
+    leaseTicks: settings.leaseReads ? getLeaseTicks(settings.electionTicks) : 0,
     stepDownOnRemoval: "after-handover",
     checkChanges: true,
     applyUnsaved: false,
@@ -130,7 +130,7 @@ export function coreOptions(settings: Settings): CoreOptions {
  * Returns the lease duration in ticks: 90% of the election timeout, minus two ticks. The 10% margin covers clock drift.
  * The two-tick margin covers a follower whose timer fires early or runs two ticks in a row.
  */
-function leaseTicks(electionTicks: number): number {
+function getLeaseTicks(electionTicks: number): number {
   return Math.max(0, Math.floor(electionTicks * 0.9) - 2);
 }
 

@@ -2,7 +2,7 @@ import type { Entry, HardState } from "../core/types.ts";
 import type { Key, KeyRing } from "../io/keys.ts";
 import { fileHeaderBytes, peekLength } from "../io/log/frame.ts";
 import { LogReplay, type ReplayedLog, type Truncation } from "../io/log/replay.ts";
-import { LogWriter, requiresSync, type Save, segmentName } from "../io/log/writer.ts";
+import { formatSegmentName, LogWriter, requiresSync, type Save } from "../io/log/writer.ts";
 import type { Random } from "./random.ts";
 
 /** The content of a log, in a comparable form. */
@@ -82,7 +82,7 @@ export function replayBytes(segments: readonly Buffer[], keys: KeyRing): Replaye
   let cut: Truncation | undefined;
   for (const [at, bytes] of segments.entries()) {
     const sequence = at + 1;
-    cut = replay.take({ file: segmentName(sequence), sequence, bytes, last: sequence === segments.length });
+    cut = replay.take({ file: formatSegmentName(sequence), sequence, bytes, last: sequence === segments.length });
   }
   return { replayed: replay.end(), cut };
 }

@@ -34,10 +34,10 @@ export function Routes(): ReactNode {
       <Route path="/services">{() => <ServicesPage />}</Route>
       <Route path="/services/new">{() => <ServiceFormPage />}</Route>
       <Route path="/services/:id/edit">
-        {() => <Resolve kind="service" render={(id) => <ServiceFormPage id={id} />} />}
+        {() => <ObjectResolver kind="service" render={(id) => <ServiceFormPage id={id} />} />}
       </Route>
       <Route path="/services/:id/:tab?">
-        {({ tab }) => <Resolve kind="service" render={(id) => <ServicePage id={id} tab={tab ?? "summary"} />} />}
+        {({ tab }) => <ObjectResolver kind="service" render={(id) => <ServicePage id={id} tab={tab ?? "summary"} />} />}
       </Route>
       <Route path="/stacks">{() => <StacksPage />}</Route>
       <Route path="/stacks/:name/:tab?">{({ tab }) => <StackPage name={getNameFromUrl()} tab={tab ?? "map"} />}</Route>
@@ -45,7 +45,7 @@ export function Routes(): ReactNode {
       <Route path="/routes">{() => <RoutesPage />}</Route>
       <Route path="/jobs">{() => <JobsPage />}</Route>
       <Route path="/nodes">{() => <NodesPage />}</Route>
-      <Route path="/nodes/:id">{() => <Resolve kind="node" render={(id) => <NodePage id={id} />} />}</Route>
+      <Route path="/nodes/:id">{() => <ObjectResolver kind="node" render={(id) => <NodePage id={id} />} />}</Route>
       <Route path="/tasks/:id/:tab?">{({ id, tab }) => <TaskPage id={id} tab={tab ?? "logs"} />}</Route>
       {(["network", "secret", "config"] as const).map((kind) => (
         <Route<{ id?: string }> key={kind} path={`/${kind}s/:id?`}>
@@ -53,7 +53,7 @@ export function Routes(): ReactNode {
             params.id === undefined ? (
               <ResourcesPage kind={kind} />
             ) : (
-              <Resolve kind={kind} render={(id) => <ResourcePage kind={kind} id={id} />} />
+              <ObjectResolver kind={kind} render={(id) => <ResourcePage kind={kind} id={id} />} />
             )
           }
         </Route>
@@ -73,7 +73,7 @@ export function Routes(): ReactNode {
 }
 
 /** Resolves the name or ID in the URL, so that pages deal only with IDs. */
-function Resolve({
+function ObjectResolver({
   kind,
   render,
 }: {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { jointVote, majorityIndex, majorityVote } from "./quorum.ts";
+import { combineVoteResults, getMajorityIndex, tallyVotes } from "./quorum.ts";
 
 const indexes = new Map([
   [1, 10],
@@ -16,7 +16,7 @@ test.each([
   { voters: [3, 4, 9], index: 3 },
   { voters: [], index: Number.POSITIVE_INFINITY },
 ])("computes the highest index that a majority has reached (voters: $voters, index: $index)", ({ voters, index }) => {
-  expect(majorityIndex(new Set(voters), (id) => indexes.get(id) ?? 0)).toBe(index);
+  expect(getMajorityIndex(new Set(voters), (id) => indexes.get(id) ?? 0)).toBe(index);
 });
 
 test.each([
@@ -30,13 +30,13 @@ test.each([
   "computes the election result (voters: $voters, yes: $yes, no: $no, result: $result)",
   ({ voters, yes, no, result }) => {
     const votes = new Map([...yes.map((id) => [id, true] as const), ...no.map((id) => [id, false] as const)]);
-    expect(majorityVote(new Set(voters), votes)).toBe(result);
+    expect(tallyVotes(new Set(voters), votes)).toBe(result);
   },
 );
 
 test("requires both majorities in a joint configuration", () => {
-  expect(jointVote("won", "won")).toBe("won");
-  expect(jointVote("won", "pending")).toBe("pending");
-  expect(jointVote("won", "lost")).toBe("lost");
-  expect(jointVote("pending", "lost")).toBe("lost");
+  expect(combineVoteResults("won", "won")).toBe("won");
+  expect(combineVoteResults("won", "pending")).toBe("pending");
+  expect(combineVoteResults("won", "lost")).toBe("lost");
+  expect(combineVoteResults("pending", "lost")).toBe("lost");
 });

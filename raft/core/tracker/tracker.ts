@@ -1,6 +1,6 @@
 import { type Config, isJoint, listParticipants } from "../config.ts";
 import { type FlowLimits, Progress } from "./progress.ts";
-import { jointVote, majorityIndex, majorityVote, type VoteResult } from "./quorum.ts";
+import { combineVoteResults, getMajorityIndex, tallyVotes, type VoteResult } from "./quorum.ts";
 
 /** Tracks the configuration, each member's replication progress, and the votes in the current election. */
 export class ProgressTracker {
@@ -49,8 +49,8 @@ export class ProgressTracker {
   /** Returns the highest value that a quorum has reached. `getMemberValue` returns the value for each member. */
   getQuorumValue(getMemberValue: (id: number) => number): number {
     const value = Math.min(
-      majorityIndex(this.config.incoming, getMemberValue),
-      majorityIndex(this.config.outgoing, getMemberValue),
+      getMajorityIndex(this.config.incoming, getMemberValue),
+      getMajorityIndex(this.config.outgoing, getMemberValue),
     );
     return Number.isFinite(value) ? value : 0;
   }
@@ -75,7 +75,7 @@ export class ProgressTracker {
   }
 
   #tally(votes: ReadonlyMap<number, boolean>): VoteResult {
-    return jointVote(majorityVote(this.config.incoming, votes), majorityVote(this.config.outgoing, votes));
+    return combineVoteResults(tallyVotes(this.config.incoming, votes), tallyVotes(this.config.outgoing, votes));
   }
 
   #createProgress(lastIndex: number): Progress {

@@ -1,8 +1,8 @@
-import { isNonBinding } from "../../core/election.ts";
+import { isNonBindingMessage } from "../../core/election.ts";
 import { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, Message, Ready } from "../../core/types.ts";
 import type { raft } from "../../proto/gen/raft.js";
-import { Listeners, Mutex, rejectLater } from "../async.ts";
+import { Listeners, Mutex, rejectInNextIteration } from "../async.ts";
 import {
   ChangeInvalidError,
   ChangePendingError,
@@ -26,7 +26,7 @@ import {
 import { changeMembers } from "../membership/joint-change.ts";
 import { Members } from "../membership/members.ts";
 import { RemovalNotifier } from "../membership/removal-notifier.ts";
-import { applyBytesPerIteration, coreOptions, pickElectionTimeout, type Settings } from "../settings.ts";
+import { applyBytesPerIteration, buildCoreOptions, pickElectionTimeout, type Settings } from "../settings.ts";
 import { SnapshotManager } from "../snapshot/manager.ts";
 import type { IncomingTransfer } from "../snapshot/receiver.ts";
 import { Snapshots } from "../snapshot/storage.ts";
@@ -64,7 +64,7 @@ export class Driver implements RaftNode {
   readonly #arena = new EntryArena();
   readonly #reads = new ReadQueue();
   readonly #statusListeners = new Listeners<RaftStatus>();
-  readonly #removal: RemovalNotifier;
+  readonly #removalNotifier: RemovalNotifier;
   readonly #waiters = new IterationWaiters();
   readonly #contacts: ContactTracker;
   readonly #diskFullReports: DiskFullReports;
@@ -81,14 +81,14 @@ export class Driver implements RaftNode {
 
   constructor(settings: Settings, storage: LoadedStorage) {
     this.settings = settings;
-    this.#removal = new RemovalNotifier(settings.id);
+    this.#removalNotifier = new RemovalNotifier(settings.id);
     this.#disk = storage.log;
     this.#contacts = new ContactTracker(settings.tickMs * settings.electionTicks);
     this.#diskFullReports = new DiskFullReports(5 * settings.tickMs * settings.electionTicks);
-    const keepSnapshots = (): number => settings.logLimits?.()?.keepSnapshots ?? 0;
-    this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopController.signal, keepSnapshots);
+    const getSnapshotKeepCount = (): number => settings.logLimits?.()?.keepSnapshots ?? 0;
+    this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopController.signal, getSnapshotKeepCount);
     this.#members = new Members(storage.snapshot?.header.addresses ?? new Map());
-    this.#core = new RaftCore(coreOptions(settings), storage.saved);
+    this.#core = new RaftCore(buildCoreOptions(settings), storage.saved);
     this.#peers = new Peers({
       self: { id: settings.id, address: settings.address },
       credentials: settings.channelCredentials,
@@ -163,18 +163,19 @@ export class Driver implements RaftNode {
   }
 
   propose(data: Uint8Array, options?: CallOptions): Promise<number> {
-    if (this.#isStopped) return rejectLater(new StoppedError());
-    if (this.#disk.full || this.#core.soft.role !== "leader") return rejectLater(this.#createRejection());
+    if (this.#isStopped) return rejectInNextIteration(new StoppedError());
+    if (this.#disk.full || this.#core.soft.role !== "leader") return rejectInNextIteration(this.#createRejection());
     const limit = this.settings.maxProposalBytes;
-    if (data.byteLength > limit) return rejectLater(new ProposalTooLargeError({ bytes: data.byteLength, limit }));
+    if (data.byteLength > limit)
+      return rejectInNextIteration(new ProposalTooLargeError({ bytes: data.byteLength, limit }));
     const proposalResult = this.#proposals.add(this.#arena.store(data), options?.signal);
     this.#scheduler.scheduleSoon();
     return proposalResult;
   }
 
   readIndex(options?: ReadOptions): Promise<number> {
-    if (this.#isStopped) return rejectLater(new StoppedError());
-    if (this.#core.soft.role !== "leader") return rejectLater(this.#createNotLeaderError());
+    if (this.#isStopped) return rejectInNextIteration(new StoppedError());
+    if (this.#core.soft.role !== "leader") return rejectInNextIteration(this.#createNotLeaderError());
     const { reader } = options ?? {};
     const index = reader && this.#core.readIndexFor(reader.id, reader.term);
     if (index !== undefined) return Promise.resolve(index);
@@ -220,7 +221,7 @@ export class Driver implements RaftNode {
   on(event: "removed", listener: () => void): () => void;
   on(event: "status" | "removed", listener: (status: RaftStatus) => void): () => void {
     if (event === "status") return this.#statusListeners.add(listener);
-    return this.#removal.listen(() => listener(this.status()));
+    return this.#removalNotifier.listen(() => listener(this.status()));
   }
 
   async stop(): Promise<void> {
@@ -237,7 +238,7 @@ export class Driver implements RaftNode {
    */
   updateElectability(): void {
     const { full } = this.#disk;
-    const isElectable = !full && !this.#removal.isNotified;
+    const isElectable = !full && !this.#removalNotifier.isNotified;
     this.#applyInput(() => {
       this.#core.setElectable(isElectable);
       // A sole voter campaigns immediately, because there is no other leader to wait for.
@@ -308,7 +309,7 @@ export class Driver implements RaftNode {
       this.#peers.flush();
       if (this.#core.hasReady()) this.#scheduler.scheduleNext();
       this.#snapshotManager.takeIfDue();
-      if (this.#removal.isDue && this.#core.soft.role !== "leader") this.#notifyRemoval();
+      if (this.#removalNotifier.isDue && this.#core.soft.role !== "leader") this.#notifyRemoval();
     } catch (error) {
       this.fail(error);
     }
@@ -378,10 +379,10 @@ export class Driver implements RaftNode {
   #save(ready: Ready, mark?: { readonly index: number; readonly term: number }): void {
     const { hard, entries, mustSync, sequence, messagesAfterSave } = ready;
     // Send pre-vote responses before writing to disk, so that a large write does not delay an election.
-    for (const message of messagesAfterSave) if (isNonBinding(message)) this.#send(message);
+    for (const message of messagesAfterSave) if (isNonBindingMessage(message)) this.#send(message);
     this.#peers.flush();
     const done = (): void => {
-      for (const message of messagesAfterSave) if (!isNonBinding(message)) this.#send(message);
+      for (const message of messagesAfterSave) if (!isNonBindingMessage(message)) this.#send(message);
       this.#runGuarded(() => this.#core.saved(sequence));
       this.#scheduler.scheduleSoon();
     };
@@ -407,11 +408,11 @@ export class Driver implements RaftNode {
     for (const id of left) this.#contacts.remove(id);
     this.#peers.setMembers(this.#members.addresses);
     this.#statusListeners.emit(this.status());
-    this.#removal.onConfigChange(joinedIds, left);
+    this.#removalNotifier.onConfigChange(joinedIds, left);
   }
 
   #notifyRemoval(): void {
-    if (this.#isStopped || !this.#removal.notify()) return;
+    if (this.#isStopped || !this.#removalNotifier.notify()) return;
     this.settings.log("warn", "this member was removed from the cluster", { id: this.settings.id });
     this.updateElectability();
   }

@@ -1,6 +1,6 @@
-import { payloadBytes } from "../../core/entry.ts";
+import { getPayloadBytes } from "../../core/entry.ts";
 import type { ConfigChange, Entry, Proposal } from "../../core/types.ts";
-import { rejectLater } from "../async.ts";
+import { rejectInNextIteration } from "../async.ts";
 import { QueueFullError } from "../errors.ts";
 
 interface Waiter {
@@ -58,7 +58,7 @@ export class ProposalQueue {
     let bytes = 0;
     for (const { proposal } of this.#queue) {
       const needsOwnBatch = proposal.kind === "change" || batch[0]?.kind === "change";
-      bytes += payloadBytes(proposal);
+      bytes += getPayloadBytes(proposal);
       if (batch.length > 0 && (needsOwnBatch || bytes > maxBatchBytes || batch.length >= maxBatchProposals)) break;
       batch.push(proposal);
     }
@@ -104,12 +104,14 @@ export class ProposalQueue {
 
   #enqueue(proposal: Proposal, signal: AbortSignal | undefined): Promise<number> {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
-    const bytes = payloadBytes(proposal);
+    const bytes = getPayloadBytes(proposal);
     if (
       this.#queue.length >= maxQueuedProposals ||
       (this.#queue.length > 0 && this.#queuedBytes + bytes > maxQueuedBytes)
     ) {
-      return rejectLater(new QueueFullError(`${this.#queue.length} proposals with ${this.#queuedBytes} bytes`));
+      return rejectInNextIteration(
+        new QueueFullError(`${this.#queue.length} proposals with ${this.#queuedBytes} bytes`),
+      );
     }
     const { promise, resolve, reject } = Promise.withResolvers<number>();
     const waiter: Waiter = { proposal, resolve, reject, isAborted: false };
@@ -132,5 +134,5 @@ export class ProposalQueue {
 }
 
 function sumPayloadBytes(waiters: readonly Waiter[]): number {
-  return waiters.reduce((sum, { proposal }) => sum + payloadBytes(proposal), 0);
+  return waiters.reduce((sum, { proposal }) => sum + getPayloadBytes(proposal), 0);
 }

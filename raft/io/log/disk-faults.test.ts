@@ -13,7 +13,7 @@ import {
 import { DamagedError } from "../errors.ts";
 import { type Key, KeyRing } from "../keys.ts";
 import { LogReplay } from "./replay.ts";
-import { type Save, segmentName } from "./writer.ts";
+import { formatSegmentName, type Save } from "./writer.ts";
 
 const key = new Uint8Array(32).fill(9);
 const hard = (term: number, vote: number, commit: number): Save["hard"] => ({ term, vote, commit });
@@ -111,7 +111,7 @@ test("rejects a compacted log that has lost its hard state record", () => {
   const [firstFrame = 0, firstEnd = 0] = frameOffsets(whole);
   const cutAt = (size: number): (() => unknown) => {
     const replay = new LogReplay({ keys: new KeyRing(undefined), keepFrom: 0 });
-    return () => replay.take({ file: segmentName(3), sequence: 3, bytes: whole.subarray(0, size), last: true });
+    return () => replay.take({ file: formatSegmentName(3), sequence: 3, bytes: whole.subarray(0, size), last: true });
   };
   for (const size of [0, 1, firstFrame - 1, firstFrame, firstEnd - 1]) expect(cutAt(size)).toThrow(DamagedError);
   expect(cutAt(firstEnd)()).toMatchObject({ offset: firstEnd });
@@ -160,7 +160,7 @@ function classifyOutcome(log: LogBytes, flip: Flip, outcome: Outcome): string {
   if (outcome.kind === "refused") {
     const { error } = outcome;
     if (!(error instanceof DamagedError)) return `${location}: unexpected error, ${String(error)}`;
-    if (error.file !== segmentName(flip.segment + 1)) return `${location}: reported file ${error.file}`;
+    if (error.file !== formatSegmentName(flip.segment + 1)) return `${location}: reported file ${error.file}`;
     if (error.offset > flip.byte) return `${location}: reported byte ${error.offset}`;
     return error.message.includes("rejoin it with a new ID") ? "refused" : `${location}: no recovery advice`;
   }

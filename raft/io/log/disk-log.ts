@@ -11,7 +11,7 @@ import { recoverLog } from "./recover.ts";
 import type { ReplayedLog } from "./replay.ts";
 import type { Segments } from "./segments.ts";
 import { SpareSegment } from "./spare-segment.ts";
-import { estimateSaveBytes, LogWriter, type NewSegment, requiresSync, type Save, segmentName } from "./writer.ts";
+import { estimateSaveBytes, formatSegmentName, LogWriter, type NewSegment, requiresSync, type Save } from "./writer.ts";
 
 export interface DiskLogOptions {
   readonly directory: string;
@@ -44,7 +44,7 @@ export interface QueuedSave extends Save {
 export type WriteTiming = "now" | "after-sending" | "with-next";
 
 /** The maximum amount of queued data in one write. The limit bounds memory usage. */
-const writeBytesMax = 8 * 1024 * 1024;
+const maxWriteBytes = 8 * 1024 * 1024;
 /**
  * After the log has been idle for this long, an extra frame is written to prove that the last write was durable (see
  * `LogWriter.addDurabilityProof`).
@@ -72,7 +72,7 @@ export class DiskLog {
   #file: number | undefined;
   #position = 0;
   #syncedOffset = 0;
-  readonly #idle: NodeJS.Timeout;
+  readonly #idleTimer: NodeJS.Timeout;
   #isDurabilityProofDue = false;
 
   private constructor(options: DiskLogOptions, recovered: ReplayedLog) {
@@ -86,7 +86,7 @@ export class DiskLog {
       bytes: segmentBytes,
       onError: (error) => this.#fail(error),
     });
-    this.#idle = setTimeout(() => this.#onIdle(), idleMs).unref();
+    this.#idleTimer = setTimeout(() => this.#onIdle(), idleMs).unref();
   }
 
   /**
@@ -148,7 +148,7 @@ export class DiskLog {
     this.#queue.push(save);
     if (start === "now") this.#wake();
     else if (start === "after-sending") setImmediate(() => this.#wake());
-    else if (this.#queue.length === 1) this.#idle.refresh();
+    else if (this.#queue.length === 1) this.#idleTimer.refresh();
   }
 
   /** Starts a new segment, encrypted with the key that is current when the segment is created. */
@@ -181,7 +181,7 @@ export class DiskLog {
   /** Writes the queued data if the disk has space, writes a clean-shutdown marker and closes the file. */
   async close(): Promise<void> {
     this.#closeController.abort();
-    clearTimeout(this.#idle);
+    clearTimeout(this.#idleTimer);
     this.#wake();
     await this.#drainPromise;
     for (const rotation of this.#rotations) rotation.reject(new StoppedError());
@@ -197,8 +197,8 @@ export class DiskLog {
   }
 
   #wake(): void {
-    const idle = this.#rotations.length === 0 && this.#queue.length === 0 && !this.#isDurabilityProofDue;
-    if (!this.#hasFailed && !idle) this.#drainPromise ??= this.#drain();
+    const isIdle = this.#rotations.length === 0 && this.#queue.length === 0 && !this.#isDurabilityProofDue;
+    if (!this.#hasFailed && !isIdle) this.#drainPromise ??= this.#drain();
   }
 
   async #drain(): Promise<void> {
@@ -216,7 +216,7 @@ export class DiskLog {
         for (const rotation of this.#rotations.splice(0, rotations)) rotation.resolve();
         for (const save of batch) save.done();
       }
-      this.#idle.refresh();
+      this.#idleTimer.refresh();
       this.#drainPromise = undefined;
     } catch (cause) {
       // Closing the log while the disk is full is not a failure, because the pending writes were never reported as
@@ -252,7 +252,7 @@ export class DiskLog {
     let bytes = 0;
     let count = 0;
     for (const save of this.#queue) {
-      if (bytes >= writeBytesMax) break;
+      if (bytes >= maxWriteBytes) break;
       bytes += estimateSaveBytes(save);
       count += 1;
     }
@@ -309,8 +309,8 @@ export class DiskLog {
       this.#file = undefined;
       await files.close(old);
     }
-    const { sequence, bytes } = this.#writer.next(newSegment(keys));
-    const segment = { name: segmentName(sequence), sequence, keyName: keys.currentName };
+    const { sequence, bytes } = this.#writer.next(createNewSegment(keys));
+    const segment = { name: formatSegmentName(sequence), sequence, keyName: keys.currentName };
     this.#file = file;
     this.#position = bytes.length;
     await this.#retryWhileFull(() => writeAll(files, file, bytes, 0));
@@ -343,6 +343,6 @@ export class DiskLog {
   }
 }
 
-function newSegment(keys: KeyRing): NewSegment {
+function createNewSegment(keys: KeyRing): NewSegment {
   return { key: keys.current, salt: randomBytes(saltBytes) };
 }

@@ -163,7 +163,7 @@ export class FrameWriter {
     if (key === undefined) bytes.set(payload, headerBytes);
     else encryptInto(bytes, payload, this.#takeCipher(key));
     bytes.fill(0, headerBytes + length);
-    const checksum = frameChecksum(bytes, length, salt);
+    const checksum = computeFrameChecksum(bytes, length, salt);
     bytes.writeUInt32LE(checksum, 12);
     this.chain = getNextChainChecksum(this.chain, checksum);
     this.#count += 1;
@@ -277,7 +277,7 @@ export function peekChain(bytes: Buffer, at: number): number {
 }
 
 /** Returns the on-disk size of a frame with a payload of the given size. */
-export function frameBytes(fileContext: FileContext, payloadBytes: number): number {
+export function getFrameBytes(fileContext: FileContext, payloadBytes: number): number {
   return alignTo8(headerBytes + payloadBytes + (fileContext.key === undefined ? 0 : tagBytes));
 }
 
@@ -292,8 +292,8 @@ function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
   const total = alignTo8(headerBytes + length);
   if (at + total > bytes.length) return { kind: "bad", reason: "the file ends inside a frame" };
   const checksum = bytes.readUInt32LE(at + 12);
-  const actual = frameChecksum(bytes.subarray(at, at + total), length, salt);
-  if (checksum !== actual) return { kind: "bad", reason: "checksum mismatch" };
+  const actualChecksum = computeFrameChecksum(bytes.subarray(at, at + total), length, salt);
+  if (checksum !== actualChecksum) return { kind: "bad", reason: "checksum mismatch" };
   // The checksum does not cover the padding, so check separately that the padding is all zeros.
   for (let pad = at + headerBytes + length; pad < at + total; pad += 1) {
     if (bytes[pad] !== 0) return { kind: "bad", reason: "non-zero padding after a frame" };
@@ -305,7 +305,7 @@ function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
  * Computes a frame's checksum, seeded with the file's salt. The salt prevents false matches: a frame copied from
  * another file fails the check, and so do payload bytes that happen to look like a frame.
  */
-function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
+function computeFrameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   const head = crc32(frame.subarray(0, 12), crc32(salt));
   return crc32(frame.subarray(16, headerBytes + length), head);
 }

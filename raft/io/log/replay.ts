@@ -8,13 +8,13 @@ import {
   type Frame,
   FrameReader,
   fileHeaderBytes,
-  frameBytes,
   frameKind,
+  getFrameBytes,
   hasDurabilityProof,
 } from "./frame.ts";
 import { decodeRecords } from "./records.ts";
 import { Segments } from "./segments.ts";
-import { decodeHardState, segmentMagic, segmentName } from "./writer.ts";
+import { decodeHardState, formatSegmentName, segmentMagic } from "./writer.ts";
 
 /** The raw content of one log segment. */
 export interface SegmentBytes {
@@ -74,17 +74,17 @@ export class LogReplay {
     const { file, sequence, bytes, last } = read;
     const previous = this.#segments.newest;
     if (previous !== undefined && sequence !== previous.sequence + 1) {
-      throw createDamagedError(file, 0, `the previous segment ${segmentName(previous.sequence + 1)} is missing`);
+      throw createDamagedError(file, 0, `the previous segment ${formatSegmentName(previous.sequence + 1)} is missing`);
     }
     // The newest segment can be removed if its first frame is incomplete. This loses no data, because the first frame
     // only repeats the previous segment's hard state. If this is the very first segment, the log is still empty.
     const isRemovable = last && (previous !== undefined || sequence === 1);
     if (isRemovable && bytes.length < fileHeaderBytes) return { offset: 0, reason: "the file ends inside its header" };
     const fileContext = this.#readHeader(read);
-    if (isRemovable && bytes.length < fileHeaderBytes + frameBytes(fileContext, hardStateBytes)) {
+    if (isRemovable && bytes.length < fileHeaderBytes + getFrameBytes(fileContext, hardStateBytes)) {
       return { offset: 0, reason: "the file ends inside its first frame" };
     }
-    this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(fileContext.keyId) });
+    this.#segments.add({ name: formatSegmentName(sequence), sequence, keyName: keyName(fileContext.keyId) });
     const end = this.#replayFrames(read, fileContext);
     this.#content.trim();
     return end;

@@ -1,4 +1,4 @@
-import { entryBytes } from "../../core/entry.ts";
+import { getEntryBytes } from "../../core/entry.ts";
 import type { Entry } from "../../core/types.ts";
 
 export interface RetentionInput {
@@ -24,7 +24,7 @@ export interface RetentionInput {
 export function getCompactionIndex(input: RetentionInput): number {
   const { snapshotIndex, keepEntries, keepBytes, matches } = input;
   const indexByCount = Math.max(0, snapshotIndex - keepEntries);
-  const sizeLimitedResult = findLowestIndexWithin(input, { lowest: indexByCount, bytes: keptBytesMax });
+  const sizeLimitedResult = findLowestIndexWithin(input, { lowest: indexByCount, bytes: maxKeptBytes });
   const defaultIndex = sizeLimitedResult.isOverLimit ? sizeLimitedResult.index : indexByCount;
   const lowestRetainableIndex = findLowestIndexWithin(input, {
     lowest: Math.min(defaultIndex, ...matches),
@@ -37,7 +37,7 @@ export function getCompactionIndex(input: RetentionInput): number {
  * The size limit for `keepEntries`. Kept entries stay in memory, and 500 entries of a megabyte each would exhaust a
  * small host.
  */
-const keptBytesMax = 32 * 1024 * 1024;
+const maxKeptBytes = 32 * 1024 * 1024;
 
 /**
  * Searches backward from the snapshot index, and adds up the entry sizes. Returns the index of the first entry that no
@@ -52,7 +52,7 @@ function findLowestIndexWithin(
   for (let at = snapshotIndex - (entries[0]?.index ?? 0); at >= 0 && index > limit.lowest; at -= 1) {
     const entry = entries[at];
     if (entry === undefined) break;
-    bytes += entryBytes(entry);
+    bytes += getEntryBytes(entry);
     if (bytes > limit.bytes) return { index, isOverLimit: true };
     index = entry.index - 1;
   }

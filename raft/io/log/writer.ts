@@ -160,7 +160,7 @@ export function estimateSaveBytes(save: Save): number {
   );
 }
 
-export function segmentName(sequence: number): string {
+export function formatSegmentName(sequence: number): string {
   return `log-${String(sequence).padStart(10, "0")}.seg`;
 }
 

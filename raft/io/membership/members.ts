@@ -29,10 +29,10 @@ export class Members {
     }
     // Members that are removed by a joint change keep participating until the cluster leaves the joint configuration.
     const remainingIds = getParticipants(config);
-    const left = [...addresses.keys()].filter((id) => !remainingIds.has(id));
-    for (const id of left) addresses.delete(id);
+    const removedIds = [...addresses.keys()].filter((id) => !remainingIds.has(id));
+    for (const id of removedIds) addresses.delete(id);
     this.#addresses = addresses;
-    return left;
+    return removedIds;
   }
 
   replace(addresses: ReadonlyMap<number, string>): void {

@@ -47,7 +47,7 @@ export async function writeSnapshot(
  */
 export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile, keep = 0): Promise<SnapshotFile> {
   const { files, directory } = store;
-  const name = snapshotName(written.header);
+  const name = formatSnapshotName(written.header);
   const path = join(directory, name);
   await wrapDiskError(files.rename(written.path, path));
   await wrapDiskError(files.syncDirectory(directory));
@@ -105,7 +105,7 @@ export async function* readSnapshot(
  * Returns the path of a partially received snapshot. The name includes the snapshot ID, so that the next transfer of
  * the same snapshot can resume.
  */
-export function partialPath(
+export function getPartialSnapshotPath(
   store: SnapshotStore,
   snapshot: { readonly header: SnapshotHeader; readonly id: Uint8Array },
 ): string {
@@ -162,7 +162,7 @@ async function listPartialNames(store: SnapshotStore): Promise<readonly string[]
   return (await store.files.list(store.directory)).filter((name) => /^partial-\d{16}-[0-9a-f]{32}\.part$/.test(name));
 }
 
-function snapshotName(header: SnapshotHeader): string {
+function formatSnapshotName(header: SnapshotHeader): string {
   return `snapshot-${padNumber(header.index)}-${padNumber(header.term)}.snap`;
 }
 

@@ -7,7 +7,7 @@ import {
   type FrameReader,
   type FrameResult,
   fileHeaderBytes,
-  frameBytes,
+  getFrameBytes,
   peekLength,
 } from "../log/frame.ts";
 
@@ -58,7 +58,7 @@ export async function openSnapshotFile(store: SnapshotStore, path: string, flags
  * copies the payload. Returns undefined for an unencrypted file, because its payloads point into the read buffer.
  */
 export function allocateFrameBuffer({ fileContext }: OpenSnapshot): Buffer | undefined {
-  return fileContext.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(fileContext, snapshotChunkBytes));
+  return fileContext.key === undefined ? undefined : Buffer.allocUnsafe(getFrameBytes(fileContext, snapshotChunkBytes));
 }
 
 /** Reads the frame at offset `at`. Reuses `frameBuffer` if that buffer is large enough. */

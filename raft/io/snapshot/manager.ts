@@ -68,7 +68,7 @@ export class SnapshotManager {
    * installed.
    */
   #deferredReadyBatches: Ready[] | undefined;
-  #work: Promise<void> = Promise.resolve();
+  #pendingWork: Promise<void> = Promise.resolve();
   readonly #outgoingTransfers = new Map<number, OutgoingTransfer>();
   /** After a disk-full error, no snapshot is taken before this time. */
   #retryAt = 0;
@@ -95,7 +95,7 @@ export class SnapshotManager {
   async idle(): Promise<void> {
     await this.#port.snapshots.receiver.idle();
     await Promise.all([...this.#outgoingTransfers.values()].map(({ ended }) => ended));
-    await this.#work;
+    await this.#pendingWork;
   }
 
   /**
@@ -288,6 +288,6 @@ export class SnapshotManager {
   }
 
   #queue(work: () => Promise<void>): void {
-    this.#work = this.#work.then(work).catch((error: unknown) => this.#port.fail(error));
+    this.#pendingWork = this.#pendingWork.then(work).catch((error: unknown) => this.#port.fail(error));
   }
 }

@@ -4,8 +4,8 @@ import {
   type FramePosition,
   FrameReader,
   fileHeaderBytes,
-  frameBytes,
   frameKind,
+  getFrameBytes,
   peekChain,
 } from "../log/frame.ts";
 import { decodeHeader, type SnapshotHeader } from "../transport/codec.ts";
@@ -77,7 +77,7 @@ export class SnapshotReader {
   async *pieces(from: number): AsyncGenerator<Buffer> {
     if (from >= this.totalBytes) return;
     const full = Math.floor(from / snapshotChunkBytes);
-    let at = this.#chunksOffset + full * frameBytes(this.#openSnapshot.fileContext, snapshotChunkBytes);
+    let at = this.#chunksOffset + full * getFrameBytes(this.#openSnapshot.fileContext, snapshotChunkBytes);
     const reader = await this.#createReaderAt(full, at);
     const frameBuffer = allocateFrameBuffer(this.#openSnapshot);
     for (let bytes = full * snapshotChunkBytes; bytes < this.totalBytes; ) {
@@ -129,8 +129,8 @@ async function readLayout(open: OpenSnapshot): Promise<SnapshotLayout> {
   }
   const chunksOffset = first.frame.next;
   const size = await open.files.size(open.file);
-  const endFrameOffset = size - frameBytes(fileContext, endPayloadBytes);
-  const pieces = Math.ceil((endFrameOffset - chunksOffset) / frameBytes(fileContext, snapshotChunkBytes));
+  const endFrameOffset = size - getFrameBytes(fileContext, endPayloadBytes);
+  const pieces = Math.ceil((endFrameOffset - chunksOffset) / getFrameBytes(fileContext, snapshotChunkBytes));
   const head = await read(open, Math.max(endFrameOffset, chunksOffset), 40);
   if (endFrameOffset < chunksOffset || head.length < 40)
     throw createDamagedError(path, size, "the snapshot is truncated");
@@ -144,8 +144,8 @@ async function readLayout(open: OpenSnapshot): Promise<SnapshotLayout> {
   }
   const totalBytes = end.frame.payload.readUIntLE(0, 6);
   const lastChunkBytes = totalBytes % snapshotChunkBytes;
-  const full = Math.floor(totalBytes / snapshotChunkBytes) * frameBytes(fileContext, snapshotChunkBytes);
-  const length = full + (lastChunkBytes === 0 ? 0 : frameBytes(fileContext, lastChunkBytes));
+  const full = Math.floor(totalBytes / snapshotChunkBytes) * getFrameBytes(fileContext, snapshotChunkBytes);
+  const length = full + (lastChunkBytes === 0 ? 0 : getFrameBytes(fileContext, lastChunkBytes));
   if (chunksOffset + length !== endFrameOffset)
     throw createDamagedError(
       path,

@@ -1,7 +1,7 @@
 import type { raft } from "../../proto/gen/raft.js";
 import { withDeadline } from "../async.ts";
 import { headerFromWire, type SnapshotHeader, toNumber } from "../transport/codec.ts";
-import { partialPath, removeFile, removePartialFiles, type SnapshotFile } from "./file.ts";
+import { getPartialSnapshotPath, removeFile, removePartialFiles, type SnapshotFile } from "./file.ts";
 import { type SnapshotStore, snapshotChunkBytes } from "./frames.ts";
 import { SnapshotWriter } from "./writer.ts";
 
@@ -148,7 +148,7 @@ export class SnapshotReceiver {
   }
 
   async #openWriter(offer: SnapshotOffer): Promise<SnapshotWriter> {
-    const target = { header: offer.header, path: partialPath(this.#store, offer) };
+    const target = { header: offer.header, path: getPartialSnapshotPath(this.#store, offer) };
     await removePartialFiles(this.#store, target.path);
     const writer = await SnapshotWriter.reopen(this.#store, target);
     if (writer !== undefined && writer.bytes <= offer.totalBytes) return writer;

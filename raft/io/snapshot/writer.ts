@@ -54,7 +54,7 @@ export class SnapshotWriter {
   readonly #hash: Hash;
   #offset: number;
   #bytes: number;
-  #syncedTo: number;
+  #syncedOffset: number;
 
   private constructor(open: OpenSnapshot, start: WriterState) {
     this.header = start.header;
@@ -65,7 +65,7 @@ export class SnapshotWriter {
     this.#hash = start.hash;
     this.#offset = start.at;
     this.#bytes = start.bytes;
-    this.#syncedTo = start.at;
+    this.#syncedOffset = start.at;
   }
 
   static async create(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter> {
@@ -96,7 +96,7 @@ export class SnapshotWriter {
     const open = await openSnapshotFile(store, path, "r+").catch(ignoreUnusableFile);
     if (open === undefined) return undefined;
     try {
-      const start = await resume(open, header);
+      const start = await readResumeState(open, header);
       if (start !== undefined) {
         await wrapDiskError(open.files.truncate(open.file, start.at));
         return new SnapshotWriter(open, start);
@@ -123,9 +123,9 @@ export class SnapshotWriter {
     this.#hash.update(chunk);
     await this.#writeFrame(frameKind.snapshotChunk, chunk);
     this.#bytes += chunk.byteLength;
-    if (this.#offset - this.#syncedTo < syncIntervalBytes) return;
+    if (this.#offset - this.#syncedOffset < syncIntervalBytes) return;
     await wrapDiskError(this.#openSnapshot.files.fdatasync(this.#openSnapshot.file));
-    this.#syncedTo = this.#offset;
+    this.#syncedOffset = this.#offset;
   }
 
   /** Returns the SHA-256 of all chunks so far. */
@@ -158,7 +158,7 @@ export class SnapshotWriter {
 }
 
 /** Finds the end of the last valid chunk. Returns undefined if the file does not start with this snapshot's header. */
-async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<WriterState | undefined> {
+async function readResumeState(open: OpenSnapshot, header: SnapshotHeader): Promise<WriterState | undefined> {
   const reader = new FrameReader(open.fileContext);
   const hash = createHash("sha256");
   const first = await readFrame(open, reader, { at: fileHeaderBytes });

@@ -14,7 +14,7 @@ export interface Peer {
 
 /** Opens a dedicated connection with the current credentials. */
 export function dial(peer: Peer): grpc.Client {
-  return new grpc.Client(peer.address, peer.credentials(), channelOptions(peer));
+  return new grpc.Client(peer.address, peer.credentials(), buildChannelOptions(peer));
 }
 
 /** Returns the call metadata: the caller's ID, the target member's ID and the caller's address. */
@@ -26,7 +26,7 @@ export function createCallMetadata(peer: Peer): grpc.Metadata {
   return metadata;
 }
 
-function channelOptions({ peerName, slowness }: Peer): grpc.ChannelOptions {
+function buildChannelOptions({ peerName, slowness }: Peer): grpc.ChannelOptions {
   return {
     // Keepalive pings detect a dead link within seconds, long before TCP times out.
     "grpc.keepalive_time_ms": 2_000,

@@ -2,7 +2,7 @@ import { totalPayloadBytes } from "../../core/entry.ts";
 import type { OutgoingMessage } from "./codec.ts";
 
 /** The maximum batch size, well below the 4 MiB that gRPC servers accept by default. */
-const batchBytes = 1024 * 1024;
+const maxBatchBytes = 1024 * 1024;
 /**
  * Limits the queue for a peer that does not read its messages. Excess messages are dropped, and Raft retransmits them
  * when needed.
@@ -68,7 +68,7 @@ export class Outbox {
     let count = 0;
     for (const message of this.#appends) {
       const size = estimateBytes(message);
-      if (count > 0 && bytes + size > batchBytes) break;
+      if (count > 0 && bytes + size > maxBatchBytes) break;
       bytes += size;
       count += 1;
     }

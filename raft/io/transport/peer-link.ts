@@ -37,7 +37,7 @@ const connectionErrorCodes = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCE
 export class PeerLink {
   readonly options: LinkOptions;
   readonly #outbox = new Outbox();
-  readonly #probes = new ProbeFilter();
+  readonly #probeFilter = new ProbeFilter();
   readonly #appendStream: PeerStream;
   readonly #controlStream: PeerStream;
   /**
@@ -70,10 +70,10 @@ export class PeerLink {
       onOpen: () => this.flush(),
       onSent: () => {
         this.flush();
-        if (this.#appendStream.pendingBytes === 0) this.#probes.markWritten(performance.now());
+        if (this.#appendStream.pendingBytes === 0) this.#probeFilter.markWritten(performance.now());
       },
       onFailed: (failure) => {
-        this.#probes.reset();
+        this.#probeFilter.reset();
         // Appends that were still buffered in a broken stream are lost too.
         if (this.#outbox.clearAppends() || failure.broken) options.onLost();
         if (isRejection(failure.error)) this.#report(failure);
@@ -88,8 +88,8 @@ export class PeerLink {
 
   /** Queues a message until the next `flush`. */
   send(message: OutgoingMessage): void {
-    if (!this.#probes.shouldSend(message, performance.now()) || this.#outbox.add(message)) return;
-    this.#probes.reset();
+    if (!this.#probeFilter.shouldSend(message, performance.now()) || this.#outbox.add(message)) return;
+    this.#probeFilter.reset();
     this.options.onLost();
   }
 

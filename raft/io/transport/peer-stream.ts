@@ -41,7 +41,7 @@ export class PeerStream {
   #openedAt = 0;
   #closing = false;
   #retryDelayMs: number = retryMs.first;
-  #retry: NodeJS.Timeout | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
 
   constructor(options: StreamOptions) {
     this.#options = options;
@@ -71,7 +71,7 @@ export class PeerStream {
   /** Closes the stream. Messages that were already written are still delivered if the peer is reachable. */
   close(): void {
     this.#closing = true;
-    clearTimeout(this.#retry);
+    clearTimeout(this.#retryTimer);
     this.#stream?.end();
     const client = this.#client;
     // Wait one second before closing the connection, so that the last messages are delivered. A removed member may need
@@ -129,8 +129,8 @@ export class PeerStream {
     if (this.#closing) return;
     this.#options.onFailed({ error, broken: wasOpen, wasStable });
     if (wasStable) this.#retryDelayMs = retryMs.first;
-    this.#retry = setTimeout(() => this.#connect(), this.#retryDelayMs * (0.5 + Math.random()));
-    this.#retry.unref();
+    this.#retryTimer = setTimeout(() => this.#connect(), this.#retryDelayMs * (0.5 + Math.random()));
+    this.#retryTimer.unref();
     this.#retryDelayMs = Math.min(this.#retryDelayMs * 2, retryMs.most);
   }
 }

@@ -39,14 +39,14 @@ export function createRaftHandlers(current: () => Receiver | undefined): RaftHan
   return {
     deliver: (call, reply) => {
       const fail = (error: grpc.ServerErrorResponse): void => reply(error, null);
-      catchRejection(fail, () => deliver(call, reply, authorizeCall(call, current())));
+      catchRejection(fail, () => handleDeliverCall(call, reply, authorizeCall(call, current())));
     },
     install: (call) => {
       const fail = (error: grpc.ServerErrorResponse): void => {
         // To send an error status on a bidirectional stream, grpc-js requires emitting the error on the call.
         call.emit("error", error);
       };
-      catchRejection(fail, () => install(call, fail, authorizeCall(call, current())));
+      catchRejection(fail, () => handleInstallCall(call, fail, authorizeCall(call, current())));
     },
   };
 }
@@ -98,7 +98,7 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
   return { receiver, from };
 }
 
-function deliver(call: DeliverCall, reply: Reply, { receiver, from }: AuthorizedCall): void {
+function handleDeliverCall(call: DeliverCall, reply: Reply, { receiver, from }: AuthorizedCall): void {
   const { log } = receiver.settings;
   let closed = false;
   let isCheckingRemoval = false;
@@ -153,7 +153,7 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Authorized
   call.on("error", cleanUp);
 }
 
-function install(
+function handleInstallCall(
   call: InstallCall,
   fail: (error: grpc.ServerErrorResponse) => void,
   { receiver, from }: AuthorizedCall,

@@ -27,8 +27,8 @@ export const diskMutants: readonly Mutant[] = [
     name: "torn write accepted",
     description: "Recovery trusts the header of a write that only partly reached the disk.",
     file: "io/log/frame.ts",
-    find: 'if (checksum !== actual) return { kind: "bad", reason: "checksum mismatch" };',
-    replace: 'if (checksum === 0) return { kind: "bad", reason: String(actual) };',
+    find: 'if (checksum !== actualChecksum) return { kind: "bad", reason: "checksum mismatch" };',
+    replace: 'if (checksum === 0) return { kind: "bad", reason: String(actualChecksum) };',
   },
   {
     name: "corruption mistaken for a torn write",

@@ -1,5 +1,5 @@
 import type { SnapshotMark } from "../../core/types.ts";
-import { segmentName } from "../../io/log/writer.ts";
+import { formatSegmentName } from "../../io/log/writer.ts";
 import type { Random } from "../random.ts";
 import { DurableLog } from "./durable-log.ts";
 import type { StateImage } from "./state-machine.ts";
@@ -24,7 +24,7 @@ export class LogFile {
   }
 
   get name(): string {
-    return segmentName(this.sequence);
+    return formatSegmentName(this.sequence);
   }
 }
 

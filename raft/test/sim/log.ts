@@ -2,7 +2,7 @@ import { computeKeyId, type Key, KeyRing, keyName } from "../../io/keys.ts";
 import { fileHeaderBytes, saltBytes } from "../../io/log/frame.ts";
 import { LogReplay, type ReplayedLog } from "../../io/log/replay.ts";
 import type { Segments } from "../../io/log/segments.ts";
-import { estimateSaveBytes, LogWriter, requiresSync, type Save, segmentName } from "../../io/log/writer.ts";
+import { estimateSaveBytes, formatSegmentName, LogWriter, requiresSync, type Save } from "../../io/log/writer.ts";
 import type { Random } from "../random.ts";
 import { type Disk, LogFile } from "./disk.ts";
 
@@ -195,7 +195,7 @@ export class SimLog {
         if (disk.failures !== failures) return;
         disk.syncNames();
         runInProcess(() => {
-          this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(computeKeyId(key)) });
+          this.#segments.add({ name: formatSegmentName(sequence), sequence, keyName: keyName(computeKeyId(key)) });
           then();
         });
       });

@@ -1,4 +1,4 @@
-import { isNonBinding } from "../../core/election.ts";
+import { isNonBindingMessage } from "../../core/election.ts";
 import { RaftCore } from "../../core/raft-core.ts";
 import type { ConfigChange, CoreOptions, Entry, Message, Ready, SavedState, SnapshotMark } from "../../core/types.ts";
 import { slownessMax } from "../../io/settings.ts";
@@ -282,10 +282,10 @@ export class Process {
 
   #save({ ready, lastTerms }: PendingSave, mark: SnapshotMark | undefined): void {
     const { hard, entries, mustSync, sequence, messagesAfterSave } = ready;
-    for (const message of messagesAfterSave) if (isNonBinding(message)) this.#send(message, undefined);
+    for (const message of messagesAfterSave) if (isNonBindingMessage(message)) this.#send(message, undefined);
     const done = (): void => {
       for (const [at, message] of messagesAfterSave.entries()) {
-        if (!isNonBinding(message)) this.#send(message, lastTerms[at]);
+        if (!isNonBindingMessage(message)) this.#send(message, lastTerms[at]);
       }
       this.input(() => this.core.saved(sequence));
     };

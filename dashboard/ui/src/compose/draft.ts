@@ -52,7 +52,7 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
     budget: createParseBudget(),
   });
   const read = createFileReader(draft.files);
-  const loaded = loadCompose({
+  const loadedCompose = loadCompose({
     files: [{ name: fileName, text: draft.text }],
     directory: "/",
     isPasted: true,
@@ -64,9 +64,9 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
       return bytes && decodeText(bytes);
     },
   });
-  const { compose, disabled } = loaded;
+  const { compose, disabled } = loadedCompose;
   const stack = draft.stack || compose.name;
-  const plan = checkStack(loaded, stack || "stack", (path) => toBase64(read(path) ?? throwMissingFile(path)));
+  const plan = checkStack(loadedCompose, stack || "stack", (path) => toBase64(read(path) ?? throwMissingFile(path)));
   if (!stack) throw new CliError("A stack name is required. Enter it in the Stack field.");
   // Reject a stack that the user may not access. Otherwise the plan would list all of the stack's objects as new,
   // because the API hides them from this user.
@@ -87,7 +87,7 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
     Promise.resolve(getRegistryAuthHeader(draft, image));
   return {
     request: { stack, compose, disabled, plan, options, getRegistryAuth },
-    warnings: [...warnings, ...loaded.warnings],
+    warnings: [...warnings, ...loadedCompose.warnings],
   };
 }
 

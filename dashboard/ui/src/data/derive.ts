@@ -11,11 +11,11 @@ export interface ServiceRow {
   readonly desired: number;
 }
 
-type Groups = ReadonlyMap<string, readonly LiveTask[]>;
-const latestGroups: Record<"service" | "node", Groups> = { service: new Map(), node: new Map() };
+type TaskGroups = ReadonlyMap<string, readonly LiveTask[]>;
+const latestGroups: Record<"service" | "node", TaskGroups> = { service: new Map(), node: new Map() };
 
 /** Groups tasks by service or node. Unchanged groups keep their object identity. */
-export function groupTasksBy(cluster: Cluster, key: "service" | "node"): Groups {
+export function groupTasksBy(cluster: Cluster, key: "service" | "node"): TaskGroups {
   const groups = Map.groupBy<string, LiveTask>(cluster.tables.task.values(), (task) => task[key] ?? "");
   const previousGroups = latestGroups[key];
   const stableGroups = new Map<string, readonly LiveTask[]>();

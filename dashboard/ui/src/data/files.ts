@@ -36,10 +36,10 @@ const maxEntries = 2_000;
 
 /** Returns a directory's entries, or the beginning of a text file. */
 export async function readPath(requested: ContainerPath): Promise<PathContent> {
-  const first = await statPath(requested);
-  const path = first.linkTarget || requested.path;
+  const requestedPathStat = await statPath(requested);
+  const path = requestedPathStat.linkTarget || requested.path;
   const target = { ...requested, path };
-  const { mode, size } = first.linkTarget ? await statPath(target) : first;
+  const { mode, size } = requestedPathStat.linkTarget ? await statPath(target) : requestedPathStat;
   // The highest bit of a Go file mode marks a directory.
   if (mode < 2 ** 31) return { kind: "file", path, size, text: await readTextPreview(target) };
   const { entries, isComplete } = await listWithExec(target).catch(() => listWithArchive(target));

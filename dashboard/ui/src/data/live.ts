@@ -30,7 +30,7 @@ export interface Cluster {
   readonly clockOffset: number;
 }
 
-function emptyTables(): Tables {
+function createEmptyTables(): Tables {
   return {
     node: new Map(),
     network: new Map(),
@@ -46,7 +46,7 @@ const keepaliveTimeoutMs = 30_000;
 
 class LiveStore {
   #cluster: Cluster = {
-    tables: emptyTables(),
+    tables: createEmptyTables(),
     problems: [],
     caller: undefined,
     version: "",
@@ -104,7 +104,7 @@ class LiveStore {
         this.#update({ caller: line.caller, version: line.version, disconnectedSince: undefined });
         break;
       case "reset":
-        this.#pendingTables = emptyTables();
+        this.#pendingTables = createEmptyTables();
         break;
       case "complete":
         this.#update({ tables: this.#pendingTables ?? this.#cluster.tables, isLoaded: true });

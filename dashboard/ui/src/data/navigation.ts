@@ -5,23 +5,23 @@ export function getStackPath(name: string): string {
   return `/stacks/${encodeURIComponent(name)}`;
 }
 
-interface Named {
+interface NamedObject {
   readonly id: string;
   readonly name: string;
 }
 
 /** Uses the ID for a service named "new", because that path belongs to the form that creates services. */
-export function getServicePath({ id, name }: Named): string {
+export function getServicePath({ id, name }: NamedObject): string {
   return `/services/${name === "new" ? id : encodeURIComponent(name)}`;
 }
 
 /** Uses the ID if several nodes have the same hostname. */
-export function getNodePath({ id, name }: Named): string {
+export function getNodePath({ id, name }: NamedObject): string {
   const isAmbiguous = [...live.snapshot().tables.node.values()].some((node) => node.name === name && node.id !== id);
   return `/nodes/${isAmbiguous || name === "" ? id : encodeURIComponent(name)}`;
 }
 
-export function getResourcePath(kind: "network" | "secret" | "config", { name }: Named): string {
+export function getResourcePath(kind: "network" | "secret" | "config", { name }: NamedObject): string {
   return `/${kind}s/${encodeURIComponent(name)}`;
 }
 

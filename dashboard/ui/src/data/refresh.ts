@@ -22,7 +22,7 @@ interface ChangeOptions extends RequestOptions {
   readonly knownWarnings?: readonly string[] | undefined;
 }
 
-/** Sends a change, shows its warnings, and refetches the data of every `useRefreshed` hook. The default method is POST. */
+/** Sends a change, shows its warnings, and refetches the data of every `useRefreshingFetch` hook. The default method is POST. */
 export async function sendChange(path: string, { knownWarnings = [], ...options }: ChangeOptions): Promise<void> {
   try {
     const response = await callApi<{ readonly Warnings?: readonly string[] | null } | undefined>(path, {
@@ -47,7 +47,7 @@ interface RefreshOptions<Data> {
 
 const [activeIntervalMs, idleIntervalMs] = [1_000, 5_000];
 
-export function useRefreshed<Data>(
+export function useRefreshingFetch<Data>(
   path: string,
   { version = "", isActive }: RefreshOptions<Data> = {},
 ): FetchState<Data> {

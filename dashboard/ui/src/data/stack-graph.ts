@@ -25,7 +25,7 @@ export function buildStackGraph(
   const findUsers = (list: "networks" | "secrets" | "configs" | "volumes", id: string): readonly number[] =>
     services.flatMap((service, index) => (service[list].includes(id) ? [index] : []));
   const externalServices = [...tables.service.values()].filter((service) => service.stack !== stack);
-  const objects = (kind: "network" | "secret" | "config"): readonly StackResource[] =>
+  const listResources = (kind: "network" | "secret" | "config"): readonly StackResource[] =>
     [...tables[kind].values()].flatMap((row) => {
       const users = findUsers(`${kind}s`, row.id);
       if (users.length === 0 && row.stack !== stack) return [];
@@ -57,8 +57,8 @@ export function buildStackGraph(
   const sortResources = (all: readonly StackResource[]): readonly StackResource[] =>
     all.toSorted((left, right) => getAveragePosition(left) - getAveragePosition(right));
   return {
-    ways: sortResources([...ports, ...objects("network")]),
-    mounts: sortResources([...volumes, ...objects("secret"), ...objects("config")]),
+    ways: sortResources([...ports, ...listResources("network")]),
+    mounts: sortResources([...volumes, ...listResources("secret"), ...listResources("config")]),
   };
 }
 

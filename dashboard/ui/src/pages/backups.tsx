@@ -11,7 +11,7 @@ import { Card, EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { RequestErrors } from "../components/volume/shared.tsx";
 import { volumesPath } from "../components/volume/volumes.ts";
 import { usePermission } from "../data/permission.ts";
-import { useRefreshed } from "../data/refresh.ts";
+import { useRefreshingFetch } from "../data/refresh.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
 export function BackupsPage(): ReactNode {
@@ -31,8 +31,8 @@ export function BackupsPage(): ReactNode {
 function Backups(): ReactNode {
   const runs = useRuns();
   const version = getRunsVersion(runs.data);
-  const targets = useRefreshed<readonly TargetSummary[]>(`${backupsPath}/targets`);
-  const statuses = useRefreshed<readonly BackupStatus[]>(backupsPath, { version });
+  const targets = useRefreshingFetch<readonly TargetSummary[]>(`${backupsPath}/targets`);
+  const statuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath, { version });
   const copies = useFetch<readonly VolumeCopy[]>(volumesPath, version);
   const isAdmin = usePermission("admin");
   const errors = [targets.error, statuses.error, runs.error, copies.error];

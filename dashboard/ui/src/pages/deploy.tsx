@@ -70,7 +70,7 @@ export function DeployPage(): ReactNode {
 }
 
 function AccessDenied(): ReactNode {
-  const back = (
+  const backLink = (
     <Link className="button" href="/stacks">
       View the stacks
     </Link>
@@ -78,7 +78,7 @@ function AccessDenied(): ReactNode {
   return (
     <>
       <PageHeader title="Deploy a stack" parents={[["Stacks", "/stacks"]]} />
-      <EmptyState icon={Lock} title="You have read-only access" action={back}>
+      <EmptyState icon={Lock} title="You have read-only access" action={backLink}>
         Deploying a stack requires the deploy role. An admin can grant it.
       </EmptyState>
     </>

@@ -8,14 +8,14 @@ import { imagesPath, listServiceImages } from "../components/image/images.ts";
 import { Card, PageHeader } from "../components/ui/layout.tsx";
 import { RequestErrors } from "../components/volume/shared.tsx";
 import { useClusterSelector } from "../data/live.ts";
-import { useRefreshed } from "../data/refresh.ts";
+import { useRefreshingFetch } from "../data/refresh.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
 export function ImagesPage(): ReactNode {
   const version = useClusterSelector(({ tables }) =>
     [...tables.service.values()].map(({ id, revision, image }) => id + revision + image).join(),
   );
-  const storedImages = useRefreshed<readonly ImageSummary[]>(imagesPath, { version });
+  const storedImages = useRefreshingFetch<readonly ImageSummary[]>(imagesPath, { version });
   // Fetch the services from the API, because the live stream omits the image digests.
   const services = useFetch<readonly Service[]>("/services", version);
   const serviceImages = useMemo(() => services.data && listServiceImages(services.data), [services.data]);

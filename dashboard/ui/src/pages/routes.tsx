@@ -8,7 +8,7 @@ import { RouteList } from "../components/route/route-table.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { useClusterSelector } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
-import { useRefreshed } from "../data/refresh.ts";
+import { useRefreshingFetch } from "../data/refresh.ts";
 
 export function RoutesPage(): ReactNode {
   const hasRoutes = useClusterSelector(({ tables }) =>
@@ -39,7 +39,7 @@ export function RoutesPage(): ReactNode {
 }
 
 function RoutesAndCertificates(): ReactNode {
-  const { data, error } = useRefreshed<readonly RouteSummary[]>("/skein/v1/routes");
+  const { data, error } = useRefreshingFetch<readonly RouteSummary[]>("/skein/v1/routes");
   if (data === undefined) return <LoadingOrError error={error} />;
   return (
     <>

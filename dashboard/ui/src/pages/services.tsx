@@ -22,13 +22,13 @@ export function ServicesPage(): ReactNode {
   const { filters, setFilters, clearFilters } = useUrlFilters(["q", "state"]);
   const [state, { tones }] = Object.entries(states).find(([key]) => key === filters.state) ?? ["", states[""]];
   const text = filters.q;
-  const troubledIds = new Set(cluster.problems.map(({ about }) => about.id));
+  const idsWithProblems = new Set(cluster.problems.map(({ about }) => about.id));
   const visibleRows = rows.filter(
     (row) =>
       `${row.service.name} ${row.service.image}`.toLowerCase().includes(text.toLowerCase()) &&
-      tones.includes(getServiceState(row, troubledIds.has(row.service.id))[0]),
+      tones.includes(getServiceState(row, idsWithProblems.has(row.service.id))[0]),
   );
-  const clear = (
+  const clearButton = (
     <button type="button" onClick={clearFilters}>
       Clear filters
     </button>
@@ -61,7 +61,7 @@ export function ServicesPage(): ReactNode {
         </div>
       )}
       {visibleRows.length === 0 && rows.length > 0 ? (
-        <EmptyState icon={SearchX} title="No services match the filters" action={clear} />
+        <EmptyState icon={SearchX} title="No services match the filters" action={clearButton} />
       ) : (
         <ServiceTable rows={visibleRows} />
       )}

@@ -29,8 +29,8 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
   const cluster = useCluster();
   const [, navigate] = useLocation();
   const mayDeploy = usePermission("deploy", name);
-  const editing = useOperation(`Edit ${name}`);
-  const cancelEditing = useEffectEvent(editing.cancel);
+  const editOperation = useOperation(`Edit ${name}`);
+  const cancelEditing = useEffectEvent(editOperation.cancel);
   useEffect(() => () => cancelEditing(), []);
   if (!getStackNames(cluster).includes(name)) return <NotFound kind="stack" />;
   const rows = getServiceRows(cluster).filter(({ service }) => service.stack === name);
@@ -47,7 +47,12 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
       <PageHeader title={name} parents={[["Stacks", "/stacks"]]} status={<StackHealth rows={rows} />}>
         {/* Hide this button on the compose tab, which has its own edit button. */}
         {mayDeploy && rows.length > 0 && tab !== "compose" && (
-          <button type="button" className="primary" aria-busy={editing.isBusy} onClick={() => void editing.start(edit)}>
+          <button
+            type="button"
+            className="primary"
+            aria-busy={editOperation.isBusy}
+            onClick={() => void editOperation.start(edit)}
+          >
             <Pencil /> Edit and deploy
           </button>
         )}
@@ -64,7 +69,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
       </PageHeader>
       <Tabs base={getStackPath(name)} current={tab} names={tabNames} />
       <div className="storage-page">
-        <RequestErrors errors={[editing.error]} />
+        <RequestErrors errors={[editOperation.error]} />
         {tab === "compose" && (
           <LazyBoundary>
             <ComposeText stack={name} version={rows.map(({ service }) => service.updatedAt).join()} />

@@ -26,14 +26,14 @@ export function StacksPage(): ReactNode {
   const routes = useRoutes(allRows);
   const mayDeploy = usePermission("deploy");
   if (!cluster.isLoaded) return <LoadingOrError />;
-  const byStack = Map.groupBy(allRows, ({ service }) => service.stack);
+  const rowsByStack = Map.groupBy(allRows, ({ service }) => service.stack);
   const deploy = mayDeploy && (
     <Link href="/deploy" className="button primary">
       <Rocket /> Deploy a stack
     </Link>
   );
   const renderRow = (name: string): ReactNode => {
-    const rows = byStack.get(name) ?? [];
+    const rows = rowsByStack.get(name) ?? [];
     return (
       <tr key={name}>
         <th scope="row">

@@ -11,7 +11,7 @@ import { compareCopies } from "../components/volume/volume-table.tsx";
 import { findBackupStatus, volumesPath } from "../components/volume/volumes.ts";
 import { getTasksVersion } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { useRefreshed } from "../data/refresh.ts";
+import { useRefreshingFetch } from "../data/refresh.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
 export function VolumePage({
@@ -30,7 +30,7 @@ export function VolumePage({
   );
   // Poll the volume list rather than the endpoint for a single volume, which would make the nodes measure its size each
   // time.
-  const all = useRefreshed<readonly VolumeCopy[]>(volumesPath, { version });
+  const all = useRefreshingFetch<readonly VolumeCopy[]>(volumesPath, { version });
   const statuses = useFetch<readonly BackupStatus[]>(backupsPath, name);
   if (all.data === undefined || statuses.data === undefined)
     return <LoadingOrError error={all.error || statuses.error} />;

@@ -11,10 +11,10 @@ import { getServicePath } from "../data/navigation.ts";
 import { Basics, withStack } from "./basics.tsx";
 import type { Editor } from "./inputs.tsx";
 import { LeaveGuard } from "./leave-guard.tsx";
-import { ConcurrentNotice, Notice, ReviewDialog } from "./review.tsx";
+import { ConcurrentChangeNotice, Notice, ReviewDialog } from "./review.tsx";
 import { Sections } from "./sections.tsx";
 import { blankSpec, type Form as FormState, toForm } from "./spec/form.ts";
-import { validateForm, wholeForm } from "./spec/validate.ts";
+import { formErrorLocation, validateForm } from "./spec/validate.ts";
 import type { ImageOptions, SavedService } from "./submit.ts";
 import { useChoices } from "./use-choices.ts";
 import { type Draft, useSubmission } from "./use-submission.ts";
@@ -50,7 +50,7 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
   const editor: Editor = { form, setForm: (changed) => change({ form: changed }), errors, choices };
   const isDirty = JSON.stringify([form, imageOptions]) !== JSON.stringify([original, noImageOptions]);
   const path = service === undefined ? "/services" : getServicePath({ id: service.ID, name: base.Name });
-  const formError = step.kind === "editing" ? (errors[wholeForm] ?? submission.error) : "";
+  const formError = step.kind === "editing" ? (errors[formErrorLocation] ?? submission.error) : "";
   return (
     <div className="service-form">
       <PageHeader
@@ -59,7 +59,7 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
         status={isStopped(base) && <Badge tone="off">stopped</Badge>}
       />
       <Form ref={element} onSubmit={submission.review} onInvalidCapture={revealInvalidField}>
-        {concurrent !== undefined && step.kind === "editing" && <ConcurrentNotice {...concurrent} />}
+        {concurrent !== undefined && step.kind === "editing" && <ConcurrentChangeNotice {...concurrent} />}
         <Basics {...{ base, editor, imageOptions }} setImageOptions={(options) => change({ imageOptions: options })} />
         <Sections editor={editor} original={original} />
         <div className="form-footer">

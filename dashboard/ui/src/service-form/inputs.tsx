@@ -2,7 +2,16 @@ import type { ReactNode } from "react";
 import { CheckboxField, RepeatableRows, SelectField, TextAreaField, TextField } from "../components/ui/form.tsx";
 import { capitalize } from "./spec/changes.ts";
 import { type Field, isShown, type Option } from "./spec/field.ts";
-import { createRow, type Errors, type Form, getRows, locate, type Row, withRows, withValues } from "./spec/form.ts";
+import {
+  createRow,
+  type Errors,
+  type Form,
+  getRowLocation,
+  getRows,
+  type Row,
+  withRows,
+  withValues,
+} from "./spec/form.ts";
 import { type List, mounts, type NamedObject, routes } from "./spec/lists.ts";
 import type { Choices } from "./use-choices.ts";
 
@@ -68,7 +77,8 @@ export function ListInputs({ list, editor }: { readonly list: List; readonly edi
         value={row.values[column.name] ?? ""}
         set={(value) => update({ values: { ...row.values, [column.name]: value } })}
         error={
-          errors[locate(list, row, column.name)] ?? (column === mainColumn ? errors[locate(list, row)] : undefined)
+          errors[getRowLocation(list, row, column.name)] ??
+          (column === mainColumn ? errors[getRowLocation(list, row)] : undefined)
         }
       />
     );

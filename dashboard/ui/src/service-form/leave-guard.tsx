@@ -41,11 +41,11 @@ export function LeaveGuard(): ReactNode {
     return release;
   }, []);
   if (pending === undefined) return undefined;
-  const stay = (): void => setPending(undefined);
+  const cancelNavigation = (): void => setPending(undefined);
   return (
-    <Dialog title="Discard your changes?" description="Your changes have not been applied." onClose={stay}>
+    <Dialog title="Discard your changes?" description="Your changes have not been applied." onClose={cancelNavigation}>
       <menu>
-        <button type="button" onClick={stay}>
+        <button type="button" onClick={cancelNavigation}>
           Keep editing
         </button>
         <button type="button" className="danger" onClick={pending.leave}>

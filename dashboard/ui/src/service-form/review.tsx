@@ -47,7 +47,7 @@ export function ReviewDialog(props: ReviewProps): ReactNode {
   return (
     <Dialog title={`${service === undefined ? "Create" : "Update"} ${spec.Name}`} size="wide" onClose={onClose}>
       <div className="service-review">
-        {concurrent !== undefined && <ConcurrentNotice {...concurrent} />}
+        {concurrent !== undefined && <ConcurrentChangeNotice {...concurrent} />}
         {changesSpec && <ChangeList changes={listChanges(before, spec, catalog)} isNew={service === undefined} />}
         {!canApply && <Notice icon={CircleCheck} title="There is nothing to apply." />}
         {isLatest && <Notice icon={Info} title={`The service already uses the latest digest of ${image}.`} />}
@@ -134,7 +134,7 @@ export function Notice({ title, icon: Icon = TriangleAlert, isWarning = false, c
   );
 }
 
-export function ConcurrentNotice({ changes, conflicts }: ConcurrentChange): ReactNode {
+export function ConcurrentChangeNotice({ changes, conflicts }: ConcurrentChange): ReactNode {
   return (
     <Notice isWarning title="The service changed while you were editing it.">
       Changed: {shortenDigests(changes.join(", "))}.{" "}

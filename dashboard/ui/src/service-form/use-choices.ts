@@ -23,14 +23,14 @@ export function useChoices(spec: ServiceSpec): Choices {
   const { data: listed } = useFetch<readonly Network[]>("/networks", useNamedObjects("network"));
   const { data: attached } = useNetworks(useMemo(() => [spec], [spec]));
   return useMemo(() => {
-    const toNamed = ({ Id, Name }: Network): NamedObject => ({ id: Id, name: Name });
-    const used = (attached ?? []).map(toNamed);
-    const allowed = (listed ?? []).filter(
+    const toNamedObject = ({ Id, Name }: Network): NamedObject => ({ id: Id, name: Name });
+    const used = (attached ?? []).map(toNamedObject);
+    const allowedNetworks = (listed ?? []).filter(
       ({ Scope, Driver, Ingress }) => Scope === "swarm" && !Ingress && (isPrivileged || Driver === "overlay"),
     );
     // The API does not list the cluster's record of the host network, but accepts its name.
     const host = used.find(({ name }) => name === "host") ?? { id: "host", name: "host" };
-    const attachableNetworks = [...sortByName(allowed.map(toNamed)), ...(isPrivileged ? [host] : [])];
+    const attachableNetworks = [...sortByName(allowedNetworks.map(toNamedObject)), ...(isPrivileged ? [host] : [])];
     const catalog = {
       network: [...attachableNetworks, ...used],
       secret: secrets,

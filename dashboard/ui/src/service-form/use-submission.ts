@@ -12,7 +12,7 @@ import { blankSpec, type Errors, type Form } from "./spec/form.ts";
 import type { Catalog } from "./spec/lists.ts";
 import { mergeForm } from "./spec/merge.ts";
 import { imageField } from "./spec/service-fields.ts";
-import { locateServerError, validateForm, wholeForm } from "./spec/validate.ts";
+import { formErrorLocation, locateServerError, validateForm } from "./spec/validate.ts";
 import { type ImageOptions, prepareRequest, type Request, type SavedService, sendRequest } from "./submit.ts";
 
 /** The user's edits, and the version of the service that they apply to. */
@@ -56,7 +56,7 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
     const base = current?.Spec ?? blankSpec;
     const { spec, errors } = validateForm(base, merged.form, catalog);
     if (Object.keys(errors).length > 0) return setStep({ kind: "editing", errors });
-    const request = await prepareRequest(api, base, spec, withApplicablePull(merged, base));
+    const request = await prepareRequest(api, base, spec, getEffectiveImageOptions(merged, base));
     signal.throwIfAborted();
     const { lookupError, image } = request;
     // Report a failed lookup as an error if the user asked for the latest digest.
@@ -77,7 +77,7 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
       }
       const message = reason.reason.replace(/^rpc error: code = \w+ desc = /, "");
       const errors = locateServerError(message, draft.form, catalog);
-      if (errors[wholeForm] !== undefined) throw new Error(message, { cause: reason });
+      if (errors[formErrorLocation] !== undefined) throw new Error(message, { cause: reason });
       setStep({ kind: "editing", errors });
     }
   };
@@ -97,7 +97,7 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
 }
 
 /** Turns off `pullsLatest` if the user has changed the image, because the form hides that option in this case. */
-function withApplicablePull({ form, imageOptions }: Draft, base: ServiceSpec): ImageOptions {
+function getEffectiveImageOptions({ form, imageOptions }: Draft, base: ServiceSpec): ImageOptions {
   return { ...imageOptions, pullsLatest: imageOptions.pullsLatest && form.values["image"] === imageField.read(base) };
 }
 

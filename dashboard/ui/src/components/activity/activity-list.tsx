@@ -41,7 +41,7 @@ export function ActivityList({ entries, isAudit, empty }: ActivityListProps): Re
       onChange={(value) => setFilters({ [name]: value })}
     />
   );
-  const noMatch = (
+  const noMatchesMessage = (
     <EmptyState icon={SearchX} title="No entries match the filters">
       Change or clear the filters to see more entries.
     </EmptyState>
@@ -97,7 +97,7 @@ export function ActivityList({ entries, isAudit, empty }: ActivityListProps): Re
         columns={isAudit ? auditColumns : eventColumns}
         rows={rows}
         renderRow={(entry) => <Row key={entry.key} entry={entry} isAudit={isAudit} />}
-        empty={noMatch}
+        empty={noMatchesMessage}
       />
     </>
   );

@@ -56,7 +56,7 @@ interface BackupListProps {
   readonly getKind: (backup: BackupSummary) => RestoreKind;
 }
 
-const initialCount = 10;
+const initialBackupCount = 10;
 
 /** Shows a service's backup settings and the backups in its repository. */
 export function BackupListCard({ service, status, backups: { data, error }, getKind }: BackupListProps): ReactNode {
@@ -127,11 +127,11 @@ export function BackupListCard({ service, status, backups: { data, error }, getK
           <RequestErrors errors={[error]} />
           <Table
             columns={columns}
-            rows={showsAll ? data : data.slice(0, initialCount)}
+            rows={showsAll ? data : data.slice(0, initialBackupCount)}
             renderRow={renderRow}
             empty="This service has no backups yet."
           />
-          {!showsAll && data.length > initialCount && (
+          {!showsAll && data.length > initialBackupCount && (
             <button type="button" className="show-all" onClick={() => setShowsAll(true)}>
               Show all {data.length} backups
             </button>

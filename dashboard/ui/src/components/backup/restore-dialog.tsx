@@ -83,7 +83,11 @@ export function RestoreDialog({ kind, service, backups, initialId, onClose }: Re
           ]}
         />
       )}
-      {plan === undefined ? <LoadingOrError error={error} /> : <Effects kind={kind} name={service.name} plan={plan} />}
+      {plan === undefined ? (
+        <LoadingOrError error={error} />
+      ) : (
+        <RestoreEffects kind={kind} name={service.name} plan={plan} />
+      )}
       {data?.Warnings.map((warning) => (
         <p key={warning} className="error warning">
           Warning: {warning}
@@ -107,13 +111,17 @@ function describeBackup(service: LiveService, backup: BackupSummary): string {
   return `${formatDateTime(backup.CreatedAt)} (${slot === undefined ? "" : `replica ${slot}, `}${backup.ID.slice(0, 12)})`;
 }
 
-interface EffectsProps {
+interface RestoreEffectsProps {
   readonly kind: RestoreKind;
   readonly name: string;
   readonly plan: NonNullable<RunResponse["Plan"]>;
 }
 
-function Effects({ kind, name, plan: { Volumes, Hostname, AgeSeconds, Abandons } }: EffectsProps): ReactNode {
+function RestoreEffects({
+  kind,
+  name,
+  plan: { Volumes, Hostname, AgeSeconds, Abandons },
+}: RestoreEffectsProps): ReactNode {
   const volumes = <b>{Volumes.join(", ")}</b>;
   return (
     <ul className="effects" aria-label="Effects">

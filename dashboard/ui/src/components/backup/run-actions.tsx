@@ -8,7 +8,7 @@ import { formatDateTime } from "../format.ts";
 import { formatCommand } from "../volume/shared.tsx";
 import { backupsPath } from "./status.tsx";
 
-export const modeEffects: Readonly<Record<BackupMode, string>> = {
+export const backupModeDescriptions: Readonly<Record<BackupMode, string>> = {
   pause: "The task is paused briefly while the last changes are copied.",
   stop: "The task is stopped while the last changes are copied, and then starts again.",
   live: "The task keeps running, so files that change during the backup may be inconsistent.",
@@ -29,7 +29,7 @@ export function BackUpNow({ service, target, mode = "pause", variant = "default"
       icon={DatabaseBackup}
       variant={variant}
       stack={service.stack}
-      description={`Backs up the volumes of ${service.name} to ${target}. ${modeEffects[mode]}`}
+      description={`Backs up the volumes of ${service.name} to ${target}. ${backupModeDescriptions[mode]}`}
       command={formatCommand("backup run", service.name)}
       run={(signal) => sendChange(`/skein/v1/services/${service.id}/backup`, { signal })}
     />

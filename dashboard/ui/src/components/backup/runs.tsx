@@ -2,7 +2,7 @@ import { CircleCheck, CircleX, LoaderCircle } from "lucide-react";
 import type { ReactNode } from "react";
 import type { RunKind, RunState, RunSummary } from "../../../../../model/backup/api.ts";
 import { useService } from "../../data/lookup.ts";
-import { sendChange, useRefreshed } from "../../data/refresh.ts";
+import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
 import { Action } from "../action.tsx";
 import { Badge, type Tone } from "../common.tsx";
@@ -11,7 +11,7 @@ import { Table } from "../table.tsx";
 import { Banner, formatCommand, formatSeconds, ServiceLinks, Timestamp, useIsRecent } from "../volume/shared.tsx";
 import { backupsPath } from "./status.tsx";
 
-const nouns: Readonly<Record<RunKind, string>> = {
+const runKindLabels: Readonly<Record<RunKind, string>> = {
   backup: "Backup",
   restore: "Restore",
   recover: "Recovery",
@@ -27,7 +27,7 @@ function isUnfinished({ State }: RunSummary): boolean {
 /** Polls the recent runs of one service, or of the whole cluster, newest first. */
 export function useRuns(serviceId?: string): FetchState<readonly RunSummary[]> {
   const query = serviceId === undefined ? "" : `?service=${serviceId}`;
-  return useRefreshed<readonly RunSummary[]>(`${backupsPath}/runs${query}`, {
+  return useRefreshingFetch<readonly RunSummary[]>(`${backupsPath}/runs${query}`, {
     isActive: (runs) => runs.some(isUnfinished),
   });
 }
@@ -59,7 +59,7 @@ function RunRow({ run }: { readonly run: RunSummary }): ReactNode {
   return (
     <tr>
       <th scope="row" title={run.ID}>
-        {nouns[run.Kind]}
+        {runKindLabels[run.Kind]}
         <span className="cell-note">{run.Scheduled ? "scheduled" : run.ID.slice(0, 12)}</span>
       </th>
       <td>
@@ -103,7 +103,7 @@ function CancelRun({ run }: { readonly run: RunSummary }): ReactNode {
       label="Cancel run"
       stack={service?.stack}
       requiresAdmin={run.Service === undefined}
-      description={`Cancels this ${nouns[run.Kind].toLowerCase()} of ${run.Service ?? "the cluster state"}. The current data and the existing backups are kept.`}
+      description={`Cancels this ${runKindLabels[run.Kind].toLowerCase()} of ${run.Service ?? "the cluster state"}. The current data and the existing backups are kept.`}
       command={formatCommand("backup cancel", run.ID)}
       run={(signal) => sendChange(`${backupsPath}/runs/${run.ID}/cancel`, { signal })}
     />
@@ -135,7 +135,7 @@ export function RunBanners({
       key={run.ID}
       tone="busy"
       icon={LoaderCircle}
-      title={`${nouns[run.Kind]} in progress`}
+      title={`${runKindLabels[run.Kind]} in progress`}
       actions={<CancelRun run={run} />}
     >
       <p>{describeRun(run)}</p>
@@ -151,7 +151,7 @@ function RunResult({ run }: { readonly run: RunSummary }): ReactNode {
     <Banner
       tone={hasFailed ? "bad" : "good"}
       icon={hasFailed ? CircleX : CircleCheck}
-      title={`${nouns[Kind]} ${hasFailed ? "failed" : "completed"}`}
+      title={`${runKindLabels[Kind]} ${hasFailed ? "failed" : "completed"}`}
     >
       <p>
         {describeRun(run)} <span className="soft">{run.EndedAt !== undefined && <Timestamp at={run.EndedAt} />}</span>

@@ -10,7 +10,7 @@ import { PausedUpdateWarning, updateService } from "../service/service-update.ts
 import { SelectField, TextAreaField, TextField } from "../ui/form.tsx";
 import { formatCommand } from "../volume/shared.tsx";
 import { applyLabelChanges, type BackupSettings, getLabelChanges, readSettings } from "./labels.ts";
-import { modeEffects } from "./run-actions.tsx";
+import { backupModeDescriptions } from "./run-actions.tsx";
 import { backupsPath } from "./status.tsx";
 
 const modeOptions: readonly { readonly value: BackupMode; readonly label: string }[] = [
@@ -122,7 +122,7 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
         value={mode}
         set={(value) => update({ mode: value })}
         options={modeOptions}
-        hint={modeEffects[mode]}
+        hint={backupModeDescriptions[mode]}
       />
       {mode === "command" && (
         <>

@@ -94,19 +94,19 @@ export function TargetDialog({
   const [key, setKey] = useState("");
   const [skipsCheck, setSkipsCheck] = useState(false);
   const fields = credentialFields.filter((field) => field.kind === kind);
-  const filled = fields.filter((field) => credentials[field.name]);
+  const filledFields = fields.filter((field) => credentials[field.name]);
   const keepsCredentials = target?.Kind === kind;
   const body: TargetRequest = {
     ...(isNew && { Name: name, Key: key }),
     ...(url !== target?.URL && { URL: url }),
-    ...(filled.length > 0 && {
-      Credentials: Object.fromEntries(filled.map((field) => [field.name, credentials[field.name]])),
+    ...(filledFields.length > 0 && {
+      Credentials: Object.fromEntries(filledFields.map((field) => [field.name, credentials[field.name]])),
     }),
     ...(schedule !== (target?.ClusterSchedule ?? "") && { ClusterSchedule: schedule }),
     ...(schedule !== "" && keep !== (target?.ClusterKeep ?? "") && { ClusterKeep: keep }),
   };
   const flags = [
-    ...filled.flatMap((field) => [field.flag, "file" in field ? field.file : credentials[field.name]]),
+    ...filledFields.flatMap((field) => [field.flag, "file" in field ? field.file : credentials[field.name]]),
     ...(body.ClusterSchedule === undefined ? [] : ["--cluster-schedule", schedule]),
     ...(body.ClusterKeep === undefined ? [] : ["--cluster-keep", keep]),
     skipsCheck && "--skip-check",

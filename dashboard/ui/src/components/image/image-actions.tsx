@@ -64,12 +64,12 @@ export function RemoveImage({
 
 export function PruneImages({ images }: { readonly images: readonly ImageSummary[] }): ReactNode {
   const caller = useClusterSelector((cluster) => cluster.caller);
-  const unused = images.filter(
+  const unusedImages = images.filter(
     ({ Services, Stack }) => Services.length === 0 && hasPermission(caller, "deploy", Stack),
   );
   // Remove only the images that the dialog listed. An image that is pushed while the dialog is open must be kept.
   const [shownKeys, setShownKeys] = useState<readonly string[]>([]);
-  const imagesToRemove = unused.filter((image) => shownKeys.includes(getImageKey(image)));
+  const imagesToRemove = unusedImages.filter((image) => shownKeys.includes(getImageKey(image)));
   const commands = [...Map.groupBy(imagesToRemove, ({ Stack }) => Stack)].map(([stack, group]) =>
     formatRemoveCommand(stack, group),
   );
@@ -94,7 +94,7 @@ export function PruneImages({ images }: { readonly images: readonly ImageSummary
       description="Deletes all images that are not referenced by any service spec, revision history or task. This includes images that were pushed but not deployed yet."
       command={commands.join(" && ") || "skein image rm IMAGE"}
       isSubmitDisabled={imagesToRemove.length === 0}
-      onOpen={() => setShownKeys(unused.map(getImageKey))}
+      onOpen={() => setShownKeys(unusedImages.map(getImageKey))}
       run={run}
     >
       {imagesToRemove.length === 0 ? (

@@ -100,9 +100,9 @@ function StoredCopies({ nodes }: { readonly nodes: ImageSummary["Nodes"] }): Rea
 
 export function ServiceImageTable({ stored, used }: ImageTableProps): ReactNode {
   const tasks = groupTasksBy(useCluster(), "service");
-  const byDigest = new Map(stored.map((image) => [image.Digest, image]));
+  const imagesByDigest = new Map(stored.map((image) => [image.Digest, image]));
   const renderRow = ({ reference, name, digest, services }: ServiceImage): ReactNode => {
-    const image = byDigest.get(digest);
+    const image = imagesByDigest.get(digest);
     const nodes = new Set(services.flatMap(({ ID }) => tasks.get(ID)?.filter(isRunning) ?? []).map(({ node }) => node));
     return (
       <tr key={reference}>

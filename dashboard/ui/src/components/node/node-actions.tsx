@@ -19,12 +19,12 @@ export function NodeActions({
   readonly isCompact?: boolean;
 }): ReactNode {
   const { id, name, availability } = node;
-  const availabilityProps = (Availability: NodeSpec["Availability"]) => ({
+  const getAvailabilityProps = (Availability: NodeSpec["Availability"]) => ({
     requiresAdmin: true,
     command: `skein node update --availability ${Availability} ${formatNodeArgument(node)}`,
     run: (signal: AbortSignal) => updateNode(id, () => ({ Availability }), signal),
   });
-  const common = (
+  const commonActions = (
     <>
       <LabelAction node={node} />
       {availability !== "active" && (
@@ -33,7 +33,7 @@ export function NodeActions({
           title={`Activate ${name}`}
           icon={Play}
           description={`Allows new tasks to be scheduled on ${name}.`}
-          {...availabilityProps("active")}
+          {...getAvailabilityProps("active")}
         />
       )}
       {availability !== "drain" && (
@@ -42,7 +42,7 @@ export function NodeActions({
           title={`Drain ${name}`}
           icon={LogOut}
           description={`Moves the tasks on ${name} to other nodes and stops scheduling new tasks on it.`}
-          {...availabilityProps("drain")}
+          {...getAvailabilityProps("drain")}
         >
           <OutageImpact node={node} isDrain />
         </Action>
@@ -51,16 +51,16 @@ export function NodeActions({
   );
   return (
     <>
-      {!isCompact && common}
+      {!isCompact && commonActions}
       <ActionMenu label={`Actions for ${name}`}>
-        {isCompact && common}
+        {isCompact && commonActions}
         {availability !== "pause" && (
           <Action
             label="Pause"
             title={`Pause ${name}`}
             icon={Pause}
             description={`Stops scheduling new tasks on ${name}. Its current tasks keep running.`}
-            {...availabilityProps("pause")}
+            {...getAvailabilityProps("pause")}
           />
         )}
         <RoleAction key={node.role} node={node} />
@@ -76,14 +76,17 @@ function LabelAction({ node }: { readonly node: LiveNode }): ReactNode {
   const [original, setOriginal] = useState(node.labels);
   const [rows, setRows] = useState<readonly LabelRow[]>([]);
   const labels = toLabels(rows);
-  const removed = Object.keys(original).filter((key) => !Object.hasOwn(labels, key));
-  const added = Object.fromEntries(Object.entries(labels).filter(([key, value]) => original[key] !== value));
+  const removedKeys = Object.keys(original).filter((key) => !Object.hasOwn(labels, key));
+  const changedLabels = Object.fromEntries(Object.entries(labels).filter(([key, value]) => original[key] !== value));
   const flags = [
-    ...formatLabelFlags(added, "--label-add"),
-    ...removed.map((key) => `--label-rm ${quoteShellArgument(key)}`),
+    ...formatLabelFlags(changedLabels, "--label-add"),
+    ...removedKeys.map((key) => `--label-rm ${quoteShellArgument(key)}`),
   ];
   const change = ({ Labels }: NodeSpec): Partial<NodeSpec> => ({
-    Labels: { ...Object.fromEntries(Object.entries(Labels).filter(([key]) => !removed.includes(key))), ...added },
+    Labels: {
+      ...Object.fromEntries(Object.entries(Labels).filter(([key]) => !removedKeys.includes(key))),
+      ...changedLabels,
+    },
   });
   const reset = (): void => {
     const current = Object.entries(node.labels).map(([key, value]) => ({ key, value }));

@@ -5,7 +5,7 @@ import { type Cluster, useClusterSelector } from "../../data/live.ts";
 import { Badge, type Tone } from "../common.tsx";
 import "./node.css";
 
-const states: Readonly<Record<LiveNode["state"], Tone>> = {
+const tonesByState: Readonly<Record<LiveNode["state"], Tone>> = {
   ready: "good",
   down: "bad",
   disconnected: "bad",
@@ -15,7 +15,7 @@ const states: Readonly<Record<LiveNode["state"], Tone>> = {
 export function NodeState({ node }: { readonly node: LiveNode }): ReactNode {
   if (node.state === "ready" && node.isDiskFull) return <Badge tone="bad">disk full</Badge>;
   if (node.state === "ready" && node.availability !== "active") return <Badge tone="off">{node.availability}</Badge>;
-  return <Badge tone={states[node.state]}>{node.state}</Badge>;
+  return <Badge tone={tonesByState[node.state]}>{node.state}</Badge>;
 }
 
 /** Returns undefined for a worker, and until the leader has reported the manager's state. */

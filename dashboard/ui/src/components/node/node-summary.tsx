@@ -10,7 +10,7 @@ export function NodeSummary(): ReactNode {
   const cluster = useCluster();
   const nodes = getSortedNodes(cluster);
   const readyNodes = nodes.filter(({ state }) => state === "ready");
-  const active = readyNodes.filter(({ availability }) => availability === "active");
+  const activeNodes = readyNodes.filter(({ availability }) => availability === "active");
   const statuses = nodes.filter(({ isManager }) => isManager).map((node) => getManagerStatus(cluster, node));
   const reachableCount = statuses.filter((status) => status === "leader" || status === "reachable").length;
   const areStatusesKnown = !statuses.includes(undefined);
@@ -20,41 +20,41 @@ export function NodeSummary(): ReactNode {
     if (!areStatusesKnown) return "Checking reachability…";
     return tolerableFailures > 0 ? `Tolerates ${pluralize(tolerableFailures, "failure")}` : "No fault tolerance";
   };
-  const sum = (field: "cpus" | "memory"): number => active.reduce((total, node) => total + node[field], 0);
+  const sum = (field: "cpus" | "memory"): number => activeNodes.reduce((total, node) => total + node[field], 0);
   return (
     <dl className="node-summary">
-      <Figure
+      <SummaryStatistic
         title="Nodes ready"
         value={`${readyNodes.length} of ${nodes.length}`}
         isBad={readyNodes.length < nodes.length}
       >
-        {active.length} accepting tasks
-      </Figure>
-      <Figure
+        {activeNodes.length} accepting tasks
+      </SummaryStatistic>
+      <SummaryStatistic
         title="Managers reachable"
         value={`${areStatusesKnown ? reachableCount : "–"} of ${statuses.length}`}
         isBad={cluster.leaderless !== undefined || (areStatusesKnown && reachableCount < statuses.length)}
       >
         {describeQuorum()}
-      </Figure>
-      <Figure title="Capacity" value={pluralize(sum("cpus"), "CPU")}>
+      </SummaryStatistic>
+      <SummaryStatistic title="Capacity" value={pluralize(sum("cpus"), "CPU")}>
         {formatMemory(sum("memory"))} on active nodes
-      </Figure>
-      <Figure title="Running tasks" value={`${[...cluster.tables.task.values()].filter(isRunning).length}`}>
+      </SummaryStatistic>
+      <SummaryStatistic title="Running tasks" value={`${[...cluster.tables.task.values()].filter(isRunning).length}`}>
         {cluster.caller?.stacks === undefined ? "In all stacks" : "In your stacks"}
-      </Figure>
+      </SummaryStatistic>
     </dl>
   );
 }
 
-interface FigureProps {
+interface SummaryStatisticProps {
   readonly title: string;
   readonly value: string;
   readonly isBad?: boolean;
   readonly children: ReactNode;
 }
 
-function Figure({ title, value, isBad = false, children }: FigureProps): ReactNode {
+function SummaryStatistic({ title, value, isBad = false, children }: SummaryStatisticProps): ReactNode {
   return (
     <div>
       <dt>{title}</dt>

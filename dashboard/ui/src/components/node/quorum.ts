@@ -43,16 +43,19 @@ export function describeDemotion(nodes: readonly Node[], id: string): QuorumEffe
 }
 
 function describeQuorum(managers: number, reachable: number): QuorumEffect {
-  const tolerated = countTolerableFailures(managers, reachable);
+  const tolerableFailures = countTolerableFailures(managers, reachable);
   const sentences = [
     `The cluster will have ${pluralize(managers, "manager")}, with a quorum of ${getQuorum(managers)}.`,
     reachable < managers && `Only ${reachable} of them will be reachable.`,
-    tolerated > 0
-      ? `It will tolerate the failure of ${pluralize(tolerated, "manager")}.`
+    tolerableFailures > 0
+      ? `It will tolerate the failure of ${pluralize(tolerableFailures, "manager")}.`
       : "If any of the reachable managers fails, running tasks continue, but the cluster cannot be changed.",
     managers % 2 === 0 && `${managers} managers tolerate no more failures than ${managers - 1}, so use an odd number.`,
   ];
-  return { level: tolerated > 0 && managers % 2 === 1 ? "info" : "warning", text: sentences.filter(Boolean).join(" ") };
+  return {
+    level: tolerableFailures > 0 && managers % 2 === 1 ? "info" : "warning",
+    text: sentences.filter(Boolean).join(" "),
+  };
 }
 
 /** Excludes recently demoted nodes, which are about to lose their vote. */

@@ -20,7 +20,7 @@ export function Tiles({
 }): ReactNode {
   const health = getClusterHealth(cluster);
   const nodes = [...cluster.tables.node.values()];
-  const ready = nodes.filter(({ state }) => state === "ready");
+  const readyNodes = nodes.filter(({ state }) => state === "ready");
   const managers = nodes.filter(({ isManager }) => isManager).length;
   const idsWithProblems = new Set(cluster.problems.map(({ about }) => about.id));
   // Jobs and stopped services are not expected to run, so they are neither healthy nor unhealthy.
@@ -38,18 +38,18 @@ export function Tiles({
         {health.tone === "good"
           ? "No problems detected"
           : idsWithProblems.size > 0
-            ? describeAffected(cluster)
+            ? describeAffectedObjects(cluster)
             : "Data may be stale"}
       </Tile>
       <Tile
         icon={Server}
         title="Nodes"
         href="/nodes"
-        value={ready.length}
+        value={readyNodes.length}
         suffix={`of ${nodes.length} ready`}
         parts={[
-          ["good", ready.length],
-          ["bad", nodes.length - ready.length],
+          ["good", readyNodes.length],
+          ["bad", nodes.length - readyNodes.length],
         ]}
       >
         {pluralize(managers, "manager")}, {pluralize(nodes.length - managers, "worker")}
@@ -73,7 +73,7 @@ export function Tiles({
   );
 }
 
-function describeAffected({ problems }: Cluster): string {
+function describeAffectedObjects({ problems }: Cluster): string {
   const ids = (kind: string): number =>
     new Set(problems.filter(({ about }) => about.kind === kind).map(({ about }) => about.id)).size;
   const parts = ["service", "node"].filter((kind) => ids(kind) > 0).map((kind) => pluralize(ids(kind), kind));

@@ -6,14 +6,14 @@ import "./log-tail.css";
 
 const maxLines = 10;
 
-interface Tail {
+interface LogTailResult {
   readonly lines: readonly LogLine[];
   readonly error?: string;
 }
 
 /** Shows the last log lines of a failed task. They are fetched with the user's own permissions. */
 export function LogTail({ task }: { readonly task: string }): ReactNode {
-  const [tail, setTail] = useState<Tail>();
+  const [tail, setTail] = useState<LogTailResult>();
   useEffect(() => {
     const controller = new AbortController();
     const { signal } = controller;
@@ -34,7 +34,7 @@ export function LogTail({ task }: { readonly task: string }): ReactNode {
   );
 }
 
-async function readTail(task: string, signal: AbortSignal): Promise<Tail> {
+async function readTail(task: string, signal: AbortSignal): Promise<LogTailResult> {
   let lines: readonly LogLine[] = [];
   try {
     const query = { path: `/tasks/${task}`, stream: "all", follow: false, tail: maxLines };

@@ -7,16 +7,16 @@ import { getNodePath, getServicePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
 import { Action } from "../action.tsx";
 import { updateNode } from "../node/node-update.ts";
-import { Promote } from "../service/promote.tsx";
+import { PromoteAction } from "../service/promote.tsx";
 import { RollBack } from "../service/roll-back.tsx";
 
-interface Target {
+interface LinkTarget {
   readonly label: string;
   readonly href: string;
 }
 
 /** Returns the page of the object that has the problem. */
-export function getProblemTarget({ id, about }: Problem): Target {
+export function getProblemTarget({ id, about }: Problem): LinkTarget {
   if (about.kind === "service") return { label: "View service", href: getServicePath(about) };
   if (about.kind === "node") return { label: "View node", href: getNodePath(about) };
   if (about.name === "access") return { label: "View access", href: "/access" };
@@ -24,7 +24,7 @@ export function getProblemTarget({ id, about }: Problem): Target {
 }
 
 /** Backups and routes have their own pages, which explain their problems better than the service's page does. */
-function getTopicTarget(id: string): Target | undefined {
+function getTopicTarget(id: string): LinkTarget | undefined {
   if (/^(?:backup|verify|prune)-/.test(id)) return { label: "View backups", href: "/backups" };
   return /^(?:route\/|proxy\/|certificate-|ingress-)/.test(id) ? { label: "View routes", href: "/routes" } : undefined;
 }
@@ -42,8 +42,8 @@ export function ProblemAction({ problem }: { readonly problem: Problem }): React
   const path = getServicePath(service);
   if (isAdmin && node !== undefined) return <ActivateNode node={node} />;
   if (canDeploy && action?.kind === "rollback") return <RollBack service={service} />;
-  if (canDeploy && action?.kind === "promote") return <Promote service={service} />;
-  if (canDeploy && action?.kind === "dismiss") return <Dismiss service={service} />;
+  if (canDeploy && action?.kind === "promote") return <PromoteAction service={service} />;
+  if (canDeploy && action?.kind === "dismiss") return <DismissAction service={service} />;
   if (canDeploy && action?.kind === "edit") return <LinkButton label="Edit service" href={`${path}/edit`} />;
   if (task !== undefined) return <LinkButton label="View logs" href={`/tasks/${task}/logs`} />;
   if (action?.kind === "logs") return <LinkButton label="View logs" href={`${path}/logs`} />;
@@ -51,7 +51,7 @@ export function ProblemAction({ problem }: { readonly problem: Problem }): React
   return <LinkButton {...(getTopicTarget(id) ?? { label: "View tasks", href: `${path}/tasks` })} />;
 }
 
-function LinkButton({ label, href }: Target): ReactNode {
+function LinkButton({ label, href }: LinkTarget): ReactNode {
   const [location] = useLocation();
   return location === href ? undefined : (
     <Link className="button" href={href}>
@@ -60,7 +60,7 @@ function LinkButton({ label, href }: Target): ReactNode {
   );
 }
 
-function Dismiss({ service: { id, name, stack } }: { readonly service: LiveService }): ReactNode {
+function DismissAction({ service: { id, name, stack } }: { readonly service: LiveService }): ReactNode {
   return (
     <Action
       label="Dismiss"

@@ -2,20 +2,20 @@ import { type ReactNode, useEffect, useId, useRef, useState } from "react";
 import { formatBytes } from "../format.ts";
 import { CheckboxField, TextAreaField } from "../ui/form.tsx";
 import { Choice } from "./choice.tsx";
-import { type Content, getContentError, getMaxBytes } from "./content.ts";
+import { type ContentInput, getContentError, getMaxBytes } from "./content.ts";
 import { HiddenText } from "./hidden-text.tsx";
 import type { FileKind } from "./usage.ts";
 
 interface ContentFieldsProps {
   readonly kind: FileKind;
-  readonly content: Content;
-  readonly set: (update: (before: Content) => Content) => void;
+  readonly content: ContentInput;
+  readonly set: (update: (before: ContentInput) => ContentInput) => void;
 }
 
 /** The content of a secret or config: typed, uploaded or generated. */
 export function ContentFields({ kind, content, set }: ContentFieldsProps): ReactNode {
   const [isShown, setShown] = useState(kind === "config");
-  const update = (part: Partial<Content>): void => set((before) => ({ ...before, ...part }));
+  const update = (part: Partial<ContentInput>): void => set((before) => ({ ...before, ...part }));
   const error = getContentError(kind, content);
   return (
     <>
@@ -59,9 +59,9 @@ export function ContentFields({ kind, content, set }: ContentFieldsProps): React
 
 interface FileFieldProps {
   readonly kind: FileKind;
-  readonly file: Content["file"];
+  readonly file: ContentInput["file"];
   readonly error: string;
-  readonly set: (file: Content["file"]) => void;
+  readonly set: (file: ContentInput["file"]) => void;
 }
 
 function FileField({ kind, file, error, set }: FileFieldProps): ReactNode {

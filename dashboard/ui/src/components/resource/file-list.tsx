@@ -10,7 +10,7 @@ import { ResourceList } from "./resource-list.tsx";
 import { compareByName, type FileKind, getOwnerStack, groupVersions, listServices, usesFile } from "./usage.ts";
 import { ServiceLinks } from "./used-by.tsx";
 
-const pages = {
+const pageSettingsByKind = {
   secret: {
     title: "Secrets",
     icon: KeyRound,
@@ -55,7 +55,7 @@ export function FilesPage({ kind }: { readonly kind: FileKind }): ReactNode {
     <ResourceList
       key={kind}
       kind={kind}
-      {...pages[kind]}
+      {...pageSettingsByKind[kind]}
       columns={{ Name: "5fr", Stack: "2fr", Created: "8rem", "Used by": "5fr" }}
       rows={rows.sort(compareByName)}
       renderRow={renderRow}

@@ -27,8 +27,8 @@ export function ResourceList<Row extends { readonly name: string; readonly stack
   const [filter, setFilter] = useState("");
   const mayCreate = usePermission("deploy");
   const isLoaded = useClusterSelector((cluster) => cluster.isLoaded);
-  const needle = filter.trim().toLowerCase();
-  const matches = rows.filter(({ name, stack }) => `${name} ${stack}`.toLowerCase().includes(needle));
+  const searchText = filter.trim().toLowerCase();
+  const matches = rows.filter(({ name, stack }) => `${name} ${stack}`.toLowerCase().includes(searchText));
   const empty =
     rows.length > 0 ? (
       <EmptyState icon={SearchX} title={`No ${kind}s match the filter`} />

@@ -64,7 +64,7 @@ export function RotateDialog(
           later versions.
         </Callout>
       )}
-      <Preview {...preview} isResume={false} />
+      <RotationPreview {...preview} isResume={false} />
     </ActionDialog>
   );
 }
@@ -93,10 +93,10 @@ async function finishRotation({ api }: Context, { kind, row }: RotationProps): P
 }
 
 function ResumePreview({ kind, row }: RotationProps): ReactNode {
-  return <Preview {...useCliQuery(({ api }) => planRotation(api, kind, row.id))} isResume />;
+  return <RotationPreview {...useCliQuery(({ api }) => planRotation(api, kind, row.id))} isResume />;
 }
 
-function Preview({
+function RotationPreview({
   data: plan,
   error,
   isResume,

@@ -7,7 +7,7 @@ import { Table } from "../table.tsx";
 import "./route.css";
 
 const pollIntervalMs = 3_000;
-const tail = 200;
+const tailLineCount = 200;
 const columns = {
   Request: "5fr",
   Status: "5.5rem",
@@ -20,7 +20,7 @@ const columns = {
 
 /** Shows a service's most recent HTTP requests, newest first. */
 export function AccessLog({ serviceId }: { readonly serviceId: string }): ReactNode {
-  const path = `/skein/v1/services/${serviceId}/access-log?tail=${tail}`;
+  const path = `/skein/v1/services/${serviceId}/access-log?tail=${tailLineCount}`;
   const { data, error } = usePolling<AccessLogResponse>(path, "", pollIntervalMs);
   const [frozen, setFrozen] = useState<AccessLogResponse>();
   const displayedLog = frozen ?? data;
@@ -29,7 +29,7 @@ export function AccessLog({ serviceId }: { readonly serviceId: string }): ReactN
   return (
     <>
       <p className="access-log-bar">
-        <span className="soft">The last {tail} requests from all ingress nodes, newest first.</span>
+        <span className="soft">The last {tailLineCount} requests from all ingress nodes, newest first.</span>
         <button type="button" aria-pressed={frozen !== undefined} onClick={() => setFrozen(frozen ? undefined : data)}>
           Pause
         </button>

@@ -31,16 +31,16 @@ const expiryWarningMs = 14 * 86_400_000;
 
 /** Lists each certificate of these routes once. */
 export function CertificateCard({ routes }: { readonly routes: readonly RouteSummary[] }): ReactNode {
-  const uses = routes.flatMap((route) => route.Certificates.map((certificate) => ({ certificate, route })));
-  const rows = [...Map.groupBy(uses, ({ certificate, route }) => `${certificate.Name} ${route.TLS}`)]
+  const certificateUses = routes.flatMap((route) => route.Certificates.map((certificate) => ({ certificate, route })));
+  const rows = [...Map.groupBy(certificateUses, ({ certificate, route }) => `${certificate.Name} ${route.TLS}`)]
     .flatMap(([key, group]): readonly CertificateRow[] => {
       const services = [...new Set(group.map(({ route }) => route.ServiceName))];
       return group.slice(0, 1).map(({ certificate, route }) => ({ ...certificate, key, tls: route.TLS, services }));
     })
     .sort((left, right) => compare(left.key, right.key));
-  const hasInternal = rows.some(({ tls, NotAfter }) => tls === "internal" && NotAfter !== undefined);
+  const hasInternalCertificate = rows.some(({ tls, NotAfter }) => tls === "internal" && NotAfter !== undefined);
   return (
-    <Card title="Certificates" actions={hasInternal && <DownloadCa />}>
+    <Card title="Certificates" actions={hasInternalCertificate && <DownloadCa />}>
       <Table
         columns={columns}
         rows={rows}

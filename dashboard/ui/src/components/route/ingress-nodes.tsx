@@ -20,12 +20,12 @@ function listEnabledNodes(nodes: readonly LiveNode[]): readonly LiveNode[] {
 
 export function IngressNodeList(): ReactNode {
   const nodes = getSortedNodes(useCluster());
-  const enabled = listEnabledNodes(nodes);
-  if (enabled.length === 0) return <Badge tone="bad">disabled on all nodes</Badge>;
-  if (enabled.length === nodes.length) return "All nodes";
+  const enabledNodes = listEnabledNodes(nodes);
+  if (enabledNodes.length === 0) return <Badge tone="bad">disabled on all nodes</Badge>;
+  if (enabledNodes.length === nodes.length) return "All nodes";
   return (
     <span className="link-list">
-      {enabled.map(({ id, name }) => (
+      {enabledNodes.map(({ id, name }) => (
         <HostLink key={id} id={id} hostname={name} />
       ))}
     </span>
@@ -33,19 +33,19 @@ export function IngressNodeList(): ReactNode {
 }
 
 /** Returns the nodes whose label must change, with the new value. Undefined removes the label. */
-function planLabels(
+function planLabelChanges(
   nodes: readonly LiveNode[],
   enabledIds: readonly string[],
 ): readonly (readonly [LiveNode, string | undefined])[] {
-  const enabled = nodes.filter(({ id }) => enabledIds.includes(id));
+  const enabledNodes = nodes.filter(({ id }) => enabledIds.includes(id));
   const getValue = (node: LiveNode): string | undefined => {
-    if (enabled.length === nodes.length) return undefined;
-    if (enabled.length === 0) return "false";
-    if (enabled.includes(node)) return "true";
+    if (enabledNodes.length === nodes.length) return undefined;
+    if (enabledNodes.length === 0) return "false";
+    if (enabledNodes.includes(node)) return "true";
     return node.labels[ingressLabel] === "false" ? "false" : undefined;
   };
   // Label the selected nodes first. If no node were selected even briefly, every node would receive the private keys.
-  return [...new Set([...enabled, ...nodes])]
+  return [...new Set([...enabledNodes, ...nodes])]
     .map((node) => [node, getValue(node)] as const)
     .filter(([node, value]) => node.labels[ingressLabel] !== value)
     .sort(
@@ -57,7 +57,7 @@ export function SelectIngressNodes(): ReactNode {
   const nodes = getSortedNodes(useCluster());
   const [edited, setEdited] = useState<readonly string[]>();
   const enabledIds = edited ?? listEnabledNodes(nodes).map(({ id }) => id);
-  const changes = edited === undefined ? [] : planLabels(nodes, edited);
+  const changes = edited === undefined ? [] : planLabelChanges(nodes, edited);
   const commands = changes.map(([node, value]) => {
     const flags = value === undefined ? ["--label-rm", ingressLabel] : ["--label-add", `${ingressLabel}=${value}`];
     return `${formatCommand("node update", ...flags)} ${formatNodeArgument(node)}`;

@@ -12,7 +12,7 @@ import {
 } from "../../../../../model/http/ingress.ts";
 import { compare } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
-import { sendChange, useRefreshed } from "../../data/refresh.ts";
+import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
 import { DetailList, LoadingOrError } from "../common.tsx";
 import { SelectField, TextAreaField, TextField } from "../ui/form.tsx";
@@ -31,7 +31,7 @@ type Edits = Readonly<Partial<Record<Setting, string>>>;
 
 /** Only admins can read these settings. */
 export function IngressCard(): ReactNode {
-  const { data, error } = useRefreshed<IngressResponse>(path);
+  const { data, error } = useRefreshingFetch<IngressResponse>(path);
   const actions = (
     <>
       <SelectIngressNodes />
@@ -113,7 +113,7 @@ function EditSettings({ settings }: { readonly settings: IngressResponse }): Rea
   );
 }
 
-const noRfc2136: Edits = { DnsServer: "", DnsTsigKey: "", DnsTsigAlgorithm: "" };
+const emptyRfc2136Settings: Edits = { DnsServer: "", DnsTsigKey: "", DnsTsigAlgorithm: "" };
 
 function SettingFields({
   values,
@@ -128,7 +128,7 @@ function SettingFields({
   const setProvider = (DnsProvider: string): void =>
     update({
       DnsProvider,
-      ...(DnsProvider === "rfc2136" ? { DnsTsigAlgorithm: tsigAlgorithms[0] } : noRfc2136),
+      ...(DnsProvider === "rfc2136" ? { DnsTsigAlgorithm: tsigAlgorithms[0] } : emptyRfc2136Settings),
       ...(DnsProvider === "" && { DnsSecret: "", AcmeChallenge: "http-01" }),
     });
   return (

@@ -15,7 +15,7 @@ import { Badge, RelativeTime, type Tone } from "../common.tsx";
 import { formatPercent, pluralize, shortenDigests } from "../format.ts";
 import { isActive, useServiceTasks } from "../task/task-list.ts";
 import { Card } from "../ui/layout.tsx";
-import { Promote } from "./promote.tsx";
+import { PromoteAction } from "./promote.tsx";
 import { RollBack } from "./roll-back.tsx";
 import "./canary.css";
 
@@ -50,7 +50,7 @@ export function CanaryPanel({ row }: { readonly row: ServiceRow }): ReactNode {
   );
   const actions = (
     <>
-      <Promote service={service} variant="primary" />
+      <PromoteAction service={service} variant="primary" />
       <RollBack service={service} />
     </>
   );
@@ -102,11 +102,11 @@ function RoutedComparison(props: ComparisonProps): ReactNode {
   );
   const warning = [error, ...(data?.Warnings ?? [])].filter(Boolean).join(". ");
   // A leader that runs an older version does not report which task handled a request.
-  const isAttributed =
+  const hasTaskAttribution =
     data?.Entries.every(({ Backend }) => Backend === "") || data?.Entries.some(({ TaskID }) => TaskID);
   return (
     <>
-      <Versions {...props} requests={isAttributed ? data?.Entries : undefined} />
+      <Versions {...props} requests={hasTaskAttribution ? data?.Entries : undefined} />
       {warning !== "" && <p className="said error warning">The request counts are incomplete: {warning}</p>}
     </>
   );
@@ -122,14 +122,14 @@ function Versions(props: ComparisonProps & { readonly requests?: readonly Access
   // Use the newest match.
   const findRevision = ({ TaskTemplate }: ServiceSpec): number | undefined =>
     history.find(({ Spec }) => JSON.stringify(Spec.TaskTemplate) === JSON.stringify(TaskTemplate))?.Revision;
-  const sides = [
+  const comparedVersions = [
     { title: "Current", spec: before, members: tasks.filter(({ Role }) => Role === undefined) },
     { title: "New", spec: after, members: tasks.filter(({ Role }) => Role === "canary") },
   ];
   return (
     <>
       <div className="canary-versions">
-        {sides.map(({ title, spec, members }) => (
+        {comparedVersions.map(({ title, spec, members }) => (
           <Version key={title} {...{ title, spec, requests }} tasks={members} revision={findRevision(spec)} />
         ))}
       </div>
@@ -178,14 +178,14 @@ function Traffic({
   readonly tasks: readonly Task[];
 }): ReactNode {
   const taskIds = new Set<string | undefined>(tasks.map(({ ID }) => ID));
-  const served = requests.filter(({ TaskID }) => taskIds.has(TaskID));
-  if (served.length === 0) return <span className="soft">No recent requests</span>;
-  const errors = served.filter(({ Status }) => Status >= 500).length;
-  const latencyMs = served.reduce((sum, { DurationMs }) => sum + DurationMs, 0) / served.length;
+  const servedRequests = requests.filter(({ TaskID }) => taskIds.has(TaskID));
+  if (servedRequests.length === 0) return <span className="soft">No recent requests</span>;
+  const errors = servedRequests.filter(({ Status }) => Status >= 500).length;
+  const latencyMs = servedRequests.reduce((sum, { DurationMs }) => sum + DurationMs, 0) / servedRequests.length;
   return (
     <span>
-      {served.length} of the last {pluralize(requests.length, "request")} · {Math.round(latencyMs)} ms on average ·{" "}
-      <Badge tone={errors === 0 ? "good" : "bad"}>{formatPercent(errors / served.length)} 5xx</Badge>
+      {servedRequests.length} of the last {pluralize(requests.length, "request")} · {Math.round(latencyMs)} ms on
+      average · <Badge tone={errors === 0 ? "good" : "bad"}>{formatPercent(errors / servedRequests.length)} 5xx</Badge>
     </span>
   );
 }

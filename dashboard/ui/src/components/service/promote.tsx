@@ -4,13 +4,16 @@ import type { LiveService } from "../../../../../model/api/live.ts";
 import { callApi } from "../../data/api.ts";
 import { Action } from "../action.tsx";
 
-interface PromoteProps {
+interface PromoteActionProps {
   readonly service: LiveService;
   readonly variant?: "default" | "primary";
 }
 
 /** Promotes a canary update. The promotion is forced if the canary tasks are not healthy. */
-export function Promote({ service: { id, name, stack, update }, variant = "default" }: PromoteProps): ReactNode {
+export function PromoteAction({
+  service: { id, name, stack, update },
+  variant = "default",
+}: PromoteActionProps): ReactNode {
   const isHealthy = update?.hold === "canary_ready" || update?.hold === "canary_observing";
   const effect = `Replaces the remaining tasks of ${name} with the new revision in a rolling update.`;
   // Changing the `key` closes an open dialog if the canary tasks fail, so that the user cannot force a promotion by

@@ -24,7 +24,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
   const { id, name, stack, isStopped, mode } = service;
   const [, navigate] = useLocation();
   if (!usePermission("deploy", stack)) return undefined;
-  const post = (verb: string) => ({
+  const getPostActionProps = (verb: string) => ({
     stack,
     command: `skein service ${verb} ${name}`,
     run: (signal: AbortSignal) => callApi(`/skein/v1/services/${id}/${verb}`, { method: "POST", signal }),
@@ -42,7 +42,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
           title={`Start ${name}`}
           icon={Play}
           description={`Starts ${name} with its previous number of tasks.`}
-          {...post("start")}
+          {...getPostActionProps("start")}
         />
       )}
       {isScalable && <ScaleAction service={service} />}
@@ -53,7 +53,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
           title={`Restart ${name}`}
           icon={RotateCw}
           description={`Replaces the tasks of ${name} with a rolling restart.`}
-          {...post("restart")}
+          {...getPostActionProps("restart")}
         />
       )}
       <ActionMenu>
@@ -63,7 +63,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
             title={`Rebalance ${name}`}
             icon={Shuffle}
             description={`Moves the fewest tasks needed to spread ${name} evenly across the nodes.`}
-            {...post("rebalance")}
+            {...getPostActionProps("rebalance")}
           />
         )}
         {!isStopped && (
@@ -73,7 +73,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
             icon={Square}
             variant="danger"
             description={`Stops all tasks of ${name}. You can start the service again later.`}
-            {...post("stop")}
+            {...getPostActionProps("stop")}
           />
         )}
         <Action

@@ -16,16 +16,16 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
   // Focus is tracked separately, because scrolling to a focused item can move another item away from the pointer.
   const [focused, setFocused] = useState<number | string>();
   const highlighted = hovered ?? focused;
-  const hoverProps = (at: number | string): object => ({
+  const getHoverProps = (at: number | string): object => ({
     onPointerEnter: () => setHovered(at),
     onFocus: () => setFocused(at),
     onPointerLeave: () => setHovered(undefined),
     onBlur: () => setFocused(undefined),
   });
-  const column = (label: string, all: readonly StackResource[]): ReactNode => (
+  const renderColumn = (label: string, all: readonly StackResource[]): ReactNode => (
     <ul aria-label={label}>
       {all.map(({ key, name, note, href, users }) => (
-        <li key={key} title={`${name}: ${note}`} {...hoverProps(key)}>
+        <li key={key} title={`${name}: ${note}`} {...getHoverProps(key)}>
           {href === undefined ? (
             <span>{stripStackPrefix(name, stack)}</span>
           ) : (
@@ -59,13 +59,13 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
     <section className="panel map" aria-label="Map">
       {ways.length > 0 && (
         <>
-          {column("Ports and networks", ways)}
+          {renderColumn("Ports and networks", ways)}
           {lines(ways, 0)}
         </>
       )}
       <ul aria-label="Services" className="middle">
         {rows.map((row, at) => (
-          <li key={row.service.id} title={row.service.name} {...hoverProps(at)}>
+          <li key={row.service.id} title={row.service.name} {...getHoverProps(at)}>
             <Link href={getServicePath(row.service)}>{stripStackPrefix(row.service.name, stack)}</Link>
             <span>
               <ServiceState row={row} />
@@ -76,7 +76,7 @@ export function StackMap({ stack, rows }: { readonly stack: string; readonly row
       {mounts.length > 0 && (
         <>
           {lines(mounts, 1)}
-          {column("Volumes, secrets and configs", mounts)}
+          {renderColumn("Volumes, secrets and configs", mounts)}
         </>
       )}
     </section>

@@ -89,9 +89,9 @@ function DirectoryListing({
   isComplete: isListingComplete,
 }: PathContent & { readonly kind: "directory" }): ReactNode {
   if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
-  const rank = ({ kind }: Entry): number => (kind === "directory" ? 0 : 1);
+  const getSortRank = ({ kind }: Entry): number => (kind === "directory" ? 0 : 1);
   const sortedEntries = entries.toSorted(
-    (left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name),
+    (left, right) => getSortRank(left) - getSortRank(right) || left.name.localeCompare(right.name),
   );
   const dateFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
   return (

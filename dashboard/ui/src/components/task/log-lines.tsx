@@ -28,12 +28,13 @@ export function LogLines({ lines, empty, isFollowing, onScrollUp }: LogLinesProp
   useEffect(() => {
     if (isFollowing) logRef.current?.scrollTo(0, logRef.current.scrollHeight);
   }, [lines, isFollowing]);
-  const scrolledTo = useRef(0);
+  const lastScrollTop = useRef(0);
   // Stop auto-scrolling when the user scrolls up. Dropping or filtering lines also decreases the scroll position, but
   // leaves the view at the end of the log. Auto-scrolling continues in that case.
   const handleScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
-    if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > bottomThresholdPixels) onScrollUp();
-    scrolledTo.current = scrollTop;
+    if (scrollTop < lastScrollTop.current && scrollHeight - scrollTop - clientHeight > bottomThresholdPixels)
+      onScrollUp();
+    lastScrollTop.current = scrollTop;
   };
   const getTaskLabel = (id: string): string => {
     const task = tables.task.get(id);

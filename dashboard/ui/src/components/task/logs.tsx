@@ -58,7 +58,7 @@ function Logs({ kind, id, name, tasks }: LogsProps): ReactNode {
   const [isFollowing, setFollowing] = useState(true);
   const [downloadProblem, setDownloadProblem] = useState("");
   const error = [range.error, downloadProblem || problem].filter(Boolean).join(" ");
-  const noLines = isFiltered ? "No log lines match the filters." : "No log output yet. New lines appear here.";
+  const emptyMessage = isFiltered ? "No log lines match the filters." : "No log output yet. New lines appear here.";
   return (
     <section className="logs">
       <FilterRow label="Log filters">
@@ -98,7 +98,7 @@ function Logs({ kind, id, name, tasks }: LogsProps): ReactNode {
       )}
       <LogLines
         lines={visibleLines}
-        empty={isLoading ? "Reading the logs…" : noLines}
+        empty={isLoading ? "Reading the logs…" : emptyMessage}
         isFollowing={isFollowing}
         onScrollUp={() => setFollowing(false)}
       />

@@ -29,7 +29,7 @@ export function ActionMenu({ label = "More actions", children }: ActionMenuProps
     selected.current = undefined;
     if (entry !== undefined) queueMicrotask(entry.select);
   };
-  const sorted = [...entries].sort((left, right) => Number(left.isDanger) - Number(right.isDanger));
+  const sortedEntries = [...entries].sort((left, right) => Number(left.isDanger) - Number(right.isDanger));
   return (
     <>
       <MenuRegistry value={register}>{children}</MenuRegistry>
@@ -40,7 +40,7 @@ export function ActionMenu({ label = "More actions", children }: ActionMenuProps
           </Trigger>
           <Portal>
             <Content className="menu" align="end" sideOffset={4} collisionPadding={8} onCloseAutoFocus={openSelected}>
-              {sorted.map((entry) => (
+              {sortedEntries.map((entry) => (
                 <Item
                   key={entry.label}
                   className={entry.isDanger ? "danger" : undefined}

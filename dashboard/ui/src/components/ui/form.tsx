@@ -50,13 +50,13 @@ interface ValueProps<Value> extends FrameProps {
 
 type NativeProps<Tag extends "input" | "select" | "textarea"> = Omit<ComponentProps<Tag>, "value" | "onChange">;
 
-const verbatim = { autoComplete: "off", autoCapitalize: "off", spellCheck: false } as const;
+const noAutocorrectProps = { autoComplete: "off", autoCapitalize: "off", spellCheck: false } as const;
 
 export function TextField(props: ValueProps<string> & NativeProps<"input">): ReactNode {
   const { label, hint, error, isLabelHidden, set, ...input } = props;
   return (
     <FieldFrame {...{ label, hint, error, isLabelHidden }}>
-      <input {...verbatim} {...input} onChange={({ target }) => set(target.value)} />
+      <input {...noAutocorrectProps} {...input} onChange={({ target }) => set(target.value)} />
     </FieldFrame>
   );
 }
@@ -70,7 +70,7 @@ export function TextAreaField(props: ValueProps<string> & NativeProps<"textarea"
   const { label, hint, error, isLabelHidden, set, ...textarea } = props;
   return (
     <FieldFrame {...{ label, hint, error, isLabelHidden }}>
-      <textarea rows={5} {...verbatim} {...textarea} onChange={({ target }) => set(target.value)} />
+      <textarea rows={5} {...noAutocorrectProps} {...textarea} onChange={({ target }) => set(target.value)} />
     </FieldFrame>
   );
 }

@@ -16,7 +16,7 @@ export function useThresholds(
   const { NanoCPUs: cpuLimit = 0, MemoryBytes: memoryLimit = 0 } = resources?.Limits ?? {};
   const { NanoCPUs: cpuReserved = 0, MemoryBytes: memoryReserved = 0 } = resources?.Reservations ?? {};
   return useMemo(() => {
-    const build = (capacity: number, limit: number, reserved: number): readonly Threshold[] =>
+    const buildThresholds = (capacity: number, limit: number, reserved: number): readonly Threshold[] =>
       (
         [
           { name: "Capacity", value: capacity },
@@ -25,9 +25,9 @@ export function useThresholds(
         ] as const
       ).filter(({ value }) => value > 0);
     return {
-      CPU: build(cpus, cpuLimit / 1e9, cpuReserved / 1e9),
-      Memory: build(memory, memoryLimit, memoryReserved),
-      "Disk space": build(diskSize, 0, 0),
+      CPU: buildThresholds(cpus, cpuLimit / 1e9, cpuReserved / 1e9),
+      Memory: buildThresholds(memory, memoryLimit, memoryReserved),
+      "Disk space": buildThresholds(diskSize, 0, 0),
     };
   }, [cpus, memory, diskSize, cpuLimit, memoryLimit, cpuReserved, memoryReserved, taskCount]);
 }

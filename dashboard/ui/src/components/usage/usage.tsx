@@ -53,7 +53,7 @@ export function Usage({ subject, id, resources, taskCount = 1 }: UsageProps): Re
   const { data, error } = usePolling<UsageChart>(`/skein/v1/${subject}/${id}/usage?span=${span}`);
   const thresholds = useThresholds(subject === "nodes" ? id : undefined, resources, taskCount);
   const isEmpty = data?.steps.every((step) => step === null);
-  const loading = <p className="empty">Loading…</p>;
+  const loadingMessage = <p className="empty">Loading…</p>;
   return (
     <div className={`usage of-${subject}`}>
       <div className="tools">
@@ -70,14 +70,14 @@ export function Usage({ subject, id, resources, taskCount = 1 }: UsageProps): Re
         </span>
       </div>
       {error !== "" && <p className="error">{error}</p>}
-      {data === undefined && error === "" && loading}
+      {data === undefined && error === "" && loadingMessage}
       {isEmpty && (
         <EmptyState icon={ChartLine} title={`No usage data for the last ${span}`}>
           While tasks are running, a data point is added every {stepLabels[span]}.
         </EmptyState>
       )}
       {data !== undefined && !isEmpty && (
-        <Suspense fallback={loading}>
+        <Suspense fallback={loadingMessage}>
           <div className="charts">
             {(subject === "nodes" ? nodeCharts : taskCharts).map((kind) => (
               <Chart key={kind.title} kind={kind} chart={data} thresholds={thresholds[kind.title]} />

@@ -4,7 +4,7 @@ import type { LiveService } from "../../../../../model/api/live.ts";
 import type { ServiceMove, VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { getSortedNodes } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
-import { sendChange, useRefreshed } from "../../data/refresh.ts";
+import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
 import { formatBytes } from "../format.ts";
 import { NumberField, SelectField } from "../ui/form.tsx";
@@ -20,7 +20,7 @@ export function isMoving(move: ServiceMove | undefined): boolean {
 
 /** Polls the service's current or last move. The request fails with status 404 if the service was never moved. */
 export function useMove(service: LiveService): ServiceMove | undefined {
-  return useRefreshed<ServiceMove>(getMovePath(service), { isActive: isMoving }).data;
+  return useRefreshingFetch<ServiceMove>(getMovePath(service), { isActive: isMoving }).data;
 }
 
 /** `sources` are the volume's current copies. */

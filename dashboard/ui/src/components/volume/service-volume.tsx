@@ -4,7 +4,7 @@ import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupStatus, BackupSummary, RunSummary } from "../../../../../model/backup/api.ts";
 import { useCluster } from "../../data/live.ts";
 import { getVolumePath } from "../../data/navigation.ts";
-import { useRefreshed } from "../../data/refresh.ts";
+import { useRefreshingFetch } from "../../data/refresh.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { BackupListCard, BackupSetupCard } from "../backup/backup-list.tsx";
 import { RestoreDialog, type RestoreKind } from "../backup/restore-dialog.tsx";
@@ -35,8 +35,8 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   const runs = useRuns(service.id);
   const move = useMove(service);
   const version = getRunsVersion(runs.data);
-  const polled = useRefreshed<readonly BackupStatus[]>(backupsPath, { version });
-  const statuses = polled.data ?? initialStatuses;
+  const polledStatuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath, { version });
+  const statuses = polledStatuses.data ?? initialStatuses;
   const status = findBackupStatus({ Name, Services: [service.name] }, statuses);
   const sources = copies.filter(isCurrentCopy);
   const isAvailable = sources.some(({ Availability }) => Availability === "available");
@@ -57,7 +57,7 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
       <Tabs base={getVolumePath(Name)} current={tab} names={{ summary: "Summary", runs: "Backup runs" }} />
       <div className="storage-page">
         {children}
-        <RequestErrors errors={[runs.error, polled.error]} />
+        <RequestErrors errors={[runs.error, polledStatuses.error]} />
         {showsMove && <MoveBanner service={service} move={move} />}
         <RunBanners runs={shownRuns} problems={status?.Problems ?? []} />
         {hasProblems && (
@@ -74,7 +74,7 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
           <RunTable runs={runs.data} empty={`${service.name} has no recent backup runs.`} />
         )}
         {runs.data !== undefined && tab !== "runs" && status !== undefined && (
-          <BackedUpSummary copies={copies} service={service} status={status} runs={runs.data} />
+          <SummaryWithBackups copies={copies} service={service} status={status} runs={runs.data} />
         )}
         {runs.data !== undefined && tab !== "runs" && status === undefined && (
           <>
@@ -92,12 +92,12 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   );
 }
 
-interface BackedUpSummaryProps extends Pick<ServiceVolumeProps, "copies" | "service"> {
+interface SummaryWithBackupsProps extends Pick<ServiceVolumeProps, "copies" | "service"> {
   readonly status: BackupStatus;
   readonly runs: readonly RunSummary[];
 }
 
-function BackedUpSummary({ copies, service, status, runs }: BackedUpSummaryProps): ReactNode {
+function SummaryWithBackups({ copies, service, status, runs }: SummaryWithBackupsProps): ReactNode {
   const { tables } = useCluster();
   const version = getRunsVersion(runs);
   // Listing the backups starts restic on a node, so the list is fetched again only when a run has ended.
@@ -110,13 +110,13 @@ function BackedUpSummary({ copies, service, status, runs }: BackedUpSummaryProps
     const tasks = copies.flatMap(({ Availability, Tasks }) => (Availability === "available" ? Tasks : []));
     return tasks.some(({ ID }) => tables.task.get(ID)?.slot === Slot) ? "restore" : "recover";
   };
-  const recoverable = backups.data?.filter((backup) => getKind(backup) === "recover") ?? [];
-  const recover = recoverable[0] && (
-    <RecoverButton service={service} backups={recoverable} initialId={recoverable[0].ID} />
+  const recoverableBackups = backups.data?.filter((backup) => getKind(backup) === "recover") ?? [];
+  const recoverButton = recoverableBackups[0] && (
+    <RecoverButton service={service} backups={recoverableBackups} initialId={recoverableBackups[0].ID} />
   );
   return (
     <>
-      <UnavailableBanner copies={copies} recover={recover} />
+      <UnavailableBanner copies={copies} recover={recoverButton} />
       <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={status} />}>
         <BackupListCard service={service} status={status} backups={backups} getKind={getKind} />
       </VolumeSummary>

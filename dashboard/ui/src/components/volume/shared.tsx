@@ -37,19 +37,19 @@ export function ServiceLinks({ names }: { readonly names: readonly string[] }): 
   if (names.length === 0) return <span className="soft">unused</span>;
   return (
     <span className="link-list">
-      {names.slice(0, linksMax).map((name) => (
+      {names.slice(0, maxVisibleLinks).map((name) => (
         <ServiceName key={name} name={name} />
       ))}
-      {names.length > linksMax && (
-        <span className="soft" title={names.slice(linksMax).join(", ")}>
-          and {names.length - linksMax} more
+      {names.length > maxVisibleLinks && (
+        <span className="soft" title={names.slice(maxVisibleLinks).join(", ")}>
+          and {names.length - maxVisibleLinks} more
         </span>
       )}
     </span>
   );
 }
 
-const linksMax = 4;
+const maxVisibleLinks = 4;
 
 function ServiceName({ name }: { readonly name: string }): ReactNode {
   const service = useService(name);

@@ -89,7 +89,7 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
   );
 }
 
-const causes = {
+const unavailabilityMessages = {
   unreachable: ["is unreachable", "Bring the node back online to continue without losing data."],
   removed: ["was removed from the cluster", "Rejoin the host to the cluster to continue without losing data."],
   missing: ["now uses a different disk", "Mount the original disk and restart Docker to continue without losing data."],
@@ -105,7 +105,7 @@ export function UnavailableBanner({
 }): ReactNode {
   const copy = copies.find(isUnavailableCopy);
   if (copy === undefined || copy.Availability === "available") return undefined;
-  const [cause, fix] = causes[copy.Availability];
+  const [cause, fix] = unavailabilityMessages[copy.Availability];
   const hasOtherCopy = copies.some(({ Availability, Content }) => Availability === "available" && Content === "data");
   const options = [
     recover && "recover the service from a backup",

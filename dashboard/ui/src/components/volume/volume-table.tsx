@@ -4,7 +4,7 @@ import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../../model/backup/api.ts";
 import { compare } from "../../data/derive.ts";
 import { getVolumePath } from "../../data/navigation.ts";
-import { useRefreshed } from "../../data/refresh.ts";
+import { useRefreshingFetch } from "../../data/refresh.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { backupsPath, LastBackup } from "../backup/status.tsx";
 import { Badge, LoadingOrError } from "../common.tsx";
@@ -32,25 +32,25 @@ export function VolumeTable({
   readonly filter: (copy: VolumeCopy) => boolean;
   readonly empty: ReactNode;
 }): ReactNode {
-  const copies = useRefreshed<readonly VolumeCopy[]>(volumesPath);
-  const statuses = useRefreshed<readonly BackupStatus[]>(backupsPath);
+  const copies = useRefreshingFetch<readonly VolumeCopy[]>(volumesPath);
+  const statuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath);
   if (copies.data === undefined) return <LoadingOrError error={copies.error} />;
   return (
     <>
       <RequestErrors errors={[copies.error, statuses.error]} />
-      <MeasuredTable copies={copies.data} statuses={statuses.data} filter={filter} empty={empty} />
+      <VolumeTableWithSizes copies={copies.data} statuses={statuses.data} filter={filter} empty={empty} />
     </>
   );
 }
 
-interface MeasuredTableProps {
+interface VolumeTableWithSizesProps {
   readonly copies: readonly VolumeCopy[];
   readonly statuses: readonly BackupStatus[] | undefined;
   readonly filter: (copy: VolumeCopy) => boolean;
   readonly empty: ReactNode;
 }
 
-function MeasuredTable({ copies, statuses, filter, empty }: MeasuredTableProps): ReactNode {
+function VolumeTableWithSizes({ copies, statuses, filter, empty }: VolumeTableWithSizesProps): ReactNode {
   const copiesWithSizes = usePolling<readonly VolumeCopy[]>(
     `${volumesPath}?size=true`,
     `${copies.length}`,

@@ -68,17 +68,21 @@ function describeItem(list: List, item: object, catalog: Catalog): string {
   return [title, ...details].join(" · ");
 }
 
-export interface Effect {
+export interface UpdateEffect {
   readonly replacesTasks: boolean;
   readonly title: string;
   readonly detail: string;
 }
 
 /** Predicts what an update does to the service's tasks. Returns undefined if the update changes nothing. */
-export function predictEffect(before: ServiceSpec, after: ServiceSpec): Effect | undefined {
+export function predictEffect(before: ServiceSpec, after: ServiceSpec): UpdateEffect | undefined {
   const { effect } = diffService(before, after);
   if (effect === "keep") return undefined;
-  const createNoRestartEffect = (title: string, detail: string): Effect => ({ replacesTasks: false, title, detail });
+  const createNoRestartEffect = (title: string, detail: string): UpdateEffect => ({
+    replacesTasks: false,
+    title,
+    detail,
+  });
   if (isStopped(after))
     return createNoRestartEffect("The service stays stopped.", "The changes take effect when you start it.");
   if (parseSchedule(after.Labels) !== undefined)
@@ -104,12 +108,12 @@ function describeRollout(before: ServiceSpec, after: ServiceSpec): string {
   const { Parallelism = 1, Order } = after.UpdateConfig ?? {};
   const hasRelease = getServiceSettings(after).release !== undefined && !hasSameContainer(before, after);
   const hasCanaries = countRequiredCanaries({ spec: after, previousSpec: before }) > 0;
-  const pace =
+  const parallelismText =
     Parallelism === 0 ? "all tasks at once" : `${Parallelism} ${Parallelism === 1 ? "task" : "tasks"} at a time`;
   const order = Order === "start-first" ? "starts each new task first" : "stops each old task first";
   return [
     ...(hasRelease ? ["The release command runs first."] : []),
     ...(hasCanaries ? ["Canary tasks start first, and the update waits for their promotion."] : []),
-    `The update replaces ${pace}, and ${order}.`,
+    `The update replaces ${parallelismText}, and ${order}.`,
   ].join(" ");
 }

@@ -60,8 +60,8 @@ export function buildCommand(before: ServiceSpec, after: ServiceSpec, options: C
 function getFieldFlags(before: ServiceSpec, after: ServiceSpec, omissions: string[]): readonly Flag[] {
   const isNew = before === blankSpec;
   const values = readValues(serviceFields, after);
-  const changed = listChangedFields(serviceFields, readValues(serviceFields, before), values);
-  const flags = changed.flatMap((field): readonly Flag[] => {
+  const changedFields = listChangedFields(serviceFields, readValues(serviceFields, before), values);
+  const flags = changedFields.flatMap((field): readonly Flag[] => {
     const text = getEffectiveText(field, values);
     if (field.name === "mode") return [["mode", text]];
     if (field.flag === undefined || field.isShown?.(values) === false || (isNew && field.flag === "args")) return [];
@@ -70,7 +70,7 @@ function getFieldFlags(before: ServiceSpec, after: ServiceSpec, omissions: strin
     omissions.push("the task counts of a job");
     return [];
   });
-  if (!changed.some(({ name }) => name === "health" || name === "health-cmd")) return flags;
+  if (!changedFields.some(({ name }) => name === "health" || name === "health-cmd")) return flags;
   if (values["health"] === "NONE") return [...flags, ["no-healthcheck"]];
   if (values["health"] !== "CMD") return [...flags, ["health-cmd", values["health-cmd"] ?? ""]];
   omissions.push("a health check without a shell");
@@ -95,14 +95,14 @@ function getListFlags(before: ServiceSpec, after: ServiceSpec, catalog: Catalog,
   ): readonly Flag[] {
     const remove = format.remove ?? ((item: Item) => list.getKey(item));
     const [old, updated] = [list.read(before), list.read(after)];
-    const isIn = (items: readonly Item[], item: Item): boolean => items.some((other) => isSame(other, item));
+    const containsItem = (items: readonly Item[], item: Item): boolean => items.some((other) => isSame(other, item));
     const isReplaced = (item: Item): boolean =>
       format.replaces === true && updated.some((other) => list.getKey(other) === list.getKey(item));
-    const removed = new Set(old.filter((item) => !isIn(updated, item) && !isReplaced(item)).map(remove));
+    const removed = new Set(old.filter((item) => !containsItem(updated, item) && !isReplaced(item)).map(remove));
     // A removal flag can also match items that must stay, so those items are added again.
     const isRemoved = (item: Item): boolean =>
       removed.has(remove(item)) || removed.has(format.alsoRemovedBy?.(item) ?? "");
-    const added = updated.filter((item) => !isIn(old, item) || isRemoved(item));
+    const added = updated.filter((item) => !containsItem(old, item) || isRemoved(item));
     return [
       ...[...removed].map((value): Flag => [`${flag}-rm`, value]),
       ...added.map((item): Flag => [`${flag}-add`, format.add(item)]),
@@ -159,7 +159,7 @@ function formatCsv(fields: readonly CsvField[]): string {
     .join(",");
 }
 
-function repeat(key: string, entries: Readonly<Record<string, string>> = {}): readonly CsvField[] {
+function toRepeatedCsvFields(key: string, entries: Readonly<Record<string, string>> = {}): readonly CsvField[] {
   return Object.entries(entries).map(([name, value]) => [key, `${name}=${value}`]);
 }
 
@@ -175,7 +175,10 @@ function formatPort({ PublishedPort, TargetPort, Protocol, PublishMode }: PortCo
 }
 
 function formatNetwork(name: string, { Aliases = [], DriverOpts }: NetworkAttachmentConfig): string {
-  const options = [...Aliases.map((alias): CsvField => ["alias", alias]), ...repeat("driver-opt", DriverOpts)];
+  const options = [
+    ...Aliases.map((alias): CsvField => ["alias", alias]),
+    ...toRepeatedCsvFields("driver-opt", DriverOpts),
+  ];
   return options.length === 0 ? name : formatCsv([["name", name], ...options]);
 }
 
@@ -206,8 +209,8 @@ function formatMount({ BindOptions: bind, VolumeOptions: volume, TmpfsOptions: t
     ["volume-nocopy", volume?.NoCopy],
     ["volume-subpath", volume?.Subpath],
     ["volume-driver", volume?.DriverConfig?.Name],
-    ...repeat("volume-opt", volume?.DriverConfig?.Options),
-    ...repeat("volume-label", volume?.Labels),
+    ...toRepeatedCsvFields("volume-opt", volume?.DriverConfig?.Options),
+    ...toRepeatedCsvFields("volume-label", volume?.Labels),
     ["tmpfs-size", tmpfs?.SizeBytes],
     ["tmpfs-mode", tmpfs?.Mode?.toString(8)],
   ]);

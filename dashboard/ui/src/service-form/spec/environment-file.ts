@@ -15,12 +15,12 @@ export function importEnvironmentFile(rows: readonly Row[], text: string): Impor
   const warnings: string[] = [];
   const parsed = parseDotenv([{ name: ".env", text }], { variables: {}, warnings, budget: createParseBudget() });
   const variables = new Map(Object.entries(parsed));
-  const existing = new Set(rows.map(({ values }) => values["key"]));
+  const existingKeys = new Set(rows.map(({ values }) => values["key"]));
   const updated = rows.map((row) => {
     const value = variables.get(row.values["key"] ?? "");
     return value === undefined ? row : { ...row, values: { ...row.values, value } };
   });
-  const added = [...variables].filter(([key]) => !existing.has(key));
+  const added = [...variables].filter(([key]) => !existingKeys.has(key));
   return {
     rows: [...updated, ...added.map(([key, value]) => createRow(environment, { key, value }))],
     count: variables.size,

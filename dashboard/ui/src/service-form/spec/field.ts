@@ -120,7 +120,7 @@ export function verbatim(key: string): Accessor {
   return { read: at(key, plainText).read, write: (target, text) => ({ ...target, [key]: text }) };
 }
 
-export function inServiceLabel(serviceLabel: string): Accessor & Pick<Field, "serviceLabel"> {
+export function createLabelAccessor(serviceLabel: string): Accessor & Pick<Field, "serviceLabel"> {
   return { serviceLabel, ...at(["Labels", serviceLabel], plainText) };
 }
 

@@ -24,7 +24,7 @@ export interface Form {
   readonly rows: Readonly<Record<string, readonly Row[]>>;
 }
 
-/** Error messages by location. A location is a field's name, or the result of `locate`. */
+/** Error messages by location. A location is a field's name, or the result of `getRowLocation`. */
 export type Errors = Readonly<Record<string, string>>;
 
 /** The spec that the form for a new service starts from. */
@@ -36,7 +36,7 @@ export const blankSpec: ServiceSpec = {
 };
 
 /** Returns the location of a row, or of one of its columns. */
-export function locate(list: List, row: Row, column?: string): string {
+export function getRowLocation(list: List, row: Row, column?: string): string {
   return JSON.stringify([list.name, row.id, column]);
 }
 
@@ -150,7 +150,7 @@ function buildItems(list: List, rows: readonly Row[], context: ListContext): rea
     const original = context.originals.get(entry.row.id);
     const hasNewKey = original === undefined || list.getKey(original) !== entry.key;
     if (!hasNewKey || byKey.get(entry.key)?.length === 1) continue;
-    context.errors[locate(list, entry.row)] =
+    context.errors[getRowLocation(list, entry.row)] =
       list === routes
         ? "Another route has the same route name. Change the name under More options."
         : `This ${list.noun} is listed twice. Remove or change one of the rows.`;
@@ -165,13 +165,13 @@ function buildItem(list: List, row: Row, { originals, spec, catalog, errors }: L
   if (listChangedFields(list.columns, readValues(list.columns, start), row.values).length === 0) return original;
   const fieldErrors: [string, string][] = [];
   const item = writeFields(list.columns, start, row.values, (column, message) => {
-    fieldErrors.push([locate(list, row, column), message]);
+    fieldErrors.push([getRowLocation(list, row, column), message]);
   });
   Object.assign(errors, Object.fromEntries(fieldErrors));
   try {
     return fieldErrors.length > 0 ? undefined : (list.complete?.(item, { original, spec, catalog }) ?? item);
   } catch (error) {
-    errors[locate(list, row)] = getErrorMessage(error);
+    errors[getRowLocation(list, row)] = getErrorMessage(error);
     return undefined;
   }
 }

@@ -61,7 +61,7 @@ export interface List<Item extends object = object> {
   complete?(item: Item, context: ItemContext<Item>): Item;
 }
 
-function storedAt<Stored, Item extends object>(
+function createListAccessor<Stored, Item extends object>(
   path: string,
   toItem: (stored: Stored) => Item,
   toStored: (item: Item) => Stored,
@@ -87,7 +87,7 @@ export function formatPair({ key, value }: Pair): string {
   return value === undefined ? key : `${key}=${value}`;
 }
 
-const pairs = {
+const pairListDefaults = {
   columns: [
     { name: "key", label: "Name", isRequired: true, ...at("key", plainText) },
     { name: "value", label: "Value", control: "code", ...verbatim("value") },
@@ -104,19 +104,19 @@ function requirePairName(pair: Pair): Pair {
 export const environment: List<Pair> = {
   name: "environment",
   noun: "variable",
-  ...pairs,
-  ...storedAt(`${container}.Env`, (line: string): Pair => cut(line, "="), formatPair),
+  ...pairListDefaults,
+  ...createListAccessor(`${container}.Env`, (line: string): Pair => cut(line, "="), formatPair),
   complete: requirePairName,
 };
 
 /** A list of the labels that no other part of the form manages. */
-function labelList(name: string, noun: string, path: string, isManaged: (key: string) => boolean): List<Pair> {
+function createLabelList(name: string, noun: string, path: string, isManaged: (key: string) => boolean): List<Pair> {
   const keys = path.split(".");
   const getEntries = (spec: ServiceSpec): [string, string][] => Object.entries(getValueAt(spec, keys) ?? {});
   return {
     name,
     noun,
-    ...pairs,
+    ...pairListDefaults,
     read: (spec) => getEntries(spec).flatMap(([key, value]) => (isManaged(key) ? [] : [{ key, value }])),
     write: (spec, items) => {
       const managedLabels = getEntries(spec).filter(([key]) => isManaged(key));
@@ -140,7 +140,7 @@ function describeLabelOwner(key: string): string {
   return `use the field "${field?.label ?? (key === stackLabel ? "Stack" : "Image")}"`;
 }
 
-export const labels = labelList(
+export const labels = createLabelList(
   "labels",
   "service label",
   "Labels",
@@ -150,7 +150,7 @@ export const labels = labelList(
     serviceFields.some(({ serviceLabel }) => serviceLabel === key),
 );
 
-export const containerLabels = labelList(
+export const containerLabels = createLabelList(
   "container-labels",
   "container label",
   `${container}.Labels`,
@@ -193,7 +193,7 @@ export const ports: List<PortConfig> = {
   ],
   blank: { Protocol: "tcp", TargetPort: 0, PublishMode: "ingress" },
   getKey: ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort ?? `auto:${TargetPort}`}/${Protocol}`,
-  ...storedAt("EndpointSpec.Ports", identity<PortConfig>, identity),
+  ...createListAccessor("EndpointSpec.Ports", identity<PortConfig>, identity),
 };
 
 type RouteKey = (typeof routeKeys)[number];
@@ -206,7 +206,7 @@ export function splitRouteLabel(label: string): { readonly name: string; readonl
   return key && { name, key };
 }
 
-function routeColumn(key: RouteKey | "name", label: string, more: Partial<Field>): Field {
+function createRouteColumn(key: RouteKey | "name", label: string, more: Partial<Field>): Field {
   return { name: key, label, isAdvanced: true, ...at(key, plainText), ...more };
 }
 
@@ -214,10 +214,10 @@ export const routes: List<Route> = {
   name: "routes",
   noun: "HTTP route",
   columns: [
-    routeColumn("host", "Host names", { isAdvanced: false, isRequired: true, placeholder: "shop.example.com" }),
-    routeColumn("port", "Container port", { isAdvanced: false, isRequired: true, control: "number" }),
-    routeColumn("path", "Path prefix", { isAdvanced: false, placeholder: "/" }),
-    routeColumn("tls", "Certificate", {
+    createRouteColumn("host", "Host names", { isAdvanced: false, isRequired: true, placeholder: "shop.example.com" }),
+    createRouteColumn("port", "Container port", { isAdvanced: false, isRequired: true, control: "number" }),
+    createRouteColumn("path", "Path prefix", { isAdvanced: false, placeholder: "/" }),
+    createRouteColumn("tls", "Certificate", {
       isAdvanced: false,
       options: [
         ["", "Automatic (ACME)"],
@@ -225,25 +225,25 @@ export const routes: List<Route> = {
         ["off", "None (HTTP only)"],
       ],
     }),
-    routeColumn("name", "Route name", { hint: "Identifies the route if the service has several routes" }),
-    routeColumn("protocol", "Backend protocol", {
+    createRouteColumn("name", "Route name", { hint: "Identifies the route if the service has several routes" }),
+    createRouteColumn("protocol", "Backend protocol", {
       options: [
         ["", "HTTP/1.1"],
         ["http2", "HTTP/2"],
         ["grpc", "gRPC"],
       ],
     }),
-    routeColumn("redirect-from", "Redirect from", { placeholder: "www.example.com" }),
-    routeColumn("allow", "Allowed clients", { placeholder: "All", hint: "Addresses or subnets" }),
-    routeColumn("auth", "Basic authentication", { options: [["", "Off"]] }),
-    routeColumn("maintenance", "Maintenance page", {
+    createRouteColumn("redirect-from", "Redirect from", { placeholder: "www.example.com" }),
+    createRouteColumn("allow", "Allowed clients", { placeholder: "All", hint: "Addresses or subnets" }),
+    createRouteColumn("auth", "Basic authentication", { options: [["", "Off"]] }),
+    createRouteColumn("maintenance", "Maintenance page", {
       options: [
         ["", "Off"],
         ["true", "Built-in page"],
       ],
     }),
-    routeColumn("strip-path", "Strip the path prefix", { control: "checkbox" }),
-    routeColumn("sticky", "Sticky sessions", { control: "checkbox" }),
+    createRouteColumn("strip-path", "Strip the path prefix", { control: "checkbox" }),
+    createRouteColumn("sticky", "Sticky sessions", { control: "checkbox" }),
   ],
   blank: {},
   getKey: ({ name = "" }) => name,
@@ -277,7 +277,7 @@ export const networks: List<NetworkAttachmentConfig> = {
   ],
   blank: { Target: "" },
   getKey: ({ Target }) => Target,
-  ...storedAt("TaskTemplate.Networks", identity<NetworkAttachmentConfig>, identity),
+  ...createListAccessor("TaskTemplate.Networks", identity<NetworkAttachmentConfig>, identity),
   // As in a compose file, the services of a stack reach each other by their short names.
   complete: (item, { original, spec, catalog }) => {
     const alias = stripStackPrefix(spec.Name, spec.Labels[stackLabel] ?? "");
@@ -307,7 +307,7 @@ export const mounts: List<Mount> = {
   ],
   blank: { Type: "volume", Target: "" },
   getKey: ({ Target }) => Target,
-  ...storedAt(`${container}.Mounts`, identity<Mount>, identity),
+  ...createListAccessor(`${container}.Mounts`, identity<Mount>, identity),
   complete: (item, { original, spec }) => {
     if (item.Type === original?.Type) return item;
     // Drop the type-specific options, because each mount type rejects the options of the other types.
@@ -325,7 +325,7 @@ export interface FileReference {
   readonly File: FileTarget;
 }
 
-function fileList(kind: "secret" | "config", title: "Secret" | "Config"): List<FileReference> {
+function createFileList(kind: "secret" | "config", title: "Secret" | "Config"): List<FileReference> {
   const [idKey, nameKey] = [`${title}ID`, `${title}Name`];
   return {
     name: `${kind}s`,
@@ -344,7 +344,7 @@ function fileList(kind: "secret" | "config", title: "Secret" | "Config"): List<F
     ],
     blank: { id: "", name: "", File: { Name: "", UID: "0", GID: "0", Mode: 0o444 } },
     getKey: ({ File }) => File?.Name,
-    ...storedAt<Readonly<Record<string, unknown>>, FileReference>(
+    ...createListAccessor<Readonly<Record<string, unknown>>, FileReference>(
       `${container}.${title}s`,
       // The cast is safe, because the remaining property of a reference is its file.
       ({ [idKey]: id, [nameKey]: name, ...rest }) => ({ ...rest, id, name }) as FileReference,
@@ -358,8 +358,8 @@ function fileList(kind: "secret" | "config", title: "Secret" | "Config"): List<F
   };
 }
 
-export const secrets = fileList("secret", "Secret");
-export const configs = fileList("config", "Config");
+export const secrets = createFileList("secret", "Secret");
+export const configs = createFileList("config", "Config");
 
 export const constraints: List<{ readonly rule: string }> = {
   name: "constraints",
@@ -369,7 +369,7 @@ export const constraints: List<{ readonly rule: string }> = {
   ],
   blank: { rule: "" },
   getKey: ({ rule }) => rule,
-  ...storedAt(
+  ...createListAccessor(
     "TaskTemplate.Placement.Constraints",
     (rule: string) => ({ rule }),
     ({ rule }) => rule,
@@ -390,7 +390,7 @@ export const preferences: List<{ readonly Spread?: { readonly SpreadDescriptor: 
   ],
   blank: {},
   getKey: ({ Spread }) => Spread?.SpreadDescriptor ?? "",
-  ...storedAt("TaskTemplate.Placement.Preferences", identity<object>, identity),
+  ...createListAccessor("TaskTemplate.Placement.Preferences", identity<object>, identity),
 };
 
 /** Returns a short name for a row of any list. */

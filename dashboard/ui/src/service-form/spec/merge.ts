@@ -5,14 +5,14 @@ import { type Form, getRows, type Row, toForm } from "./form.ts";
 import { type Catalog, getRowTitle, type List, lists } from "./lists.ts";
 import { serviceFields } from "./service-fields.ts";
 
-export interface Merge {
+export interface MergeResult {
   readonly form: Form;
   /** The settings that the user and another client changed to different values. The form keeps the user's values. */
   readonly conflicts: readonly string[];
 }
 
 /** Reapplies the edits that the user made to `base` on top of `current`, a newer spec of the same service. */
-export function mergeForm(base: ServiceSpec, form: Form, current: ServiceSpec, catalog: Catalog): Merge {
+export function mergeForm(base: ServiceSpec, form: Form, current: ServiceSpec, catalog: Catalog): MergeResult {
   const [original, theirs] = [toForm(base), toForm(current)];
   const conflicts: string[] = [];
   const values = mergeValues(original.values, form.values, theirs.values, (name) =>

@@ -11,9 +11,9 @@ import {
   bytes,
   count,
   cpus,
+  createLabelAccessor,
   duration,
   type Field,
-  inServiceLabel,
   type Option,
   plainText,
   ratio,
@@ -59,7 +59,7 @@ const stackField: Field = {
   read: (spec) => asSpec(spec).Labels[stackLabel] ?? "",
   write: (spec, text) =>
     at(["TaskTemplate", "ContainerSpec", "Labels", stackLabel], plainText).write(
-      inServiceLabel(stackLabel).write(spec, text, {}),
+      createLabelAccessor(stackLabel).write(spec, text, {}),
       text,
       {},
     ),
@@ -135,7 +135,7 @@ export const scaleFields: readonly Field[] = [
     placeholder: "0 3 * * *",
     hint: "A cron expression. Without a schedule, the job runs once.",
     isShown: isJob,
-    ...inServiceLabel("skein.schedule"),
+    ...createLabelAccessor("skein.schedule"),
   },
 ];
 
@@ -161,7 +161,7 @@ export const commandFields: readonly Field[] = [
   { name: "user", label: "User", placeholder: "name or UID:GID", flag: "user", ...at(`${container}.User`, plainText) },
 ];
 
-function resourceField(flag: string, label: string, path: string): Field {
+function createResourceField(flag: string, label: string, path: string): Field {
   const isCpu = path.endsWith("NanoCPUs");
   return {
     name: flag,
@@ -175,17 +175,17 @@ function resourceField(flag: string, label: string, path: string): Field {
 }
 
 export const resourceFields: readonly Field[] = [
-  resourceField("limit-cpu", "CPU limit", "Limits.NanoCPUs"),
-  resourceField("limit-memory", "Memory limit", "Limits.MemoryBytes"),
-  resourceField("reserve-cpu", "CPU reservation", "Reservations.NanoCPUs"),
-  resourceField("reserve-memory", "Memory reservation", "Reservations.MemoryBytes"),
+  createResourceField("limit-cpu", "CPU limit", "Limits.NanoCPUs"),
+  createResourceField("limit-memory", "Memory limit", "Limits.MemoryBytes"),
+  createResourceField("reserve-cpu", "CPU reservation", "Reservations.NanoCPUs"),
+  createResourceField("reserve-memory", "Memory reservation", "Reservations.MemoryBytes"),
   {
     name: "autoscale",
     label: "Autoscaling range",
     placeholder: "Off",
     hint: "Replicas, such as 2..10",
     isShown: isReplicated,
-    ...inServiceLabel("skein.autoscale"),
+    ...createLabelAccessor("skein.autoscale"),
   },
 ];
 
@@ -202,18 +202,19 @@ export const placementFields: readonly Field[] = [
   },
 ];
 
-const testPath = ["TaskTemplate", "ContainerSpec", "Healthcheck", "Test"];
-const getTest = (spec: object): readonly string[] => (getValueAt(spec, testPath) as string[] | undefined) ?? [];
+const healthcheckTestPath = ["TaskTemplate", "ContainerSpec", "Healthcheck", "Test"];
+const getHealthcheckTest = (spec: object): readonly string[] =>
+  (getValueAt(spec, healthcheckTestPath) as string[] | undefined) ?? [];
 const hasHealthCommand = (values: Values): boolean => values["health"]?.startsWith("CMD") === true;
 
 /** Writes both the health check's type and its command, because Docker stores them together in the `Test` array. */
-function writeTest(spec: object, _: string, { health = "", "health-cmd": command = "" }: Values): object {
-  if (health === "") return withoutValueAt(spec, testPath);
+function writeHealthcheckTest(spec: object, _: string, { health = "", "health-cmd": command = "" }: Values): object {
+  if (health === "") return withoutValueAt(spec, healthcheckTestPath);
   const words = health === "CMD" ? shellWords.parse(command) : [command];
-  return withValueAt(spec, testPath, health === "NONE" ? [health] : [health, ...words]);
+  return withValueAt(spec, healthcheckTestPath, health === "NONE" ? [health] : [health, ...words]);
 }
 
-function healthField(name: string, label: string, placeholder: string, key: string): Field {
+function createHealthField(name: string, label: string, placeholder: string, key: string): Field {
   return {
     name: `health-${name}`,
     label,
@@ -235,8 +236,8 @@ export const healthFields: readonly Field[] = [
       ["CMD", "Command without a shell"],
       ["NONE", "Disabled"],
     ],
-    read: (spec) => getTest(spec)[0] ?? "",
-    write: writeTest,
+    read: (spec) => getHealthcheckTest(spec)[0] ?? "",
+    write: writeHealthcheckTest,
   },
   {
     name: "health-cmd",
@@ -246,15 +247,15 @@ export const healthFields: readonly Field[] = [
     isRequired: true,
     isShown: hasHealthCommand,
     read: (spec) => {
-      const [kind, ...words] = getTest(spec);
+      const [kind, ...words] = getHealthcheckTest(spec);
       return kind === "CMD" ? shellWords.format(words) : words.join(" ");
     },
-    write: writeTest,
+    write: writeHealthcheckTest,
   },
-  healthField("interval", "Interval", "30s", "Interval"),
-  healthField("timeout", "Timeout", "30s", "Timeout"),
-  healthField("retries", "Retries", "3", "Retries"),
-  healthField("start-period", "Start period", "0s", "StartPeriod"),
+  createHealthField("interval", "Interval", "30s", "Interval"),
+  createHealthField("timeout", "Timeout", "30s", "Timeout"),
+  createHealthField("retries", "Retries", "3", "Retries"),
+  createHealthField("start-period", "Start period", "0s", "StartPeriod"),
 ];
 
 export const restartFields: readonly Field[] = [
@@ -300,7 +301,7 @@ export const restartFields: readonly Field[] = [
 
 function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
   const [key, title] = kind === "update" ? ["UpdateConfig", "Update"] : ["RollbackConfig", "Rollback"];
-  const rollBack: readonly Option[] = kind === "update" ? [["rollback", "Roll back"]] : [];
+  const rollbackOptions: readonly Option[] = kind === "update" ? [["rollback", "Roll back"]] : [];
   const fields: readonly Field[] = [
     {
       name: "order",
@@ -314,7 +315,7 @@ function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
     {
       name: "failure-action",
       label: "failure action",
-      options: [["pause", "Pause"], ...rollBack, ["continue", "Continue"]],
+      options: [["pause", "Pause"], ...rollbackOptions, ["continue", "Continue"]],
       ...at(`${key}.FailureAction`, plainText, "pause"),
     },
     {
@@ -352,8 +353,8 @@ function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
       if (isJob(values)) return spec;
       // Set the parallelism when creating the policy. If the parallelism were missing, an update would replace all
       // tasks at once.
-      const withPolicy = getValueAt(spec, [key]) === undefined ? { ...spec, [key]: { Parallelism: 1 } } : spec;
-      return field.write(withPolicy, text, values);
+      const specWithPolicy = getValueAt(spec, [key]) === undefined ? { ...spec, [key]: { Parallelism: 1 } } : spec;
+      return field.write(specWithPolicy, text, values);
     },
   }));
 }
@@ -363,27 +364,27 @@ export const rollbackFields = buildPolicyFields("rollback");
 
 const hasCanary = (values: Values): boolean => isReplicated(values) && values["canary"]?.trim() !== "";
 
-function canaryField(label: string, serviceLabel: string, more: Partial<Field>): Field {
-  return { name: serviceLabel, label, isShown: hasCanary, ...inServiceLabel(serviceLabel), ...more };
+function createCanaryField(label: string, serviceLabel: string, more: Partial<Field>): Field {
+  return { name: serviceLabel, label, isShown: hasCanary, ...createLabelAccessor(serviceLabel), ...more };
 }
 
 export const canaryFields: readonly Field[] = [
-  canaryField("Canary tasks", canaryLabels.size, {
+  createCanaryField("Canary tasks", canaryLabels.size, {
     name: "canary",
     placeholder: "Off",
     hint: "A number or a percentage, such as 1 or 25%",
     isShown: isReplicated,
   }),
-  canaryField("Canary traffic", canaryLabels.traffic, {
+  createCanaryField("Canary traffic", canaryLabels.traffic, {
     options: [
       ["", "A share of requests"],
       ["0%", "None (blue-green)"],
     ],
   }),
-  canaryField("Promote after", canaryLabels.promoteAfter, { placeholder: "Manually", hint: "Such as 10m" }),
-  canaryField("Maximum canary restarts", canaryLabels.maxRestarts, { placeholder: "0", control: "number" }),
-  canaryField("Maximum error rate", canaryLabels.maxErrorRate, { hint: "Such as 5%. Requires an HTTP route." }),
-  canaryField("Preview route", canaryLabels.previewRoute, {
+  createCanaryField("Promote after", canaryLabels.promoteAfter, { placeholder: "Manually", hint: "Such as 10m" }),
+  createCanaryField("Maximum canary restarts", canaryLabels.maxRestarts, { placeholder: "0", control: "number" }),
+  createCanaryField("Maximum error rate", canaryLabels.maxErrorRate, { hint: "Such as 5%. Requires an HTTP route." }),
+  createCanaryField("Preview route", canaryLabels.previewRoute, {
     hint: "The name of a route that sends requests only to the canary tasks",
   }),
 ];

@@ -2,7 +2,7 @@ import { findSpecError } from "../../../../../cli/compose/convert/validate-spec.
 import type { ServiceSpec } from "../../../../../model/service/spec.ts";
 import { isSame } from "../../../../../model/service/spec-equality.ts";
 import { listChangedFields, type Values } from "./field.ts";
-import { applyForm, type Errors, type Form, getRows, locate, toForm, withRows, withValues } from "./form.ts";
+import { applyForm, type Errors, type Form, getRowLocation, getRows, toForm, withRows, withValues } from "./form.ts";
 import {
   type Catalog,
   configs,
@@ -20,7 +20,7 @@ import {
 import { identityFields, imageField, serviceFields } from "./service-fields.ts";
 
 /** The location of an error that belongs to no field. */
-export const wholeForm = "";
+export const formErrorLocation = "";
 
 /** Applies the form, and runs the managers' validators on the result. */
 export function validateForm(base: ServiceSpec, form: Form, catalog: Catalog): ReturnType<typeof applyForm> {
@@ -29,24 +29,29 @@ export function validateForm(base: ServiceSpec, form: Form, catalog: Catalog): R
   // If the unedited spec has the same error, let the managers decide, because their version may accept what this
   // version rejects.
   if (reason === undefined || (base.Name !== "" && findSpecError(base)?.reason === reason)) return { spec, errors };
-  const location = locateMessage(reason, form, catalog) ?? locateByUndoing(reason, base, form, catalog);
-  return { spec, errors: { [location ?? wholeForm]: reason } };
+  const location = locateMessage(reason, form, catalog) ?? locateErrorByRevertingEdits(reason, base, form, catalog);
+  return { spec, errors: { [location ?? formErrorLocation]: reason } };
 }
 
 /** Assigns an error response to the field that it is about. */
 export function locateServerError(message: string, form: Form, catalog: Catalog): Errors {
-  return { [locateMessage(message, form, catalog) ?? wholeForm]: message };
+  return { [locateMessage(message, form, catalog) ?? formErrorLocation]: message };
 }
 
 /** Validators do not report which field is invalid, so this function undoes each edit until the error goes away. */
-function locateByUndoing(reason: string, base: ServiceSpec, form: Form, catalog: Catalog): string | undefined {
+function locateErrorByRevertingEdits(
+  reason: string,
+  base: ServiceSpec,
+  form: Form,
+  catalog: Catalog,
+): string | undefined {
   const original = toForm(base);
   const isFixed = (undone: Form): boolean => findSpecError(applyForm(base, undone, catalog).spec)?.reason !== reason;
   for (const list of lists) {
     const rows = getRows(form, list);
     const editedRows = rows.filter((row) => !getRows(original, list).some((other) => isSame(other, row)));
     const culprit = editedRows.findLast((row) => isFixed(withRows(form, list, rows.toSpliced(rows.indexOf(row), 1))));
-    if (culprit !== undefined) return locate(list, culprit);
+    if (culprit !== undefined) return getRowLocation(list, culprit);
   }
   // Skip the image and the identity fields, such as the name. For a new service, resetting them would only cause a
   // different error.
@@ -67,7 +72,7 @@ const itemPatterns: readonly (readonly [pattern: RegExp, list: List, column: str
 function locateMessage(message: string, form: Form, catalog: Catalog): string | undefined {
   const findRow = (list: List, matches: (values: Values) => boolean, column?: string): string | undefined => {
     const row = getRows(form, list).findLast(({ values }) => matches(values));
-    return row && locate(list, row, column);
+    return row && getRowLocation(list, row, column);
   };
   if (/^(?:meta: )?name must|name conflicts with|permission to create service/.test(message)) return "name";
   if (/permission to put service/.test(message)) return "stack";

@@ -17,7 +17,7 @@ export function formatCores(cores: number): string {
   return `${rounded} ${rounded === 1 ? "core" : "cores"}`;
 }
 
-function join(...parts: readonly (string | false | undefined)[]): string {
+function joinWithCommas(...parts: readonly (string | false | undefined)[]): string {
   return parts.filter(Boolean).join(", ");
 }
 
@@ -33,7 +33,7 @@ export function describeResources(resources: ResourceLimits & ResourceReservatio
   const genericResources = GenericResources.flatMap(
     (each) => each.DiscreteResourceSpec ?? each.NamedResourceSpec ?? [],
   );
-  return join(
+  return joinWithCommas(
     NanoCPUs > 0 && formatCores(NanoCPUs / 1e9),
     MemoryBytes > 0 && `${formatBytes(MemoryBytes)} of memory`,
     Pids > 0 && `${Pids} PIDs`,
@@ -61,7 +61,7 @@ export function describeUpdatePolicy({
   Order,
   FailureAction = "pause",
 }: UpdateConfig): string {
-  return join(
+  return joinWithCommas(
     Parallelism === 0 ? "All tasks at once" : `${pluralize(Parallelism, "task")} at a time`,
     Delay > 0 && `${formatDuration(Delay)} apart`,
     Order === "start-first" ? "start first" : "stop first",
@@ -71,7 +71,7 @@ export function describeUpdatePolicy({
 
 export function describeRestartPolicy({ Condition, Delay = 0, MaxAttempts = 0 }: RestartPolicy = {}): string {
   if (Condition === "none") return "Never";
-  return join(
+  return joinWithCommas(
     Condition === "on-failure" ? "On failure" : "Always",
     Delay > 0 && `after ${formatDuration(Delay)}`,
     MaxAttempts > 0 && `at most ${pluralize(MaxAttempts, "attempt")}`,

@@ -11,7 +11,7 @@ import { getResourcePath } from "../../../data/navigation.ts";
 import { usePolling } from "../../../data/use-polling.ts";
 import { Badge } from "../../common.tsx";
 import { Card } from "../../ui/layout.tsx";
-import { Items, Properties, Unset } from "./properties.tsx";
+import { Items, MutedText, Properties } from "./properties.tsx";
 
 const pollIntervalMs = 5_000;
 
@@ -37,7 +37,7 @@ export function NetworkingCard({ row, spec, endpoint }: NetworkingProps): ReactN
   const dnsNames = new Set(attachments.flatMap(({ Aliases = [] }) => [spec.Name, ...Aliases]));
   const ports = (endpoint.Ports ?? []).map((port) => renderPort(port, findAddress(cluster, row, port)));
   const rows = {
-    URLs: row.service.hasRoutes ? <Urls serviceId={row.service.id} /> : <Unset>No HTTP routes</Unset>,
+    URLs: row.service.hasRoutes ? <Urls serviceId={row.service.id} /> : <MutedText>No HTTP routes</MutedText>,
     "Published ports": <Items items={ports} />,
     Networks: <Items isInline items={networks} />,
     "DNS names":
@@ -55,7 +55,7 @@ export function NetworkingCard({ row, spec, endpoint }: NetworkingProps): ReactN
 function Urls({ serviceId }: { readonly serviceId: string }): ReactNode {
   const path = withFilters("/skein/v1/routes", { service: serviceId });
   const { data, error } = usePolling<readonly RouteSummary[]>(path, "", pollIntervalMs);
-  if (data === undefined) return <Unset>{error || "Loading…"}</Unset>;
+  if (data === undefined) return <MutedText>{error || "Loading…"}</MutedText>;
   return <Items items={data.flatMap((route) => route.URLs.map((url) => renderUrl(url, route)))} />;
 }
 
@@ -63,7 +63,7 @@ function renderUrl(url: string, { Status, Problems }: RouteSummary): ReactNode {
   const tone = Status === "failed" || Status === "no-backends" ? "bad" : "busy";
   return (
     <>
-      {url.includes("*") ? url : <OutsideLink href={url}>{url}</OutsideLink>}{" "}
+      {url.includes("*") ? url : <NewTabLink href={url}>{url}</NewTabLink>}{" "}
       {Status !== "ready" && <Badge tone={tone}>{Status.replace("-", " ")}</Badge>}
       {Problems.length > 0 && <div className="soft said">{Problems.join("\n")}</div>}
     </>
@@ -90,13 +90,13 @@ function renderPort(
   const isLinked = Protocol === "tcp" && address !== undefined && Boolean(PublishedPort);
   return (
     <>
-      {isLinked ? <OutsideLink href={`${scheme}://${host}`}>{host}</OutsideLink> : PublishedPort || "Random port"} →{" "}
-      {TargetPort}/{Protocol} <Unset>{PublishMode === "host" ? "on each task's node" : "on every node"}</Unset>
+      {isLinked ? <NewTabLink href={`${scheme}://${host}`}>{host}</NewTabLink> : PublishedPort || "Random port"} →{" "}
+      {TargetPort}/{Protocol} <MutedText>{PublishMode === "host" ? "on each task's node" : "on every node"}</MutedText>
     </>
   );
 }
 
-function OutsideLink({ href, children }: { readonly href: string; readonly children: string }): ReactNode {
+function NewTabLink({ href, children }: { readonly href: string; readonly children: string }): ReactNode {
   return (
     <a href={href} target="_blank" rel="noreferrer">
       {children}

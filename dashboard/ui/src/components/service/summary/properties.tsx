@@ -16,7 +16,7 @@ export function Properties({ rows }: { readonly rows: Readonly<Record<string, Re
   );
 }
 
-export function Unset({ children = "None" }: { readonly children?: string }): ReactNode {
+export function MutedText({ children = "None" }: { readonly children?: string }): ReactNode {
   return <span className="soft">{children}</span>;
 }
 
@@ -28,7 +28,7 @@ interface ItemsProps {
 }
 
 export function Items({ items, empty = "None", isInline = false }: ItemsProps): ReactNode {
-  if (items.length === 0) return <Unset>{empty}</Unset>;
+  if (items.length === 0) return <MutedText>{empty}</MutedText>;
   return (
     <ul className={isInline ? "inline" : undefined}>
       {items.map((item, index) => (

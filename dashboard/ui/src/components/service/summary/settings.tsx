@@ -15,7 +15,7 @@ import {
   describeUpdatePolicy,
   getHealthCommand,
 } from "./describe.ts";
-import { Items, Properties, Unset } from "./properties.tsx";
+import { Items, MutedText, Properties } from "./properties.tsx";
 
 interface SpecProps {
   readonly spec: ServiceSpec;
@@ -31,14 +31,14 @@ export function ContainerCard({ spec }: SpecProps): ReactNode {
     Image: <code>{image}</code>,
     Digest:
       digest === undefined ? (
-        <Unset>Not pinned to a digest</Unset>
+        <MutedText>Not pinned to a digest</MutedText>
       ) : (
         <span className="digest">
           <code title={digest}>{digest}</code>
           <CopyButton text={digest} />
         </span>
       ),
-    Command: command === "" ? <Unset>Image default</Unset> : <code>{command}</code>,
+    Command: command === "" ? <MutedText>Image default</MutedText> : <code>{command}</code>,
     User: User || undefined,
     "Health check": <HealthCheck check={check} />,
     Environment: <Items isInline items={names.map((name) => <code key={name}>{name}</code>)} />,
@@ -52,10 +52,11 @@ export function ContainerCard({ spec }: SpecProps): ReactNode {
 
 function HealthCheck({ check }: { readonly check: Healthcheck | undefined }): ReactNode {
   const command = getHealthCommand(check);
-  if (command === "") return <Unset>{check?.Test?.[0] === "NONE" ? "Disabled" : "Image default"}</Unset>;
+  if (command === "") return <MutedText>{check?.Test?.[0] === "NONE" ? "Disabled" : "Image default"}</MutedText>;
   return (
     <>
-      <code>{command}</code> {check?.Interval ? <Unset>{`every ${formatDuration(check.Interval)}`}</Unset> : undefined}
+      <code>{command}</code>{" "}
+      {check?.Interval ? <MutedText>{`every ${formatDuration(check.Interval)}`}</MutedText> : undefined}
     </>
   );
 }
@@ -92,7 +93,7 @@ function renderMount({ Type, Source = "", Target, ReadOnly }: Mount): ReactNode 
   return (
     <>
       {hasPage ? <Link href={getVolumePath(Source)}>{Source}</Link> : Source} {Source !== "" && "→ "}
-      <code>{Target}</code> <Unset>{`${Type}${ReadOnly === true ? ", read-only" : ""}`}</Unset>
+      <code>{Target}</code> <MutedText>{`${Type}${ReadOnly === true ? ", read-only" : ""}`}</MutedText>
     </>
   );
 }
@@ -123,8 +124,8 @@ export function DeploymentCard({ spec, details }: SpecProps & { readonly details
     Mode: describeMode(spec.Mode),
     Schedule: schedule && <code>{schedule}</code>,
     Autoscaling: details.AutoscaleStatus?.Message,
-    Limits: describeResources(Resources?.Limits) || <Unset />,
-    Reservations: describeResources(Resources?.Reservations) || <Unset />,
+    Limits: describeResources(Resources?.Limits) || <MutedText />,
+    Reservations: describeResources(Resources?.Reservations) || <MutedText />,
     Placement: <Items items={describePlacement(Placement)} empty="No constraints" />,
     "Update policy": spec.UpdateConfig && describeUpdatePolicy(spec.UpdateConfig),
     "Restart policy": describeRestartPolicy(RestartPolicy),

@@ -57,9 +57,9 @@ function CurrentTasks({ tasks, href }: { readonly tasks: readonly Task[]; readon
   const active = tasks.filter(isActive);
   // If the service has no active tasks, show its finished tasks. Their errors explain why the service is not running.
   const rows = sortTasks(active.length === 0 ? tasks : active).slice(0, maxVisibleTasks);
-  const more = rows.length < tasks.length ? <Link href={href}>Show all {tasks.length} tasks</Link> : undefined;
+  const showAllLink = rows.length < tasks.length ? <Link href={href}>Show all {tasks.length} tasks</Link> : undefined;
   return (
-    <Card title="Tasks" actions={more}>
+    <Card title="Tasks" actions={showAllLink}>
       <TaskRows rows={rows} />
     </Card>
   );
